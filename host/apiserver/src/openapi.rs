@@ -21,30 +21,30 @@ pub(crate) fn handle(server: &Inner, path: &str, headers: &HeaderMap) -> Result<
     let registry = server.registry();
     let (media, bytes) = match path {
         "/openapi/v2" if media::accepts_openapi_protobuf(headers) => {
-            (media::OPENAPI_PROTOBUF, v2_in_protobuf(server, &registry)?)
+            (media::OPENAPI_PROTOBUF, v2_in_protobuf(&registry)?)
         }
-        "/openapi/v2" => (JSON, v2(server, &registry)?),
+        "/openapi/v2" => (JSON, v2(&registry)?),
         "/openapi/v3" => {
-            let build = || encode(&index(server, &registry)?);
-            (JSON, server.openapi.get_or_build("v3", build)?)
+            let build = || encode(&index(&registry)?);
+            (JSON, registry.openapi.get_or_build("v3", build)?)
         }
         _ => {
             let version = path
                 .strip_prefix("/openapi/v3/")
                 .ok_or_else(Status::no_such_path)?;
-            (JSON, v3_for_version(server, &registry, version)?)
+            (JSON, v3_for_version(&registry, version)?)
         }
     };
     Ok(respond(StatusCode::OK, media, bytes))
 }
 
-fn v2(server: &Inner, registry: &Registry) -> Result<Bytes> {
+fn v2(registry: &Registry) -> Result<Bytes> {
     let build = || encode(&document(registry, None, openapi::v2));
-    server.openapi.get_or_build("v2", build)
+    registry.openapi.get_or_build("v2", build)
 }
 
-fn v2_in_protobuf(server: &Inner, registry: &Registry) -> Result<Bytes> {
-    server.openapi.get_or_build("v2 in protobuf", || {
+fn v2_in_protobuf(registry: &Registry) -> Result<Bytes> {
+    registry.openapi.get_or_build("v2 in protobuf", || {
         Ok(match document(registry, None, openapi::v2) {
             Value::Object(document) => wire::encode_openapi(&document).into(),
             _ => Bytes::new(),
@@ -53,7 +53,7 @@ fn v2_in_protobuf(server: &Inner, registry: &Registry) -> Result<Bytes> {
 }
 
 /// Builds the index of the available documents. The hash in a link changes with the document, so that clients can cache it.
-fn index(server: &Inner, registry: &Registry) -> Result<Value> {
+fn index(registry: &Registry) -> Result<Value> {
     let mut paths = serde_json::Map::new();
     for (group, versions) in registry.groups() {
         for version in versions {
@@ -62,7 +62,7 @@ fn index(server: &Inner, registry: &Registry) -> Result<Value> {
             } else {
                 format!("apis/{group}/{version}")
             };
-            let digest = Sha256::digest(v3_for_version(server, registry, &name)?);
+            let digest = Sha256::digest(v3_for_version(registry, &name)?);
             let hash: String = digest.iter().map(|byte| format!("{byte:02X}")).collect();
             paths.insert(
                 name.clone(),
@@ -73,7 +73,7 @@ fn index(server: &Inner, registry: &Registry) -> Result<Value> {
     Ok(json!({"paths": paths}))
 }
 
-fn v3_for_version(server: &Inner, registry: &Registry, name: &str) -> Result<Bytes> {
+fn v3_for_version(registry: &Registry, name: &str) -> Result<Bytes> {
     let (group, version) = match name.strip_prefix("apis/") {
         Some(rest) => rest.split_once('/').ok_or_else(Status::no_such_path)?,
         None => (
@@ -84,7 +84,7 @@ fn v3_for_version(server: &Inner, registry: &Registry, name: &str) -> Result<Byt
     if !registry.has_version(group, version) {
         return Err(Status::no_such_path());
     }
-    server.openapi.get_or_build(name, || {
+    registry.openapi.get_or_build(name, || {
         encode(&document(registry, Some((group, version)), openapi::v3))
     })
 }

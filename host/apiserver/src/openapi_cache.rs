@@ -8,18 +8,10 @@ use bytes::Bytes;
 use crate::status::Result;
 
 /// A cache of the encoded documents, which are slow to build.
-#[derive(Default)]
+#[derive(Debug, Default)]
 pub(crate) struct OpenApiCache(Mutex<BTreeMap<String, Bytes>>);
 
 impl OpenApiCache {
-    /// Clears the cache after the resources have changed.
-    pub(crate) fn clear(&self) {
-        self.0
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .clear();
-    }
-
     pub(crate) fn get_or_build(
         &self,
         key: &str,

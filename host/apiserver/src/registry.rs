@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use serde_json::Value;
 
+use crate::openapi_cache::OpenApiCache;
 use crate::resource::Resource;
 use crate::{builtin, custom_resource, object};
 
@@ -16,6 +17,8 @@ pub(crate) struct Registry {
     custom: BTreeMap<String, Vec<Arc<Resource>>>,
     /// All resources, by group and version, then by plural name.
     served: HashMap<(String, String), HashMap<String, Arc<Resource>>>,
+    /// The OpenAPI documents of these resources.
+    pub(crate) openapi: OpenApiCache,
 }
 
 impl Registry {
@@ -38,6 +41,7 @@ impl Registry {
             builtin,
             custom,
             served,
+            openapi: OpenApiCache::default(),
         }
     }
 
@@ -172,6 +176,15 @@ fn version_priority(version: &str) -> (u8, u64, u64, std::cmp::Reverse<String>) 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_new_registry_ignores_documents_built_from_the_old_one() {
+        let old = Registry::builtin();
+        let new = old.without_definition("things.example.com");
+        old.openapi.get_or_build("v2", || Ok("old".into())).unwrap();
+        let document = new.openapi.get_or_build("v2", || Ok("new".into()));
+        assert_eq!(document.unwrap(), "new");
+    }
 
     #[test]
     fn versions_are_ordered_by_stability_and_age() {

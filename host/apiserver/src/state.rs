@@ -9,7 +9,6 @@ use tokio::sync::{Notify, Semaphore, watch};
 
 use crate::event::EventLimit;
 use crate::history::History;
-use crate::openapi_cache::OpenApiCache;
 use crate::options::ApiServerOptions;
 use crate::registry::Registry;
 
@@ -25,7 +24,6 @@ pub(crate) struct Inner {
     pub(crate) collector: Arc<Notify>,
     /// Ends the watches when the server stops.
     pub(crate) stopping: watch::Sender<bool>,
-    pub(crate) openapi: OpenApiCache,
     /// Encodes large lists.
     pub(crate) background: Background,
 }
@@ -55,7 +53,6 @@ impl Inner {
             events,
             collector: Arc::new(Notify::new()),
             stopping: watch::Sender::new(false),
-            openapi: OpenApiCache::default(),
             // An in-memory store runs everything on the caller's thread.
             background: match store.is_in_memory() {
                 true => Background::inline(),
@@ -76,7 +73,6 @@ impl Inner {
             .write()
             .unwrap_or_else(PoisonError::into_inner);
         *registry = Arc::new(change(&registry));
-        self.openapi.clear();
     }
 
     pub(crate) fn now(&self) -> Timestamp {
