@@ -325,17 +325,19 @@ impl ManagedFields {
                 version: id.version.clone(),
                 subresource: String::new(),
             };
-            if oldest != bucket
+            if !self.entries.contains_key(&bucket)
                 && let Some(owned) = self.entries.remove(&oldest)
             {
                 self.entries.insert(bucket.clone(), owned);
                 first.insert(id.version.clone(), bucket.clone());
             }
-            if let Some(newer) = self.entries.remove(&id)
+            // An existing bucket can sort after another entry. Never merge the bucket into itself.
+            let source = if id == bucket { oldest } else { id };
+            if let Some(merged) = self.entries.remove(&source)
                 && let Some(owned) = self.entries.get_mut(&bucket)
             {
-                owned.fields = owned.fields.union(&newer.fields);
-                owned.time = newer.time;
+                owned.fields = owned.fields.union(&merged.fields);
+                owned.time = owned.time.take().max(merged.time);
                 count -= 1;
             }
         }

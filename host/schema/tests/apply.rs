@@ -463,6 +463,23 @@ fn no_more_than_ten_updaters_are_kept() {
 }
 
 #[test]
+fn merging_updaters_keeps_the_fields_of_earlier_merges() {
+    let cm = schema("", "v1", "ConfigMap");
+    let mut live = config_map(json!({}));
+    record_update(&cm, None, &mut live, writer("a0", 0));
+    // Within one second, these managers sort before `ancient-changes`.
+    for i in 0..15 {
+        let mut after = live.clone();
+        after["data"][format!("k{i}")] = json!("v");
+        record_update(&cm, Some(&live), &mut after, writer(&format!("a{i}"), 0));
+        live = after;
+    }
+    let entries = &live["metadata"]["managedFields"];
+    assert_eq!(entries.as_array().unwrap().len(), 10);
+    assert_eq!(entries.to_string().matches("f:k").count(), 15);
+}
+
+#[test]
 fn malformed_configurations_report_the_location() {
     let pod = schema("", "v1", "Pod");
     let table = [
