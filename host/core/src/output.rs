@@ -293,7 +293,7 @@ fn check_graph(requests: &[Request]) -> Result<(), Fault> {
 fn check_applies(requests: &[Request], applied: &AppliedObjects) -> Result<(), Fault> {
     let mut in_output: BTreeMap<(ObjectKey, Option<String>), &str> = BTreeMap::new();
     for (request, kubernetes) in applies(requests) {
-        let key = (kubernetes.object_key(), kubernetes.subresource.clone());
+        let key = apply_target(kubernetes);
         let target = format!("{:.MAX_NAME$}", kubernetes.to_string());
         if let Some(phase) = applied.get(&key) {
             return Err(invalid(format!(
@@ -309,6 +309,13 @@ fn check_applies(requests: &[Request], applied: &AppliedObjects) -> Result<(), F
         }
     }
     Ok(())
+}
+
+/// Returns the key of an apply in [`AppliedObjects`]. The version is empty, because all API versions address the same object.
+pub(crate) fn apply_target(request: &KubernetesRequest) -> (ObjectKey, Option<String>) {
+    let mut object = request.object_key();
+    object.version.clear();
+    (object, request.subresource.clone())
 }
 
 /// Returns the server-side applies of a plan.

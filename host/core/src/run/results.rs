@@ -64,8 +64,7 @@ impl Run {
         self.attempts.refusals = 0;
         for (_, request) in output::apply_requests(&plan) {
             let phase = self.phase().to_owned();
-            self.applied
-                .insert((request.object_key(), request.subresource.clone()), phase);
+            self.applied.insert(output::apply_target(request), phase);
         }
         self.successes.clear();
         if let SetProgress::Returned(request) = &self.set {

@@ -13,6 +13,7 @@ fn apply_x(name: &str, change: impl FnOnce(&mut KubernetesRequest)) -> Request {
 fn an_output_allows_one_apply_per_object() {
     let status = |request: &mut KubernetesRequest| request.subresource = Some("status".into());
     let in_apps = |request: &mut KubernetesRequest| request.group = "apps".into();
+    let in_v2 = |request: &mut KubernetesRequest| request.version = "v2".into();
     let patch = Request::new(
         "b",
         Operation::Kubernetes(kubernetes(KubernetesVerb::Patch, "x")),
@@ -26,6 +27,10 @@ fn an_output_allows_one_apply_per_object() {
             (
                 "twice, in a group",
                 with_requests([apply_x("a", in_apps), apply_x("b", in_apps)]),
+            ),
+            (
+                "twice, in two versions",
+                with_requests([apply_x("a", in_v2), apply_x("b", |_| {})]),
             ),
             (
                 "twice, cluster-scoped",
@@ -53,6 +58,7 @@ fn an_output_allows_one_apply_per_object() {
         expect![[r#"
             twice: ResourceGeneric: the output is invalid: the requests "a" and "b" both apply to configmaps ns/x
             twice, in a group: ResourceGeneric: the output is invalid: the requests "a" and "b" both apply to configmaps.apps ns/x
+            twice, in two versions: ResourceGeneric: the output is invalid: the requests "a" and "b" both apply to configmaps ns/x
             twice, cluster-scoped: ResourceGeneric: the output is invalid: the requests "a" and "b" both apply to configmaps x
             its status twice: ResourceGeneric: the output is invalid: the requests "a" and "b" both apply to configmaps/status ns/x
             the object and its status: ok
@@ -65,7 +71,7 @@ fn an_output_allows_one_apply_per_object() {
 #[test]
 fn a_run_allows_one_apply_per_object() {
     let status = |request: &mut KubernetesRequest| request.subresource = Some("status".into());
-    let object = kubernetes(KubernetesVerb::Apply, "x").object_key();
+    let (object, _) = apply_target(&kubernetes(KubernetesVerb::Apply, "x"));
     let check_after = |applied: &[(&str, Option<&str>)], expected: Expect| {
         let applied = applied.iter().map(|(phase, subresource)| {
             (
