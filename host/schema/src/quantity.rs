@@ -6,7 +6,7 @@ use serde_json::Value;
 use thiserror::Error;
 
 /// A number and its suffix format: decimal, binary or exponent. It is exact down to 10⁻⁹. More precise values are rounded away from zero.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Eq)]
 pub struct Quantity {
     /// The value, in units of 10⁻⁹.
     nanos: i128,
@@ -139,6 +139,13 @@ impl Quantity {
     }
 }
 
+impl PartialEq for Quantity {
+    /// Compares the values and ignores the suffix formats, so `1Ki` equals `1024`.
+    fn eq(&self, other: &Quantity) -> bool {
+        self.nanos == other.nanos
+    }
+}
+
 impl PartialOrd for Quantity {
     fn partial_cmp(&self, other: &Quantity) -> Option<Ordering> {
         Some(self.nanos.cmp(&other.nanos))
@@ -260,6 +267,13 @@ mod tests {
         ] {
             assert_eq!(Quantity::parse(text), Err(QuantityError), "{text}");
         }
+    }
+
+    #[test]
+    fn equality_ignores_the_suffix_format() {
+        let binary = Quantity::parse("1Ki").unwrap();
+        assert_eq!(binary, Quantity::parse("1024").unwrap());
+        assert_ne!(binary, Quantity::parse("1k").unwrap());
     }
 
     #[test]
