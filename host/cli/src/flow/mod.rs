@@ -26,6 +26,7 @@ use serde_json::json;
 
 use self::target::Target;
 use super::connection::{NamespaceArgs, ScopeArgs};
+use super::escape::Escaped;
 use super::listing::{Listing, OutputArgs, Row};
 use super::terminal::{BAD, GOOD, NAME};
 
