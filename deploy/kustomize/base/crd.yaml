@@ -491,8 +491,8 @@ spec:
                           type: integer
                         guidance:
                           description: >-
-                            Guidance for the operator, in Markdown. It is shown in the status, in Events
-                            and by the `configurator` CLI.
+                            Guidance on how to resolve the error, in Markdown. It is shown in the status,
+                            in Events and by the `configurator` CLI.
                           type: string
                         handler:
                           description: "For Remediate: the handler that runs before the failed handler is retried."
@@ -632,8 +632,8 @@ spec:
                           type: array
                         steps:
                           description: >-
-                            The steps. Each has a `stepName` and a handler `className`, which defaults to
-                            `stepName`.
+                            The steps. Each step has a `stepName`, and names its handler in `className`,
+                            which defaults to `stepName`.
                           items:
                             description: "A node of a tree: a handler, a pipeline, a flow, or nodes in series or in parallel. Nested nodes have the same fields."
                             properties:
@@ -780,7 +780,7 @@ spec:
                           description: A human-readable description.
                           type: string
                         events:
-                          description: "For a stable phase: the events that end the phase. The first event that occurs determines the next phase."
+                          description: "For a stable phase: the events that end the phase. The first matching event in the list determines the next phase."
                           items:
                             description: An event that ends a stable phase. Set either `when` or `handler`.
                             properties:
@@ -1575,8 +1575,8 @@ spec:
                   idleAfter:
                     default: 60s
                     description: |-
-                      The time without events after which the host keeps only a summary of a complete set in memory. A later change to a member costs one
-                      extra read of the inventory. At least `1s`.
+                      The idle timeout of a complete set. After this time without events, the host keeps only a summary of the set in memory. A later
+                      change to a member costs one extra read of the inventory. At least `1s`.
                     type: string
                   maxEntries:
                     default: 1000
@@ -1805,8 +1805,8 @@ spec:
                         interval:
                           default: 250ms
                           description: >-
-                            The time for which the host collects further changes after a change starts
-                            runs. At least `10ms`.
+                            The debounce interval. The first change starts runs at once. The host then
+                            collects further changes for this long. At least `10ms`.
                           type: string
                         kind:
                           description: The kind, such as `Pod`.
@@ -2818,8 +2818,8 @@ spec:
                           type: integer
                         guidance:
                           description: >-
-                            Guidance for the operator, in Markdown. It is shown in the status, in Events
-                            and by the `configurator` CLI.
+                            Guidance on how to resolve the error, in Markdown. It is shown in the status,
+                            in Events and by the `configurator` CLI.
                           type: string
                         handler:
                           description: "For Remediate: the handler that runs before the failed handler is retried."
@@ -2959,8 +2959,8 @@ spec:
                           type: array
                         steps:
                           description: >-
-                            The steps. Each has a `stepName` and a handler `className`, which defaults to
-                            `stepName`.
+                            The steps. Each step has a `stepName`, and names its handler in `className`,
+                            which defaults to `stepName`.
                           items:
                             description: "A node of a tree: a handler, a pipeline, a flow, or nodes in series or in parallel. Nested nodes have the same fields."
                             properties:
@@ -3107,7 +3107,7 @@ spec:
                           description: A human-readable description.
                           type: string
                         events:
-                          description: "For a stable phase: the events that end the phase. The first event that occurs determines the next phase."
+                          description: "For a stable phase: the events that end the phase. The first matching event in the list determines the next phase."
                           items:
                             description: An event that ends a stable phase. Set either `when` or `handler`.
                             properties:
@@ -3902,8 +3902,8 @@ spec:
                   idleAfter:
                     default: 60s
                     description: |-
-                      The time without events after which the host keeps only a summary of a complete set in memory. A later change to a member costs one
-                      extra read of the inventory. At least `1s`.
+                      The idle timeout of a complete set. After this time without events, the host keeps only a summary of the set in memory. A later
+                      change to a member costs one extra read of the inventory. At least `1s`.
                     type: string
                   maxEntries:
                     default: 1000
@@ -4132,8 +4132,8 @@ spec:
                         interval:
                           default: 250ms
                           description: >-
-                            The time for which the host collects further changes after a change starts
-                            runs. At least `10ms`.
+                            The debounce interval. The first change starts runs at once. The host then
+                            collects further changes for this long. At least `10ms`.
                           type: string
                         kind:
                           description: The kind, such as `Pod`.
@@ -4810,8 +4810,8 @@ spec:
                 type: array
               steps:
                 description: >-
-                  The steps. Each has a `stepName` and a handler `className`, which defaults to
-                  `stepName`.
+                  The steps. Each step has a `stepName`, and names its handler in `className`,
+                  which defaults to `stepName`.
                 items:
                   description: "A node of a tree: a handler, a pipeline, a flow, or nodes in series or in parallel. Nested nodes have the same fields."
                   properties:
@@ -5101,8 +5101,8 @@ spec:
                 type: array
               steps:
                 description: >-
-                  The steps. Each has a `stepName` and a handler `className`, which defaults to
-                  `stepName`.
+                  The steps. Each step has a `stepName`, and names its handler in `className`,
+                  which defaults to `stepName`.
                 items:
                   description: "A node of a tree: a handler, a pipeline, a flow, or nodes in series or in parallel. Nested nodes have the same fields."
                   properties:
@@ -5699,9 +5699,9 @@ spec:
                     type: array
                   signers:
                     default: []
-                    description: >-
-                      Public keys in PEM. If set, a module must be signed by one of these keys.
-                      Modules in ConfigMaps have no signature.
+                    description: |-
+                      Public keys in PEM. If set, a module must be signed by one of these keys. Modules in ConfigMaps have no signature, so the host then
+                      refuses them.
                     items:
                       type: string
                     type: array
@@ -5938,8 +5938,8 @@ spec:
                       type: string
                     wave:
                       description: >-
-                        The wave in which the member is deleted, starting at 0. Members without a wave
-                        are deleted last.
+                        The member's deletion wave. The host deletes one wave at a time, starting at 0.
+                        Members without a wave are deleted last.
                       format: int64
                       minimum: 0.0
                       nullable: true
@@ -6055,7 +6055,7 @@ spec:
                       description: The message.
                       type: string
                     reason:
-                      description: The state of the set.
+                      description: For `Ready`, the state of the set. For `Held`, the value `Undone`.
                       type: string
                     status:
                       description: "`True` or `False`."
@@ -6097,7 +6097,7 @@ spec:
                     waitsFor:
                       description: >-
                         The entry that must be ready first, or the member that must be deleted first.
-                        Empty otherwise.
+                        Empty if this member waits for neither.
                       type: string
                   required:
                   - entry
@@ -6138,7 +6138,9 @@ spec:
                 type: string
               waitingFor:
                 default: ""
-                description: The first item that the set waits for, or the first failure. Empty otherwise.
+                description: >-
+                  The first item that the set waits for, or the first failure. Empty if nothing
+                  is pending or has failed.
                 type: string
             type: object
         required:
