@@ -253,7 +253,11 @@ impl MemberWatches {
             }
             Err(error) => {
                 self.on_error(watched.clone(), &error);
-                Vec::new()
+                match watch_status(&error) {
+                    // The kind is no longer served, so its members may have been deleted without an event.
+                    Some(404) => sets.apply_listing(watched, HashSet::new(), now),
+                    _ => Vec::new(),
+                }
             }
         }
     }

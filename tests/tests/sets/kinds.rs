@@ -137,3 +137,24 @@ on_both!(
         scene.world.stop().await
     }
 );
+
+on_both!(
+    /// The host gets no event for the deleted member, only a 404 for its kind. The same happens while a watch is reconnecting.
+    the_deletion_of_a_kind_is_noticed_without_a_watch,
+    async |scene: Scene| {
+        let group = "unwatched.example";
+        scene.configure(|object| {
+            grant(object, group, &["get", "apply", "delete", "watch"]);
+            // The ConfigMap gets the only watch.
+            object["spec"]["sets"]["maxWatches"] = json!(1);
+            object["spec"]["sets"]["pollInterval"] = json!("1s");
+        }).await?;
+        let parts = parts(group);
+        scene.world.apply(&parts[2]["object"]).await?;
+        scene.apply_until_ready(json!([entry("a", "1"), parts[0]])).await?;
+        let definitions = scene.world.objects("apiextensions.k8s.io/v1", "CustomResourceDefinition", "").await?;
+        definitions.delete(&format!("parts.{group}"), &DeleteParams::default()).await?;
+        scene.until_reason("web", "the API server does not serve the kind of Part.unwatched.example").await?;
+        scene.world.stop().await
+    }
+);
