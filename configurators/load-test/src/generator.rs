@@ -1,6 +1,6 @@
 //! Writes objects on a schedule, and measures the time until each is ready.
 //!
-//! The load is open-loop: the schedule does not wait for the system under test. The host watches the objects, and records when each becomes
+//! The load is open-loop. The schedule does not wait for the system under test. The host watches the objects, and records when each becomes
 //! ready.
 
 use std::collections::{BTreeMap, VecDeque};
@@ -71,7 +71,7 @@ struct Write {
     intended: i64,
 }
 
-/// The revision, intended time and acknowledgment time of a write. A tuple keeps the notes small with thousands of writes.
+/// The revision, intended time and acknowledgment time of a write. A tuple keeps the stored state small with thousands of writes.
 #[derive(Serialize, Deserialize)]
 struct PendingWrite(u64, i64, i64);
 

@@ -1,4 +1,4 @@
-//! A histogram that is small enough for the notes of a handler.
+//! A histogram that is small enough for the data that a handler stores between calls.
 
 use std::collections::BTreeMap;
 

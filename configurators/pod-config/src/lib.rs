@@ -6,11 +6,11 @@
 //! | phase | handler | does |
 //! |---|---|---|
 //! | root | [`root`](root::root) | requests the Node, Namespace, workload and stored configuration |
-//! | write | [`write-config`](write::write_config) | writes the entry, app-conf, index, secret and ConfigMap |
+//! | write | [`write-config`](write::write_config) | writes the entry, app-conf (one key per setting), index, secret and ConfigMap |
 //! | (deletion) | [`cleanup`](cleanup::cleanup) | requests the entry under the Pod's name |
 //! | (deletion) | [`delete-config`](cleanup::delete_config) | deletes the entry, unless a newer Pod with the same name owns it |
 //!
-//! Every handler is idempotent: the same input yields the same requests. If the layers of a Pod have not changed, a second run writes
+//! Every handler is idempotent. The same input yields the same requests. If the layers of a Pod have not changed, a second run writes
 //! nothing to the config store and applies an identical ConfigMap.
 
 pub mod cleanup;

@@ -6,7 +6,7 @@
 //! | phase | when | flow |
 //! |---|---|---|
 //! | Creating | [`check_install`](check_install::check_install) | [`init_meta`](init_meta::init_meta), [`prepare_storage`](prepare_storage::prepare_storage), [`create_rw_pod`](create_pods::create_rw_pod), [`create_ro_pods`](create_pods::create_ro_pods), [`create_cluster_manager`](create_cluster_manager::create_cluster_manager), [`add_to_cluster_manager`](add_to_cluster_manager::add_to_cluster_manager), [`update_running_status`](update_running_status::update_running_status) |
-//! | ModifyClass | the spec has another class | the step group RebuildPods, `update_running_status` |
+//! | ModifyClass | the spec has another class | the flow RebuildPods, `update_running_status` |
 //! | Upgrading | [`check_upgrade`](check_upgrade::check_upgrade) | [`check_version`](check_version::check_version), RebuildPods, `update_running_status` |
 //! | Expanding | the spec has more storage or another number of read-only Pods | [`plan`](plan::plan), [`expand_storage`](expand_storage::expand_storage), `create_ro_pods`, [`remove_ro_pods`](remove_ro_pods::remove_ro_pods), `add_to_cluster_manager`, `update_running_status` |
 //!

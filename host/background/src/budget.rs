@@ -46,7 +46,7 @@ struct Waiter {
     grant: oneshot::Sender<Reservation>,
 }
 
-/// More memory was requested than the whole budget has.
+/// The error for a reservation that exceeds the whole budget.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("{requested} bytes do not fit into a budget of {limit} bytes")]
 pub struct ExceedsBudget {

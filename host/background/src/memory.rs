@@ -18,7 +18,7 @@ pub struct Share {
     min_bytes: u64,
 }
 
-/// The share for guests: a quarter, but at least the default memory limit of one call.
+/// The share for module instances: a quarter, but at least the default memory limit of one call.
 pub const GUEST_MEMORY: Share = Share {
     parts: 4,
     min_bytes: 64 << 20,

@@ -62,7 +62,7 @@ const MIN_GO_VERSION: &str = "1.24";
 /// The export that prepares a module for a memory snapshot, and returns whether a snapshot is safe. Defined in `go/pkg/ready.go.in`.
 const READY: &str = "configurator_ready";
 
-/// The package that generated code imports to keep memory alive, and its replacement, which is in `go/pkg/memory.go.in`.
+/// The package that generated code imports to keep memory alive. Its replacement is in `go/pkg/memory.go.in`.
 const RUNTIME: &str = "\"runtime\"";
 const REPLACEMENT_RUNTIME: &str = "runtime \"go.bytecodealliance.org/pkg/wit/runtime\"";
 

@@ -1,4 +1,4 @@
-//! The connection to etcd. It is opened on first use, and retried on the next use if that fails.
+//! The connection to etcd. The store opens it on first use. If that fails, the store retries on the next use.
 
 use std::path::Path;
 use std::time::Duration;

@@ -364,7 +364,7 @@ impl ConfigStore for EtcdConfigStore {
     }
 
     async fn probe(&self) -> Result<(), Fault> {
-        // A linearizable read needs a majority.
+        // A linearizable read needs a quorum.
         let mut client = self.connection.client().await?;
         let options = GetOptions::new().with_keys_only();
         self.with_timeout(client.get(self.key(OWNER), Some(options)))

@@ -17,7 +17,7 @@ pub struct EtcdOptions {
     pub certificate: Option<(PathBuf, PathBuf)>,
     /// An etcd username and password.
     pub user: Option<(String, String)>,
-    /// The timeout for one request. It also limits how long a failing request is retried.
+    /// The timeout for one request. It also limits how long the store retries a failing request.
     pub timeout: Duration,
 }
 

@@ -88,9 +88,9 @@ fn an_instance_may_serve_several_calls() {
     };
     assert_eq!(pages(&reused(1), 3), [3, 3, 3]);
     assert_eq!(pages(&reused(2), 5), [3, 4, 3, 4, 3]);
-    // The fourth call of an instance traps, and is repeated in a fresh instance.
+    // The fourth call of an instance traps, and the runtime repeats it in a fresh instance.
     assert_eq!(pages(&reused(100), 7), [3, 4, 5, 3, 4, 5, 3]);
-    // A call is also repeated if the memory accumulated by all calls of the instance exceeds the limit.
+    // The runtime also repeats a call if the memory accumulated by all calls of the instance exceeds the limit.
     let four_pages = CallLimits {
         memory: 4 << 16,
         ..reused(100)

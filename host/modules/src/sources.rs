@@ -16,8 +16,8 @@ use super::{
 
 /// The module sources of a host. A Configurator selects one with `spec.module.file`, `configMap` or `oci`.
 ///
-/// With a cache, a module pinned by `spec.module.digest` is found even if its source has changed or is unavailable. A module cached from
-/// one kind of source is never returned for another kind, because each kind has its own rules for what may run.
+/// With a cache, the host finds a module pinned by `spec.module.digest` even if its source has changed or is unavailable. A module
+/// cached from one kind of source is never returned for another kind, because each kind has its own rules for what may run.
 #[derive(Default)]
 pub struct ModuleSources {
     files: Option<ModuleDirectory>,

@@ -9,7 +9,7 @@ use serde_json::Value;
 /// `Display` prints it as a Kubernetes API server does: `spec.replicas: Invalid value: -1: must be greater than or equal to 0`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FieldError {
-    /// The path of the field, such as `spec.containers[0].name`; empty for the whole object.
+    /// The path of the field, such as `spec.containers[0].name`. Empty for the whole object.
     pub path: String,
     /// The class of the error.
     pub reason: Reason,

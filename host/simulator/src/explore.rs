@@ -120,7 +120,7 @@ enum WorldOutcome {
 struct Baseline {
     max_calls: usize,
     is_machine: bool,
-    /// True if the scenario deletes an object. A deletion that fails permanently is not retried.
+    /// True if the scenario deletes an object. The host does not retry a deletion that fails permanently.
     deletes: bool,
     end: FinalState,
 }

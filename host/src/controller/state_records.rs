@@ -252,7 +252,7 @@ impl StateRecords {
         Ok(self.entry(uid).await?.as_ref() == Some(entry))
     }
 
-    /// Returns the nodes and the engine part of a state that is kept in the config store.
+    /// Returns the `nodes` and `engine` fields of a `Memento` that is kept in the config store.
     ///
     /// # Errors
     /// Fails if the config store cannot be read.

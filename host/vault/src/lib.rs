@@ -212,7 +212,7 @@ impl VaultSecretStore {
     }
 
     /// Checks that the mount is KV version 2. Version 1 reports a missing secret just as version 2 does, but its writes overwrite existing
-    /// secrets. A wrong mount affects the whole host and no object change can fix it, so the store counts as unavailable until the mount is
+    /// secrets. A wrong mount affects the whole host. No object change can fix it, so the store counts as unavailable until the mount is
     /// corrected.
     async fn check_mount(&self, subject: &str, name: &str) -> Result<(), Fault> {
         let path = format!("sys/internal/ui/mounts/{}", encode_path(&self.mount));

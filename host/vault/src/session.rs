@@ -26,7 +26,7 @@ use crate::options::{SecretText, VaultAuth};
 const LOOK_UP: &str = "auth/token/lookup-self";
 /// The endpoint at which a token renews itself. The policy `default` allows this.
 const RENEW: &str = "auth/token/renew-self";
-/// The minimum wait before a failed renewal is retried.
+/// The minimum wait before the host retries a failed renewal.
 const MIN_WAIT: Duration = Duration::from_millis(500);
 /// The longest lease, in seconds: ten years.
 const MAX_LEASE: u64 = 10 * 365 * 86_400;

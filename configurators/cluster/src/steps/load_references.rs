@@ -56,7 +56,7 @@ fn plan(input: &Input, cluster: &Cluster) -> Result<Output, HandlerError> {
 }
 
 fn reads(cluster: &Cluster) -> Output {
-    // A name is not enough: an earlier Cluster of the same name may have left Components.
+    // Select by uid too, because an earlier Cluster of the same name may have left Components.
     let selector = format!(
         "{INSTANCE}={},{CLUSTER_UID}={}",
         cluster.metadata.name, cluster.metadata.uid

@@ -14,7 +14,7 @@ use crate::signal::Signal;
 /// The default timeout of a step, in seconds.
 const DEFAULT_TIMEOUT: u32 = 600;
 
-/// One step: it acts, waits for its objects to converge, and then checks `readyCondition` and `expectations`.
+/// One step of a test. It performs its action, waits for its objects to converge, and then checks `readyCondition` and `expectations`.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct Step {

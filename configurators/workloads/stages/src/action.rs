@@ -7,7 +7,7 @@ use crate::Result;
 use crate::expression::field;
 use crate::template::Renderer;
 
-/// An entry of `steps`, or `next`.
+/// An entry of `steps`, or the value of `next`.
 #[derive(Clone, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase", deny_unknown_fields)]
 pub struct Step {

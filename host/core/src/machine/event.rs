@@ -33,8 +33,8 @@ pub enum Event {
         /// The result of the entry.
         end: EntryResult,
     },
-    /// An entry that was waiting for objects was dropped, because the object or the module changed after the entry started. The machine
-    /// enters the handler again. An entry that has already sent at-most-once requests continues.
+    /// The host dropped an entry that was waiting for objects, because the object or the module changed after the entry
+    /// started. The machine enters the handler again. An entry that has already sent at-most-once requests continues.
     Superseded {
         /// The token of the [`Entry`](super::action::Entry).
         token: u64,

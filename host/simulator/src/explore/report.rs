@@ -34,7 +34,7 @@ impl FindingKind {
     }
 }
 
-/// A problem, described for the first world in which it occurred.
+/// A problem, described for the first world in which it occurred. A world is one run of the scenario with a set of injected faults.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Finding {
     /// The kind of problem.

@@ -122,7 +122,7 @@ impl World<'_> {
         })
     }
 
-    /// For a machine, returns the watched objects in their current state, without the memento that only the host reads.
+    /// Returns a machine's watched objects in their current state, without the memento that only the host reads.
     async fn machines(&self) -> Result<Vec<Value>, BoxError> {
         let declared = &self.configurator;
         if !self.is_machine() {

@@ -235,7 +235,7 @@ impl Shared {
         Ok(())
     }
 
-    /// Finishes a failed group. This happens immediately if the outcome is certain, and otherwise when the file can be reopened.
+    /// Finishes a failed group. If the outcome is unknown, the store finishes the group only after it reopens the file.
     fn recover(&self, jobs: Vec<Box<dyn Job>>, failure: GroupFailure) {
         let GroupFailure { error, committing } = failure;
         tracing::error!(jobs = jobs.len(), "transactions failed: {error}");

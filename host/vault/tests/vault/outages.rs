@@ -186,7 +186,7 @@ async fn another_node_is_used_when_one_is_unavailable() -> Result<()> {
         ..vault.options(VaultAuth::token(&token))
     })?;
     check_use(&store).await?;
-    // From then on, the node that responded is tried first.
+    // From then on, the store first tries the node that responded.
     assert_eq!(
         sealed
             .seen()

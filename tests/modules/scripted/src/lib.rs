@@ -80,7 +80,7 @@ struct Wait {
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 struct ScriptedRequest {
     name: String,
-    /// In a batch, the name of the object that the request is for.
+    /// The name of the object in a batch that the request is for.
     #[serde(default)]
     of: Option<String>,
     #[serde(default)]
@@ -116,7 +116,7 @@ enum ScriptedOnError {
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 enum ScriptedOperation {
-    /// Applies an object; its type and name are in the body.
+    /// Applies an object. Its type and name are in the body.
     Apply(Value),
     /// Deletes a ConfigMap of the object's namespace.
     DeleteConfigMap(String),

@@ -53,7 +53,7 @@ pub(super) fn perform(
             Ok(()) => is_sending = true,
             Err(Stall::Pending) => {
                 let later = Vec::from_iter(objects.iter().skip(index).map(|o| Selector::of(o)));
-                // Read the other objects in the same round.
+                // Read the other objects in the same call.
                 let _ = context.objects(&later);
                 break;
             }
