@@ -60,7 +60,7 @@ pub async fn show(workspace: &Path, modules: &Path) -> Result<()> {
     plan(&demo, Subject::Deleted(vec![key_of(&orders)])).await?;
     clusters.delete("orders", &DeleteParams::default()).await?;
     demo.until(
-        "the Cluster is gone, and the Backup yearly is left",
+        "the Cluster is gone, and the Backup `yearly` remains",
         || async {
             Ok(clusters.get_opt("orders").await?.is_none()
                 && names(&demo, VERSION, "Backup").await? == "yearly")

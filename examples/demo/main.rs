@@ -215,7 +215,7 @@ impl Demo {
             self.apply(object).await?;
         }
         anstream::println!(
-            "{FAINT}applied {} objects of {}{FAINT:#}",
+            "{FAINT}applied {} objects from {}{FAINT:#}",
             objects.len(),
             file.display()
         );

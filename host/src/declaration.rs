@@ -190,7 +190,7 @@ pub fn check(
     if deletion.detection == DeletionDetection::Finalizer && is_shared {
         return Err(invalid_field(
             "spec.deletion.by",
-            "a finalizer is never placed on Pods, Nodes or Namespaces: use Ledger",
+            "the host never places a finalizer on Pods, Nodes or Namespaces: use Ledger",
         ));
     }
     if spec.concurrency == 0 {

@@ -280,7 +280,7 @@ async fn the_api_refuses_what_the_schema_does_not_allow() -> Result<()> {
     assert!(unknown.contains("spec.pases"), "{unknown}");
     let finalizer = refusal(|object| object["spec"]["deletion"] = json!({"by": "Finalizer"})).await;
     assert!(
-        finalizer.contains("never placed on Pods, Nodes or Namespaces"),
+        finalizer.contains("never places a finalizer on Pods, Nodes or Namespaces"),
         "{finalizer}"
     );
     let no_module = refusal(|object| object["spec"]["module"] = json!({})).await;

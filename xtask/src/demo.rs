@@ -70,7 +70,7 @@ impl Demo {
             .current_dir(&workspace)
             .status()
             .context("cannot run the tests of the demo")?;
-        ensure!(status.success(), "a demo test failed");
+        ensure!(status.success(), "a demo test failed: see the output above");
         println!("\nTry next:");
         println!(
             "  {} run --data-dir demo-data --listen 127.0.0.1:6480 \\\n    --modules {} -f examples/shop/objects.yaml -f configurators/workload-config/configurator.yaml",

@@ -25,7 +25,7 @@ pub fn find_or_install() -> Result<Toolchain> {
     }
     let packages = Toolchain::DEBIAN_PACKAGES.join(" ");
     let instructions = format!(
-        "To build modules, run one of these, then this task again:\n  \
+        "To build modules, run one of these, then run this task again:\n  \
          rustup target add {TARGET}\n  \
          sudo apt-get update && sudo apt-get install --yes {packages}"
     );

@@ -171,7 +171,7 @@ fn errors_name_the_unknown_reference() {
         "clusterDef: store, topology: ring",
         &[],
         expect![[
-            r#"load-references: Invalid: the ClusterDefinition store has no topology "ring""#
+            r#"load-references: Invalid: the ClusterDefinition store has no topology "ring"; add it there, or correct spec.topology"#
         ]],
     );
     check(
@@ -245,7 +245,7 @@ fn a_pattern_must_select_one_sharding_definition() {
 }
 
 #[test]
-fn names_and_counts_are_checked() {
+fn invalid_names_and_counts_are_refused() {
     check(
         "",
         &[],
@@ -299,7 +299,7 @@ fn backup_settings_must_fit_one_default_template() {
         "clusterDef: store, backup: {method: tape}",
         &[],
         expect![[
-            r#"backup-policy: ReferenceMissing: no BackupPolicyTemplate of this Cluster has the method "tape""#
+            r#"backup-policy: ReferenceMissing: no BackupPolicyTemplate of this Cluster has the method "tape"; correct spec.backup.method"#
         ]],
     );
     check(

@@ -117,7 +117,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
             .find(|release| release.service_version == service_version)
             .ok_or_else(|| {
                 HandlerError::retry(format!(
-                    "no ComponentVersion of {name} has the release {service_version}"
+                    "no ComponentVersion of {name} has the release {service_version}; add the release, or set another serviceVersion"
                 ))
             })?;
         for container in definition.runtime.all_containers() {

@@ -68,7 +68,7 @@ impl Spec {
         }
         if self.steps.is_empty() && self.expectations.is_empty() {
             return Err(Conclusion::invalid(
-                "the test has neither steps nor expectations",
+                "the test is empty; add steps or expectations",
             ));
         }
         let mut names = BTreeSet::new();
@@ -99,7 +99,7 @@ impl Spec {
     }
 }
 
-/// The first phase. It ends a test that is invalid or skipped, before anything is written.
+/// The first phase. It ends a test that is invalid or skipped, before the test writes anything.
 #[derive(Default, Serialize, Deserialize)]
 pub struct Pending {}
 

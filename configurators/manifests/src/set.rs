@@ -58,7 +58,7 @@ fn check_names(names: &[String], objects: &[Object]) -> Result<(), HandlerError>
     for (name, object) in names.iter().zip(objects) {
         if let Some(first) = locations.insert(name, &object.location) {
             return Err(HandlerError::fatal(format!(
-                "{name} is defined twice: in {first} and in {}",
+                "{name} is defined twice: in {first} and in {}; remove one definition",
                 object.location
             )));
         }
@@ -76,7 +76,7 @@ fn select(
     let found: BTreeSet<usize> = found.map(|(index, _)| index).collect();
     match found.is_empty() {
         true => Err(HandlerError::fatal(format!(
-            "{} matches none of the objects",
+            "{} matches none of the objects; correct or remove it",
             location()
         ))),
         false => Ok(found),

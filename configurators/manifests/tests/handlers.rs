@@ -282,20 +282,20 @@ fn errors_include_their_location() {
     check(
         &format!("{manifest}\n---\n{manifest}"),
         expect![
-            "ConfigMap a is defined twice: in ConfigMap apps/one, all.yaml, document 1 and in ConfigMap apps/one, all.yaml, document 2"
+            "ConfigMap a is defined twice: in ConfigMap apps/one, all.yaml, document 1 and in ConfigMap apps/one, all.yaml, document 2; remove one definition"
         ],
     );
     let rule = json!({"rules": [{"match": {"kind": "ConfigMap", "name": "b"}}]});
     check_error(
         rule,
         &[config_map_with(manifest)],
-        expect!["rules[0].match matches none of the objects"],
+        expect!["rules[0].match matches none of the objects; correct or remove it"],
     );
     let rule = json!({"rules": [{"match": {"kind": "ConfigMap"}, "dependsOn": [{"kind": "Secret", "name": "b"}]}]});
     check_error(
         rule,
         &[config_map_with(manifest)],
-        expect!["rules[0].dependsOn[0] matches none of the objects"],
+        expect!["rules[0].dependsOn[0] matches none of the objects; correct or remove it"],
     );
     check_error(
         json!({"configMaps": 2}),

@@ -128,22 +128,22 @@ runs:
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: GET https://api.cloud.example.org/account
-      name: question/0
+      name: query/0
     - headers:
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: GET https://api.cloud.example.org/vpcs/vpc-old
-      name: question/1
+      name: query/1
     - headers:
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: GET https://api.cloud.example.org/vpcs/vpc-new
-      name: question/2
+      name: query/2
     - headers:
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: GET https://api.cloud.example.org/instances?vpc=vpc-old
-      name: question/3
+      name: query/3
   ends:
   - succeeded
   objects:
@@ -263,7 +263,7 @@ runs:
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: GET https://api.cloud.example.org/account
-      name: question/0
+      name: query/0
   ends:
   - succeeded
   objects:
@@ -282,7 +282,7 @@ runs:
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: GET https://api.cloud.example.org/instances?vpc=vpc-old
-      name: question/0
+      name: query/0
   ends:
   - succeeded
   objects:
@@ -301,7 +301,7 @@ runs:
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: GET https://api.cloud.example.org/instances?vpc=vpc-old
-      name: question/0
+      name: query/0
   ends:
   - succeeded
   objects:
@@ -320,12 +320,12 @@ runs:
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: GET https://api.cloud.example.org/vpcs/vpc-old
-      name: question/0
+      name: query/0
     - headers:
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: GET https://api.cloud.example.org/vpcs/vpc-new
-      name: question/1
+      name: query/1
   ends:
   - succeeded
   objects:
@@ -344,12 +344,12 @@ runs:
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: GET https://api.cloud.example.org/vpcs/vpc-old
-      name: question/0
+      name: query/0
     - headers:
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: GET https://api.cloud.example.org/vpcs/vpc-new
-      name: question/1
+      name: query/1
   ends:
   - succeeded
   objects:

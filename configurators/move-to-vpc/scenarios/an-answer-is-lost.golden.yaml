@@ -215,22 +215,22 @@ runs:
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: GET https://api.cloud.example.org/account
-      name: question/0
+      name: query/0
     - headers:
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: GET https://api.cloud.example.org/vpcs/vpc-old
-      name: question/1
+      name: query/1
     - headers:
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: GET https://api.cloud.example.org/vpcs/vpc-new
-      name: question/2
+      name: query/2
     - headers:
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: GET https://api.cloud.example.org/instances?vpc=vpc-old
-      name: question/3
+      name: query/3
   ends:
   - succeeded
   objects:
@@ -354,7 +354,7 @@ runs:
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: GET https://api.cloud.example.org/account
-      name: question/0
+      name: query/0
   ends:
   - succeeded
   objects:
@@ -373,7 +373,7 @@ runs:
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: GET https://api.cloud.example.org/instances?vpc=vpc-old
-      name: question/0
+      name: query/0
   ends:
   - succeeded
   objects:
@@ -392,7 +392,7 @@ runs:
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: GET https://api.cloud.example.org/instances?vpc=vpc-old
-      name: question/0
+      name: query/0
   ends:
   - succeeded
   objects:
@@ -411,12 +411,12 @@ runs:
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: GET https://api.cloud.example.org/vpcs/vpc-old
-      name: question/0
+      name: query/0
     - headers:
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: GET https://api.cloud.example.org/vpcs/vpc-new
-      name: question/1
+      name: query/1
   ends:
   - succeeded
   objects:
@@ -435,12 +435,12 @@ runs:
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: GET https://api.cloud.example.org/vpcs/vpc-old
-      name: question/0
+      name: query/0
     - headers:
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: GET https://api.cloud.example.org/vpcs/vpc-new
-      name: question/1
+      name: query/1
   ends:
   - succeeded
   objects:
@@ -542,17 +542,17 @@ runs:
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: GET https://api.cloud.example.org/vpcs/vpc-old
-      name: question/0
+      name: query/0
     - headers:
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: GET https://api.cloud.example.org/vpcs/vpc-new
-      name: question/1
+      name: query/1
     - headers:
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: GET https://api.cloud.example.org/instances?vpc=vpc-old
-      name: question/2
+      name: query/2
   ends:
   - succeeded
   objects:
@@ -1009,7 +1009,7 @@ runs:
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: GET https://api.cloud.example.org/instances?ids=ins-1
-      name: question/0
+      name: query/0
   ends:
   - succeeded
   objects:
@@ -1082,7 +1082,7 @@ runs:
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: GET https://api.cloud.example.org/instances?ids=ins-1
-      name: question/0
+      name: query/0
   ends:
   - succeeded
   objects:

@@ -215,22 +215,22 @@ runs:
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: GET https://api.cloud.example.org/account
-      name: question/0
+      name: query/0
     - headers:
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: GET https://api.cloud.example.org/vpcs/vpc-old
-      name: question/1
+      name: query/1
     - headers:
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: GET https://api.cloud.example.org/vpcs/vpc-new
-      name: question/2
+      name: query/2
     - headers:
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: GET https://api.cloud.example.org/instances?vpc=vpc-old
-      name: question/3
+      name: query/3
   ends:
   - succeeded
   objects:
@@ -357,7 +357,7 @@ runs:
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: GET https://api.cloud.example.org/account
-      name: question/0
+      name: query/0
   ends:
   - succeeded
   objects:
@@ -376,7 +376,7 @@ runs:
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: GET https://api.cloud.example.org/instances?vpc=vpc-old
-      name: question/0
+      name: query/0
   ends:
   - succeeded
   objects:
@@ -395,7 +395,7 @@ runs:
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: GET https://api.cloud.example.org/instances?vpc=vpc-old
-      name: question/0
+      name: query/0
   ends:
   - succeeded
   objects:
@@ -414,12 +414,12 @@ runs:
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: GET https://api.cloud.example.org/vpcs/vpc-old
-      name: question/0
+      name: query/0
     - headers:
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: GET https://api.cloud.example.org/vpcs/vpc-new
-      name: question/1
+      name: query/1
   ends:
   - succeeded
   objects:
@@ -438,12 +438,12 @@ runs:
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: GET https://api.cloud.example.org/vpcs/vpc-old
-      name: question/0
+      name: query/0
     - headers:
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: GET https://api.cloud.example.org/vpcs/vpc-new
-      name: question/1
+      name: query/1
   ends:
   - succeeded
   objects:
@@ -462,12 +462,12 @@ runs:
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: GET https://api.cloud.example.org/instances?vpc=vpc-old
-      name: question/0
+      name: query/0
     - headers:
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: GET https://api.cloud.example.org/vpcs/vpc-new/addresses
-      name: question/1
+      name: query/1
   ends:
   - succeeded
   objects:
@@ -597,17 +597,17 @@ runs:
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: GET https://api.cloud.example.org/vpcs/vpc-old
-      name: question/0
+      name: query/0
     - headers:
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: GET https://api.cloud.example.org/vpcs/vpc-new
-      name: question/1
+      name: query/1
     - headers:
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: GET https://api.cloud.example.org/instances?vpc=vpc-old
-      name: question/2
+      name: query/2
   ends:
   - succeeded
   objects:
@@ -1273,7 +1273,7 @@ runs:
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: GET https://api.cloud.example.org/instances?ids=ins-1
-      name: question/0
+      name: query/0
   ends:
   - succeeded
   objects:

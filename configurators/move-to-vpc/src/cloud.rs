@@ -160,7 +160,7 @@ impl<'a> Cloud<'a> {
         let responses = responses.try_into();
         responses
             .map(QueryOutcome::Ready)
-            .map_err(|_| HandlerError::fatal("responses are missing"))
+            .map_err(|_| HandlerError::fatal("a cloud query has no response; report this bug"))
     }
 
     /// Returns the response to the request with this name, if the previous entry sent it. If the cloud is busy, returns the time to wait
@@ -213,7 +213,7 @@ impl<'a> Cloud<'a> {
 }
 
 fn query_name(number: usize) -> String {
-    format!("question/{number}")
+    format!("query/{number}")
 }
 
 impl<'a> CloudResponse<'a> {

@@ -14,11 +14,11 @@ pub const APPROVED: &str = "approved";
 /// Fails fatally if the object lacks a field.
 pub fn pause(input: &Input) -> Result<Output, HandlerError> {
     let spec = MoveToVpc::of(input)?.spec;
-    let is_confirmed =
+    let is_approved =
         matches!(&input.context.cause, Cause::Signal(signal) if signal.name == APPROVED);
-    if is_confirmed || !spec.manually_confirm {
+    if is_approved || !spec.manually_confirm {
         return Ok(Output::new()
-            .status(json!({"confirmed": is_confirmed}))
+            .status(json!({"confirmed": is_approved}))
             .progress(100, "approved"));
     }
     let wake = Wake {

@@ -64,13 +64,13 @@ fn a_check_fetches_the_key_then_queries_then_evaluates() {
         &second,
         expect![[r#"
         key: secret get cloud-key
-        question/0: http GET https://cloud/account
+        query/0: http GET https://cloud/account
         Outcome::Again(None)
 
     "#]],
     );
     let account =
-        |id: &str| RequestResult::responded("question/0", 200, json!({"appId": id, "uin": "1"}));
+        |id: &str| RequestResult::responded("query/0", 200, json!({"appId": id, "uin": "1"}));
     let third = entry(account::secret_app_id, &second, vec![key(), account("7")]).unwrap();
     assert_eq!(third.outcome, Outcome::Done);
     let error = entry(account::secret_app_id, &second, vec![key(), account("8")]).unwrap_err();
@@ -81,13 +81,13 @@ fn a_check_fetches_the_key_then_queries_then_evaluates() {
 #[test]
 fn a_busy_cloud_is_retried_after_the_requested_delay() {
     let first = account::secret_app_id(&input(json!({})).build()).unwrap();
-    let mut busy = RequestResult::responded("question/0", 429, json!({}));
+    let mut busy = RequestResult::responded("query/0", 429, json!({}));
     let response = busy.http_response.as_mut().unwrap();
     response.headers.push(("retry-after".into(), "7".into()));
     let output = entry(account::secret_app_id, &first, vec![key(), busy]).unwrap();
     assert_eq!(output.outcome, Outcome::Again(Some(7000)));
     assert_eq!(output.requests, first.requests, "only the key is requested");
-    let down = RequestResult::responded("question/0", 503, json!({}));
+    let down = RequestResult::responded("query/0", 503, json!({}));
     let output = entry(account::secret_app_id, &first, vec![key(), down]).unwrap();
     assert_eq!(output.outcome, Outcome::Again(Some(1000)));
 }
@@ -95,7 +95,7 @@ fn a_busy_cloud_is_retried_after_the_requested_delay() {
 #[test]
 fn a_rejected_key_is_fatal() {
     let first = account::secret_app_id(&input(json!({})).build()).unwrap();
-    let refused = RequestResult::responded("question/0", 401, json!({"message": "no such key"}));
+    let refused = RequestResult::responded("query/0", 401, json!({"message": "no such key"}));
     let error = entry(account::secret_app_id, &first, vec![key(), refused]).unwrap_err();
     assert_eq!(
         (error.code.as_deref(), error.fatal),
@@ -131,7 +131,7 @@ fn a_manual_confirmation_waits_for_the_approval_signal() {
 fn vpc(id: &str, subnet: &str, number: usize) -> RequestResult {
     let subnets = json!([{"id": subnet, "cidr": "10.0.0.0/16", "zone": "1"}]);
     let vpc = json!({"id": id, "appId": "7", "region": "north", "subnets": subnets});
-    RequestResult::responded(format!("question/{number}"), 200, vpc)
+    RequestResult::responded(format!("query/{number}"), 200, vpc)
 }
 
 fn instances() -> RequestResult {
@@ -141,7 +141,7 @@ fn instances() -> RequestResult {
         "id": "ins-1", "state": "RUNNING", "vpcId": "vpc-old", "subnetId": "old-a",
         "interfaces": interfaces,
     });
-    RequestResult::responded("question/2", 200, json!({"instances": [instance]}))
+    RequestResult::responded("query/2", 200, json!({"instances": [instance]}))
 }
 
 #[test]

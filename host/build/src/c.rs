@@ -192,7 +192,7 @@ fn compiler(context: &BuildContext<'_>) -> Result<(Command, String), BuildError>
             return Ok((command, version));
         }
     }
-    let venvs = venv::of(folder, context.tools.python_venv.as_deref());
+    let venvs = venv::search_paths(folder, context.tools.python_venv.as_deref());
     let installed = venvs.iter().map(|venv| venv.join("bin/python-zig"));
     let zigs: Vec<PathBuf> = installed
         .chain(["zig", "python-zig"].map(PathBuf::from))

@@ -17,7 +17,7 @@ pub struct Metadata {
 
 /// Reads the metadata of a component.
 #[must_use]
-pub fn of(component: &[u8]) -> Metadata {
+pub fn read(component: &[u8]) -> Metadata {
     let Ok(payload) = Payload::from_binary(component) else {
         return Metadata::default();
     };

@@ -67,7 +67,7 @@ pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, Bu
     let paths = settings
         .paths
         .unwrap_or_else(|| vec![".".to_owned(), "sdk".to_owned()]);
-    let venvs = venv::of(&folder, context.tools.python_venv.as_deref());
+    let venvs = venv::search_paths(&folder, context.tools.python_venv.as_deref());
     let program = program(&venvs)?;
     let compiler = stdout_of(&program, &["--version"], &folder).unwrap_or_default();
     let compiler = compiler.rsplit(' ').next().unwrap_or_default().to_owned();

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 pub(crate) const SEARCH_LOCATIONS: &str = "the `.venv` of the module's folder or a parent folder";
 
 /// Returns the environments to search: those in the folder and its ancestors, then the fallback.
-pub(crate) fn of(folder: &Path, fallback: Option<&Path>) -> Vec<PathBuf> {
+pub(crate) fn search_paths(folder: &Path, fallback: Option<&Path>) -> Vec<PathBuf> {
     let local = folder.ancestors().map(|folder| folder.join(".venv"));
     local
         .filter(|venv| venv.is_dir())
@@ -29,7 +29,7 @@ mod tests {
         }
         let fallback = Path::new("/given");
         assert_eq!(
-            of(&module, Some(fallback))[..],
+            search_paths(&module, Some(fallback))[..],
             [
                 module.join(".venv"),
                 root.path().join(".venv"),

@@ -95,7 +95,7 @@ async fn handle_connection(stream: UnixStream, previewer: &Previewer) -> Result<
     let user = stream.peer_cred()?.uid();
     ensure!(
         user == 0 || user == rustix::process::geteuid().as_raw(),
-        "the user {user} does not own this host"
+        "the user {user} does not own this host; run the command as the host's user"
     );
     let mut frames = framed(stream);
     let AdminRequest {

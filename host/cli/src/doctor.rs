@@ -235,7 +235,7 @@ async fn check_resources(client: &Client) -> Result<String> {
         "the cluster does not serve {}; run `configurator crds | kubectl apply --server-side -f -`",
         missing.join(", ")
     );
-    Ok(format!("all kinds of {GROUP} are installed"))
+    Ok(format!("all {GROUP} CRDs are installed"))
 }
 
 /// Returns the permissions that the user lacks. An empty namespace means the whole cluster.

@@ -22,7 +22,7 @@ pub fn inspect(file: &Path) -> anyhow::Result<ExitCode> {
         version,
         revision,
         built_with,
-    } = metadata::of(&bytes);
+    } = metadata::read(&bytes);
     let fields = [
         ("name   ", name),
         ("version", version),

@@ -165,7 +165,7 @@ fn compare(args: &LoadReplayArgs) -> anyhow::Result<Comparison> {
         comparison.new.runs.push(after);
     }
     if let Some(named) = named.filter(|_| comparison.runs == 0) {
-        bail!("the folder has no runs of {named}");
+        bail!("the folder has no runs of {named}; check --configurator");
     }
     comparison.recorded.estimate(&durations);
     comparison.new.estimate(&durations);

@@ -223,7 +223,8 @@ async fn apply_crd(client: &Client, object: Value) -> anyhow::Result<()> {
     match apply_one(client, &manifest).await {
         Err(error) if live.is_some() && is_forbidden(&error) => {
             tracing::warn!(
-                "the cluster's CustomResourceDefinition for {kind} differs from the output of `configurator crds`, and this host lacks permission to update it"
+                "the cluster's CustomResourceDefinition for {kind} differs from the output of `configurator crds`, and this host lacks \
+                 permission to update it; run `configurator crds | kubectl apply --server-side -f -`"
             );
             Ok(())
         }

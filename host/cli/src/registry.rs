@@ -175,7 +175,7 @@ async fn verify(
 /// Returns the metadata that the registry displays for the module. Fails for an invalid module, which prevents the push.
 fn module_metadata(bytes: &[u8], file: &Path) -> anyhow::Result<ArtifactMetadata> {
     let module = guest::load(&guest::runtime()?, bytes, file)?;
-    let declared = metadata::of(bytes);
+    let declared = metadata::read(bytes);
     Ok(ArtifactMetadata {
         name: declared.name,
         version: declared.version,

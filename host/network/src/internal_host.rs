@@ -163,7 +163,7 @@ fn pattern(text: &str) -> Result<(String, Option<IpAddr>), String> {
     let is_port = |port: &str| port == "*" || port.parse::<u16>().is_ok();
     if !port.is_empty() && !port.strip_prefix(':').is_some_and(is_port) {
         return Err(format!(
-            "{port:?} is not a port: write :NUMBER or :*, and an IPv6 address in brackets"
+            "{port:?} is not a port: write :NUMBER or :*, and put an IPv6 address in brackets"
         ));
     }
     if host.contains('*') {
@@ -266,19 +266,19 @@ mod tests {
         check(
             "[::1",
             expect![[
-                r#""[::1": "::1" is not a port: write :NUMBER or :*, and an IPv6 address in brackets"#
+                r#""[::1": "::1" is not a port: write :NUMBER or :*, and put an IPv6 address in brackets"#
             ]],
         );
         check(
             "::1",
             expect![[
-                r#""::1": "::1" is not a port: write :NUMBER or :*, and an IPv6 address in brackets"#
+                r#""::1": "::1" is not a port: write :NUMBER or :*, and put an IPv6 address in brackets"#
             ]],
         );
         check(
             "a:b",
             expect![[
-                r#""a:b": ":b" is not a port: write :NUMBER or :*, and an IPv6 address in brackets"#
+                r#""a:b": ":b" is not a port: write :NUMBER or :*, and put an IPv6 address in brackets"#
             ]],
         );
         check(

@@ -78,7 +78,7 @@ pub use self::watch::{EventSpec, RelatedSpec, RelationSpec, WatchSpec};
     validation = Rule::new("has(self.chain) != has(self.machine)")
         .message("must have either a chain or a machine"),
     validation = Rule::new("self.deletion.by != 'Finalizer' || !(self.watch.apiVersion == 'v1' && self.watch.kind in ['Pod', 'Node', 'Namespace'])")
-        .message("a finalizer is never placed on Pods, Nodes or Namespaces: use deletion.by: Ledger")
+        .message("the host never places a finalizer on Pods, Nodes or Namespaces: use deletion.by: Ledger")
         .field_path(".deletion.by"),
     validation = Rule::new("!has(self.sets) || !has(self.chain) || !has(self.chain.batch)")
         .message("sets are not valid with batches: a set belongs to one object")

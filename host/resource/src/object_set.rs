@@ -20,7 +20,7 @@ pub const MAX_LISTED_MEMBERS: usize = 100;
     plural = "objectsets",
     shortname = "oset",
     category = "cfgrs",
-    doc = "The inventory of one desired set: the objects that a Configurator has created for one owner. The host writes it; do not edit it.",
+    doc = "The inventory of one desired set: the objects that a Configurator created for one owner. The host writes it. Do not edit it.",
     namespaced,
     status = "ObjectSetStatus",
     label("applyset.kubernetes.io/is-parent-type", "true"),

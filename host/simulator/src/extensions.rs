@@ -43,7 +43,7 @@ impl Sink for ScriptedExtensions {
                 && glob::matches(&response.target, &request.target)
         };
         let response = (self.responses.next(matches))
-            .ok_or_else(|| generic(format!("the scenario has no response for {operation}")))?;
+            .ok_or_else(|| generic(format!("the scenario has no response for {operation}; add one under `extensions`")))?;
         let objects = response.objects.iter().map(Document::of);
         Ok(SinkResponse {
             query_objects: objects

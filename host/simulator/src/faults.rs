@@ -317,7 +317,7 @@ impl Sink for ScriptedHttp {
         };
         let Some(reply) = self.responses.next(matches) else {
             let message = format!(
-                "the scenario has no response for {} {}",
+                "the scenario has no response for {} {}; add one under `http`",
                 request.method, request.url
             );
             return Err(Fault::new(FaultKind::ResourceGeneric, message));

@@ -73,7 +73,7 @@ pub(super) struct FinalState {
 /// The reason why a scenario did not settle.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum SettleError {
-    #[error("it did not settle within {0:?} of virtual time")]
+    #[error("it did not settle within {0:?} of virtual time; check for endless retries, or raise the scenario's `limit`")]
     TimeLimit(Duration),
     #[error("it did not settle within {0} handler calls")]
     CallLimit(usize),

@@ -118,12 +118,13 @@ fn describe(notice: &MachineNotice) -> Option<(bool, &'static str, String)> {
         ),
         MachineNotice::UnknownPhase { phase } => {
             let message = format!(
-                "the object is in the phase {phase:?}, which its Configurator does not declare, so the machine stops"
+                "the object is in the phase {phase:?}, which its Configurator does not declare, so the machine stops; \
+                 add the phase to spec.machine.phases"
             );
             (true, "UnknownPhase", message)
         }
         MachineNotice::PhaseLoop { phase } => {
-            let message = format!("phases without work form a cycle; the object stays in {phase}");
+            let message = format!("phases without work form a cycle, so the object stays in {phase}; correct their transitions");
             (true, "PhaseLoop", message)
         }
     })

@@ -86,7 +86,7 @@ fn errors_name_the_path_of_the_invalid_field() {
     check(
         |object| object["spec"]["deletion"] = json!({"by": "Finalizer"}),
         expect![
-            "spec.deletion.by: a finalizer is never placed on Pods, Nodes or Namespaces: use Ledger"
+            "spec.deletion.by: the host never places a finalizer on Pods, Nodes or Namespaces: use Ledger"
         ],
     );
     check(

@@ -98,7 +98,7 @@ impl Recording {
             .map_err(|error| failed(format!("it is not a recording: {error}")))?;
         if recording.version != VERSION {
             return Err(failed(format!(
-                "it has version {}, but this program reads version {VERSION}",
+                "it has version {}, but this program reads version {VERSION}; use the release that recorded it",
                 recording.version
             )));
         }

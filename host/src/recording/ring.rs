@@ -111,7 +111,7 @@ impl Ring {
             if !(fits && (self.drop_unused_module() || self.drop_oldest())) {
                 let limit = self.max_size;
                 return Err(io::Error::other(format!(
-                    "a file of {size} bytes does not fit within the limit of {limit} bytes"
+                    "a file of {size} bytes does not fit within the limit of {limit} bytes; raise the setting max_recordings_size"
                 )));
             }
         }

@@ -419,7 +419,7 @@ fn parse_address(address: &str) -> Result<Url, VaultError> {
     if url.scheme() == "http" && !is_loopback(url.host_str().unwrap_or_default()) {
         tracing::warn!(
             address = display_address(&url),
-            "the connection to Vault is not encrypted: anyone on the network path can read tokens and secrets"
+            "the connection to Vault is not encrypted: anyone on the network path can read tokens and secrets; use an https address"
         );
     }
     let mut url = url;

@@ -250,7 +250,7 @@ impl VaultSecretStore {
             ("kv", Some("2")) => Ok(()),
             ("kv" | "generic", _) => Err(self.unversioned_mount(subject)),
             (engine, _) => Err(unavailable(format!(
-                "{subject}: the engine that Vault has mounted at {}/ is {engine:?}; a KV engine of version 2 is needed",
+                "{subject}: the engine that Vault has mounted at {}/ is {engine:?}; set `mount` to the path of a KV version 2 engine",
                 self.mount
             ))),
         }

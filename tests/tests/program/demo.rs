@@ -42,7 +42,7 @@ fn the_demo_runs_to_completion() {
     assert!(output.contains(SET_DELETED), "{output}");
     for part in [
         "/spec/replicas: 2 → 3",
-        "✓ the Cluster is gone, and the Backup yearly is left",
+        "✓ the Cluster is gone, and the Backup `yearly` remains",
     ] {
         assert!(output.contains(part), "{output}");
     }

@@ -137,7 +137,7 @@ fn validate_reports_every_error_with_its_location() -> Result<()> {
             "by: Finalizer",
             expect![[r#"
                 ✗ wrong.yaml pod-config
-                  spec.deletion.by: Invalid value: a finalizer is never placed on Pods, Nodes or Namespaces: use deletion.by: Ledger
+                  spec.deletion.by: Invalid value: the host never places a finalizer on Pods, Nodes or Namespaces: use deletion.by: Ledger
             "#]],
         ),
     ];
@@ -174,7 +174,7 @@ fn validate_reports_every_error_with_its_location() -> Result<()> {
     expect![[r#"
         ✓ pod-config.yaml pod-config
         ✗ wrong.yaml pod-config
-          spec.deletion.by: Invalid value: a finalizer is never placed on Pods, Nodes or Namespaces: use deletion.by: Ledger
+          spec.deletion.by: Invalid value: the host never places a finalizer on Pods, Nodes or Namespaces: use deletion.by: Ledger
     "#]].assert_eq(&both.fails()?);
     expect![[r#"
         error: these files contain no Configurator, ConfiguratorPolicy or test

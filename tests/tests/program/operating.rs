@@ -280,7 +280,7 @@ fn doctor_explains_how_to_fix_each_problem() -> Result<()> {
         ✓ cache: 0 compiled modules
         ✓ cluster: Kubernetes v1.33.0+configurator
         ✓ clock: within 10 s of the API server
-        ✓ resources: all kinds of configurator.dev are installed
+        ✓ resources: all configurator.dev CRDs are installed
         ✓ permissions: you can manage Configurators in the namespace "default"
         ✓ cluster permissions: you can manage ClusterConfigurators
         ✓ Pod permissions: you can read logs and fetch recordings in the namespace "configurator"

@@ -152,7 +152,7 @@ async fn a_redirect_target_is_checked_like_the_registry() {
             plain_http: vec![address.clone()],
             ..plain_http_options(&[address, other])
         },
-        expect!["the registry names a server that does not use TLS, which the operator does not permit (setting registries.plain_http); the host's log names it"],
+        expect!["the registry names a server that does not use TLS, which the operator does not permit (setting registries.plain_http); see the host's log for the server's name"],
     )
     .await;
     check_redirect(
@@ -170,7 +170,7 @@ async fn a_redirect_target_is_checked_like_the_registry() {
     check_redirect(
         |_| "file:///etc/passwd".to_owned(),
         |address, _| plain_http_options(&[address]),
-        expect!["the registry names a server that does not use TLS, which the operator does not permit (setting registries.plain_http); the host's log names it"],
+        expect!["the registry names a server that does not use TLS, which the operator does not permit (setting registries.plain_http); see the host's log for the server's name"],
     )
     .await;
     check_redirect(
@@ -245,7 +245,7 @@ async fn a_login_is_never_sent_without_tls_unless_the_operator_permits_it() {
             ..reachable.clone()
         };
         let outcome = pull(&address, login.clone(), &options).await;
-        expect!["the registry names a server that does not use TLS, which the operator does not permit (setting registries.plain_http); the host's log names it"].assert_eq(&outcome);
+        expect!["the registry names a server that does not use TLS, which the operator does not permit (setting registries.plain_http); see the host's log for the server's name"].assert_eq(&outcome);
         assert_eq!(request_count.load(Ordering::Relaxed), 0);
     }
     for login in [Login::anonymous(), basic_login(), identity_login(&address)] {

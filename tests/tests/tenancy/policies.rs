@@ -265,7 +265,7 @@ async fn check_quotas(servers: Servers) -> Result<()> {
     world.settled(&["team-a/younger"]).await?;
     until_created_later(&world).await?;
     world.apply(&named("youngest")).await?;
-    check_named(&world, "youngest", "QuotaExceeded", expect!["QuotaExceeded: the quota of watched objects in the namespace is 5. Older Configurators leave room for 2, and spec.watch selects more objects than that"]).await?;
+    check_named(&world, "youngest", "QuotaExceeded", expect!["QuotaExceeded: the quota of watched objects in the namespace is 5. Older Configurators leave room for 2, and spec.watch selects more objects than that; select fewer objects, or ask a cluster administrator for a higher quota"]).await?;
     let maps = world.objects("v1", "ConfigMap", "team-a").await?;
     maps.delete("one", &DeleteParams::default()).await?;
     until_message_of(&world, "youngest", "Running").await?;

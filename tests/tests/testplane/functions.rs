@@ -133,7 +133,7 @@ async fn workload_functions_pass_only_after_the_controllers_have_run() {
             false StatefulSetReady: StatefulSet s: its controller has not seen this generation
             false DaemonSetReady: DaemonSet ds: its controller has not seen this generation
             false JobComplete: Job j: 0 of 1 Pods have succeeded
-            false PodReady: Pod p: it is not ready in the phase "Pending"
+            false PodReady: Pod p: it is not ready; its phase is "Pending"
             false PodComplete: Pod p: the phase is "Pending"
             false NoRestarts: Pod p: no container has started
             true ServiceReady: Service s: it has an address

@@ -189,7 +189,7 @@ steps: [{name: a}]
     check(
         spec,
         expect![[r#"
-            Failed Error InvalidSpec after 0 s: a: the step neither does nor checks anything
+            Failed Error InvalidSpec after 0 s: a: the step is empty; add an action, a wait or an expectation
         "#]],
     )
     .await;
@@ -199,7 +199,7 @@ steps: []
     check(
         spec,
         expect![[r#"
-            Failed Error InvalidSpec after 0 s: the test has neither steps nor expectations
+            Failed Error InvalidSpec after 0 s: the test is empty; add steps or expectations
         "#]],
     )
     .await;

@@ -16,7 +16,7 @@ type Template = Object<BackupPolicyTemplate>;
 /// Cluster overrides the template.
 ///
 /// # Errors
-/// Fails if the Cluster cannot be parsed. The outcome is `failed` when templates conflict, or `spec.backup` matches no template.
+/// Fails if the Cluster is malformed. The outcome is `failed` when templates conflict, or `spec.backup` matches no template.
 pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     run_and_report(input, plan)
 }
@@ -33,7 +33,7 @@ fn plan(input: &Input, cluster: &Cluster) -> Result<Output, HandlerError> {
             any_matches(&template.spec.component_defs, &group.spec.component_def)
         };
         let matching: Vec<&Template> = templates.iter().filter(fits).collect();
-        let Some(default) = default_of(&matching, group)? else {
+        let Some(default) = default_template(&matching, group)? else {
             continue;
         };
         set = set.with_entries(
@@ -54,14 +54,14 @@ fn plan(input: &Input, cluster: &Cluster) -> Result<Output, HandlerError> {
     }
     match unmatched_backup {
         Some(backup) => Err(missing(format!(
-            "no BackupPolicyTemplate of this Cluster has the method {:?}",
+            "no BackupPolicyTemplate of this Cluster has the method {:?}; correct spec.backup.method",
             backup.method
         ))),
         None => Ok(Output::new().desired(set)),
     }
 }
 
-fn default_of<'a>(
+fn default_template<'a>(
     matching: &[&'a Template],
     group: &Group,
 ) -> Result<Option<&'a Template>, HandlerError> {

@@ -21,7 +21,7 @@ const TOPOLOGY: &str = "clusters.configurator.dev/topology";
 /// Reads the definitions and the Components in one round, and passes them to the later steps.
 ///
 /// # Errors
-/// Fails if the Cluster cannot be parsed. The outcome is `failed` when the ClusterDefinition is missing or unavailable, or lacks the
+/// Fails if the Cluster is malformed. The outcome is `failed` when the ClusterDefinition is missing or unavailable, or lacks the
 /// topology.
 pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     run_and_report(input, plan)
@@ -29,7 +29,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
 
 fn plan(input: &Input, cluster: &Cluster) -> Result<Output, HandlerError> {
     if is_first_call(input) {
-        return Ok(reads(cluster));
+        return Ok(read_requests(cluster));
     }
     let definition = cluster.spec.cluster_def.as_deref();
     let definitions = Definitions {
@@ -55,7 +55,7 @@ fn plan(input: &Input, cluster: &Cluster) -> Result<Output, HandlerError> {
         .pass(EXISTING, &existing)
 }
 
-fn reads(cluster: &Cluster) -> Output {
+fn read_requests(cluster: &Cluster) -> Output {
     // Select by uid too, because an earlier Cluster of the same name may have left Components.
     let selector = format!(
         "{INSTANCE}={},{CLUSTER_UID}={}",
@@ -89,7 +89,7 @@ fn topology(input: &Input, cluster: &Cluster, name: &str) -> Result<Topology, Ha
             .find(|topology| topology.name == *chosen)
             .ok_or_else(|| {
                 invalid(format!(
-                    "the ClusterDefinition {name} has no topology {chosen:?}"
+                    "the ClusterDefinition {name} has no topology {chosen:?}; add it there, or correct spec.topology"
                 ))
             }),
         None => topologies.find(|topology| topology.default).ok_or_else(|| {

@@ -17,8 +17,8 @@ const MAX_SHARDS: u32 = 256;
 /// Passes on one group for each component and sharding.
 ///
 /// # Errors
-/// Fails if the Cluster cannot be parsed. The outcome is `failed` when a definition is missing or unavailable, names collide, or a limit is
-/// exceeded.
+/// Fails if the Cluster is malformed. The outcome is `failed` when a definition is missing or unavailable, names collide, or the Cluster
+/// exceeds a limit.
 pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     run_and_report(input, plan)
 }
@@ -83,7 +83,7 @@ impl Resolver<'_> {
         &self,
         NamedComponent { name, spec }: NamedComponent,
     ) -> Result<Group, HandlerError> {
-        let components = vec![self.planned(&name)];
+        let components = vec![self.planned_component(&name)];
         self.resolve(Group {
             name,
             spec,
@@ -92,7 +92,7 @@ impl Resolver<'_> {
         })
     }
 
-    /// Expands a sharding into its shards. They are numbered, so that scaling in removes the newest ones.
+    /// Expands a sharding into its shards. The shards have sequential numbers, so that scaling in removes the newest ones.
     fn sharding(&self, sharding: Sharding) -> Result<Group, HandlerError> {
         let Sharding {
             name,
@@ -107,7 +107,7 @@ impl Resolver<'_> {
         if spec.component_def.is_empty() {
             spec.component_def = definition.component_def;
         }
-        let shard = |index: u32| self.planned(&format!("{name}-{index}"));
+        let shard = |index: u32| self.planned_component(&format!("{name}-{index}"));
         // If the Cluster sets no shard count, the existing shards stay, even after the definition lowers its minimum.
         let minimum = definition.shards_limit.map_or(1, |limit| limit.min);
         let last_existing =
@@ -128,7 +128,7 @@ impl Resolver<'_> {
         })
     }
 
-    fn planned(&self, suffix: &str) -> PlannedComponent {
+    fn planned_component(&self, suffix: &str) -> PlannedComponent {
         PlannedComponent {
             name: self.cluster.child(suffix),
             ..PlannedComponent::default()
@@ -204,10 +204,10 @@ fn check_names(groups: &[Group]) -> Result<(), HandlerError> {
         .map(|one| &one.name);
     if let Some(name) = components.clone().find(|name| name.len() > MAX_NAME) {
         return Err(invalid(format!(
-            "the name {name} is longer than {MAX_NAME} characters"
+            "the name {name} is longer than {MAX_NAME} characters; shorten the name of the Cluster, component or sharding"
         )));
     }
-    match duplicate(groups.iter().map(|group| &group.name)).or(duplicate(components)) {
+    match find_duplicate(groups.iter().map(|group| &group.name)).or(find_duplicate(components)) {
         Some(name) => Err(invalid(format!(
             "the name {name} is used twice; rename a component or a sharding"
         ))),
@@ -215,7 +215,7 @@ fn check_names(groups: &[Group]) -> Result<(), HandlerError> {
     }
 }
 
-fn duplicate<'a>(mut names: impl Iterator<Item = &'a String>) -> Option<&'a String> {
+fn find_duplicate<'a>(mut names: impl Iterator<Item = &'a String>) -> Option<&'a String> {
     let mut seen = BTreeSet::new();
     names.find(|name| !seen.insert(*name))
 }

@@ -101,7 +101,7 @@ impl Step {
             has_manifest || self.http.is_some() || self.signal.is_some() || self.fault.is_some();
         let is_idle = self.wait_seconds == 0 && self.outputs.is_empty();
         if !acts && is_idle && self.ready_condition.is_empty() && self.expectations.is_empty() {
-            return Err("the step neither does nor checks anything".to_owned());
+            return Err("the step is empty; add an action, a wait or an expectation".to_owned());
         }
         let holds = [&self.ready_condition, &self.expectations].map(|one| one.holds_seconds);
         let waits = holds

@@ -94,7 +94,7 @@ impl Target {
         let all = Self::all(client, Some(name), "").await?;
         all.into_iter()
             .next()
-            .with_context(|| format!("there is no Configurator {name:?}"))
+            .with_context(|| format!("there is no Configurator {name:?}; `configurator get -A` lists the Configurators"))
     }
 
     /// Parses an object reference of the form `NAMESPACE/NAME` or `NAME`. The namespace defaults to the Configurator's, then the client's.

@@ -59,7 +59,7 @@ pub fn unpack(input: impl Read, folder: &Path) -> Result<usize> {
         create_folder(path.parent().unwrap_or(folder)).with_context(failure)?;
         let mut file = NamedTempFile::new_in(folder).with_context(failure)?;
         let size = io::copy(&mut entry, &mut file).with_context(failure)?;
-        ensure!(size == entry.size(), "the archive ends inside {name:?}");
+        ensure!(size == entry.size(), "the archive is truncated inside {name:?}; fetch the recordings again");
         file.persist(&path).with_context(failure)?;
         recordings += usize::from(
             name.extension()
@@ -67,7 +67,7 @@ pub fn unpack(input: impl Read, folder: &Path) -> Result<usize> {
         );
         has_index = name == Path::new(INDEX);
     }
-    ensure!(has_index, "the archive is incomplete");
+    ensure!(has_index, "the archive has no index; fetch the recordings again");
     Ok(recordings)
 }
 
@@ -127,13 +127,13 @@ mod tests {
             "a",
             EntryType::Regular,
             513,
-            expect![[r#"the archive ends inside "a"; 0 left"#]],
+            expect![[r#"the archive is truncated inside "a"; fetch the recordings again; 0 left"#]],
         );
         check(
             "a",
             EntryType::Regular,
             1024,
-            expect!["the archive is incomplete; 1 left"],
+            expect!["the archive has no index; fetch the recordings again; 1 left"],
         );
     }
 }

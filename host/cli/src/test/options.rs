@@ -131,6 +131,6 @@ impl Options {
 fn pair(text: &str) -> Result<(String, String), &'static str> {
     let (key, value) = text
         .split_once('=')
-        .ok_or("expected two parts with = between them")?;
+        .ok_or("expected a name and a value, separated by `=`")?;
     Ok((key.to_owned(), value.to_owned()))
 }

@@ -448,7 +448,7 @@ fn step(
     };
     if present.is_terminating {
         return Step::Waiting(format!(
-            "{} is being deleted; it is created again when it is gone",
+            "{} is being deleted; the host creates it again when it is gone",
             entry.key
         ));
     }

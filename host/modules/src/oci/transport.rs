@@ -244,7 +244,8 @@ impl Transport {
                 "refused to connect to a server that a registry names, since it does not use TLS; the setting registries.plain_http can permit it"
             );
             return Err(RegistryError::NotPermitted(
-                "the registry names a server that does not use TLS, which the operator does not permit (setting registries.plain_http); the host's log names it"
+                "the registry names a server that does not use TLS, which the operator does not permit (setting registries.plain_http); \
+                 see the host's log for the server's name"
                     .to_owned(),
             ));
         }

@@ -89,7 +89,7 @@ pub(super) async fn load(
     if recorder.is_none() && configurator.record == Some(true) {
         tracing::warn!(
             configurator = %key,
-            "the Configurator's runs are not recorded: this host has no folder for recordings"
+            "the Configurator's runs are not recorded: this host has no folder for recordings; start it with --data-dir or --record"
         );
     }
     let loader = ModuleLoader {

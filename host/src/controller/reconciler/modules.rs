@@ -139,7 +139,7 @@ fn check_digest(declared: DeclaredModule<'_>, digest: &Digest) -> Result<(), Ref
     match &declared.spec.digest {
         Some(pinned) if *pinned != digest.to_string() => {
             let message = format!(
-                "{}.digest is {pinned}, but the module has {digest}",
+                "{}.digest is {pinned}, but the module has {digest}; update the digest, or restore the pinned module",
                 declared.path()
             );
             Err(Refusal::temporary("DigestMismatch", message))

@@ -77,7 +77,8 @@ pub(super) async fn check_objects(
             return Err(Refusal::denied(
                 QUOTA_EXCEEDED,
                 format!(
-                    "the quota of watched objects in the namespace is {quota}. Older Configurators leave room for {remaining}, and spec.watch selects more objects than that"
+                    "the quota of watched objects in the namespace is {quota}. Older Configurators leave room for {remaining}, and \
+                     spec.watch selects more objects than that; select fewer objects, or ask a cluster administrator for a higher quota"
                 ),
             ));
         }

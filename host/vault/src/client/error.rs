@@ -29,7 +29,7 @@ pub enum VaultError {
         path: String,
     },
     /// The namespace is not a valid header value.
-    #[error("vault: the namespace {0:?} cannot be sent in a header")]
+    #[error("vault: the namespace {0:?} cannot be sent in a header; remove its control characters")]
     Namespace(String),
     /// The credential is missing, or is set both directly and as a file.
     #[error("vault: set either `{setting}` or `{setting}_file`")]

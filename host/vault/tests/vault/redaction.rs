@@ -38,7 +38,7 @@ async fn secrets_are_never_revealed() -> Result<()> {
     // Set the subscriber globally, because the first thread to reach a call site decides whether it is logged.
     tracing::subscriber::set_global_default(subscriber)?;
 
-    let vault = Tenant::on_shared("silence").await?;
+    let vault = Tenant::on_shared("redaction").await?;
     let (role_id, secret_id) = vault.approle(json!({"token_ttl": "2s"})).await?;
     let options = vault.options(VaultAuth::approle(&role_id, &secret_id));
     let mut actual = format!("{options:?}");

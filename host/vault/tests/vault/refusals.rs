@@ -111,10 +111,10 @@ async fn an_unusable_login_or_mount_is_reported() -> Result<()> {
         secret/within, root: SecretstoreUnavailable: get secret "read": Vault has nothing mounted at secret/within/: mount a KV engine of version 2 there with `vault secrets enable -path=secret/within kv-v2`, or correct the setting `mount`
         secret/within, root: SecretstoreUnavailable: create secret "read": Vault has nothing mounted at secret/within/: mount a KV engine of version 2 there with `vault secrets enable -path=secret/within kv-v2`, or correct the setting `mount`
         secret/within, root: SecretstoreUnavailable: get secret "other": Vault has nothing mounted at secret/within/: mount a KV engine of version 2 there with `vault secrets enable -path=secret/within kv-v2`, or correct the setting `mount`
-        cubbyhole, root: SecretstoreUnavailable: the secret store: the engine that Vault has mounted at cubbyhole/ is "cubbyhole"; a KV engine of version 2 is needed
-        cubbyhole, root: SecretstoreUnavailable: get secret "read": the engine that Vault has mounted at cubbyhole/ is "cubbyhole"; a KV engine of version 2 is needed
-        cubbyhole, root: SecretstoreUnavailable: create secret "read": the engine that Vault has mounted at cubbyhole/ is "cubbyhole"; a KV engine of version 2 is needed
-        cubbyhole, root: SecretstoreUnavailable: get secret "other": the engine that Vault has mounted at cubbyhole/ is "cubbyhole"; a KV engine of version 2 is needed
+        cubbyhole, root: SecretstoreUnavailable: the secret store: the engine that Vault has mounted at cubbyhole/ is "cubbyhole"; set `mount` to the path of a KV version 2 engine
+        cubbyhole, root: SecretstoreUnavailable: get secret "read": the engine that Vault has mounted at cubbyhole/ is "cubbyhole"; set `mount` to the path of a KV version 2 engine
+        cubbyhole, root: SecretstoreUnavailable: create secret "read": the engine that Vault has mounted at cubbyhole/ is "cubbyhole"; set `mount` to the path of a KV version 2 engine
+        cubbyhole, root: SecretstoreUnavailable: get secret "other": the engine that Vault has mounted at cubbyhole/ is "cubbyhole"; set `mount` to the path of a KV version 2 engine
     "#]].assert_eq(&actual);
     // Nothing was written to the version 1 mount.
     let (status, _) = vault
@@ -177,7 +177,7 @@ async fn invalid_options_are_refused_and_nothing_is_sent() -> Result<()> {
     );
     check(
         &|options| options.namespace = Some("\n".into()),
-        expect![[r#"vault: the namespace "\n" cannot be sent in a header"#]],
+        expect![[r#"vault: the namespace "\n" cannot be sent in a header; remove its control characters"#]],
     );
     check(
         &|options| options.timeout_seconds = 0,

@@ -24,7 +24,7 @@ pub(crate) enum WorkloadFunction {
 }
 
 impl WorkloadFunction {
-    /// Returns the kind that the function looks at.
+    /// Returns the kind that the function checks.
     pub(super) const fn kind(&self) -> &'static str {
         match self {
             Self::DeploymentAvailable {} | Self::DeploymentReady {} => "Deployment",
@@ -51,25 +51,25 @@ impl WorkloadFunction {
             }
             Self::DeploymentReady {} => {
                 let fields = ["replicas", "updatedReplicas", "availableReplicas"];
-                rollout(object, replicas, &fields)
+                check_rollout(object, replicas, &fields)
             }
             Self::StatefulSetReady {} => {
                 let partition = integer(object, "/spec/updateStrategy/rollingUpdate/partition");
                 match partition.unwrap_or(0) {
-                    0 => rollout(object, replicas, &["readyReplicas", "updatedReplicas"]),
-                    _ => rollout(object, replicas, &["readyReplicas"]),
+                    0 => check_rollout(object, replicas, &["readyReplicas", "updatedReplicas"]),
+                    _ => check_rollout(object, replicas, &["readyReplicas"]),
                 }
             }
             Self::DaemonSetReady {} => {
                 let fields = ["numberReady", "updatedNumberScheduled"];
-                rollout(object, count("desiredNumberScheduled"), &fields)
+                check_rollout(object, count("desiredNumberScheduled"), &fields)
             }
             Self::PodReady {} if matches!(phase, "Succeeded" | "Failed") => {
                 in_phase(State::Impossible)
             }
             Self::PodReady {} if is_ready_pod(object) => in_phase(State::Passed),
             Self::PodReady {} => {
-                Finding::of(false, format!("it is not ready in the phase {phase:?}"))
+                Finding::of(false, format!("it is not ready; its phase is {phase:?}"))
             }
             Self::PodComplete {} => in_phase(match phase {
                 "Succeeded" => State::Passed,
@@ -77,7 +77,7 @@ impl WorkloadFunction {
                 _ => State::Unmet,
             }),
             Self::NoRestarts {} => restarts(object),
-            Self::JobComplete {} => job(object),
+            Self::JobComplete {} => check_job(object),
             Self::ServiceReady {} => {
                 let has = |field| !text(object, field).is_empty();
                 match has("/spec/clusterIP") || has("/spec/externalName") {
@@ -102,7 +102,7 @@ pub(super) fn is_ready_pod(object: &Value) -> bool {
 }
 
 /// Passes if the controller has seen this generation, and each counter of the status equals `desired`.
-fn rollout(object: &Value, desired: i64, fields: &[&str]) -> Finding {
+fn check_rollout(object: &Value, desired: i64, fields: &[&str]) -> Finding {
     if integer(object, "/status/observedGeneration") < integer(object, "/metadata/generation") {
         return Finding::of(false, "its controller has not seen this generation");
     }
@@ -134,7 +134,7 @@ fn restarts(pod: &Value) -> Finding {
     Finding::new(state, format!("its containers restarted {restarts} times")).with_actual(restarts)
 }
 
-fn job(job: &Value) -> Finding {
+fn check_job(job: &Value) -> Finding {
     if let Some(failed) = condition_of(job, "Failed").filter(|_| is_true(job, "Failed")) {
         let message = format!("it has failed: {}", text(failed, "/reason"));
         return Finding::new(State::Impossible, message);

@@ -127,7 +127,7 @@ fn a_member_that_is_being_deleted_is_created_again_when_it_is_gone() {
         server.run(&graph),
         expect![[r#"
             progressing
-              a: waiting: ConfigMap shop/a is being deleted; it is created again when it is gone
+              a: waiting: ConfigMap shop/a is being deleted; the host creates it again when it is gone
         "#]],
     );
     server.objects.clear();
