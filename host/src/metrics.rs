@@ -161,7 +161,8 @@ impl Metrics {
         );
         registry.register(
             "requests",
-            "Requests sent to a sink, including each attempt of a declarative request. The outcome is `ok` or the kind of fault. Excludes the requests of an output that is refused as a whole",
+            "Requests sent to a sink, including each attempt of a declarative request. The outcome is `ok` or the kind of fault. \
+             Excludes the requests of an output that the host refuses as a whole",
             metrics.requests.clone(),
         );
         registry.register(
@@ -186,17 +187,18 @@ impl Metrics {
         );
         registry.register(
             "steps",
-            "Executions of leaves, by outcome: `done`, `retried` (after a failure), `failed` (permanently), `unknown`",
+            "Executions of leaves (a machine's handlers and pipelines), by outcome: `done`, `retried` (after a failure), \
+             `failed` (permanently), `unknown`",
             metrics.steps.clone(),
         );
         registry.register(
             "events_dropped",
-            "Events dropped because the queue was full",
+            "Events that the host dropped because the queue was full",
             metrics.events_dropped.clone(),
         );
         registry.register(
             "recordings_dropped",
-            "Recordings that were removed or not written because of their limits",
+            "Recordings that the host removed or did not write because of the recording limits",
             metrics.recordings_dropped.clone(),
         );
         registry.register(
@@ -206,7 +208,7 @@ impl Metrics {
         );
         registry.register(
             "declarative_refused",
-            "Declarative requests refused because too many were pending",
+            "Declarative requests that the host refused because too many were pending",
             metrics.declarative_refused.clone(),
         );
         registry.register(

@@ -49,17 +49,17 @@ impl Collector for Budgets {
             ),
             (
                 "background_waiting",
-                "Background jobs that wait to be scheduled. The setting `background_work` limits how many run.",
+                "Background jobs that wait for CPU time. The setting `background_work` limits how many run.",
                 waiting(self.background.waiting()),
             ),
             (
                 "long_calls_waiting",
-                "Long calls that wait to be scheduled.",
+                "Long calls that wait for CPU time. A call is long once it has used more than 10 ms of CPU time.",
                 waiting(self.guest.waiting_long_calls()),
             ),
             (
                 "compilations_waiting",
-                "Modules that wait to be compiled.",
+                "Modules that wait for compilation.",
                 waiting(self.guest.waiting_compilations()),
             ),
         ];
