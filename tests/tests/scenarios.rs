@@ -254,7 +254,7 @@ fn an_unplayable_scenario_reports_the_reason() {
     );
     check(
         |text| text + "limit: 5s\nsteps: [{wait: 10s}]\n",
-        expect!["FOLDER/small.yaml: it did not settle within 5s of virtual time; check for endless retries, or raise the scenario's `limit`"],
+        expect!["FOLDER/small.yaml: the scenario did not settle within 5s of virtual time; check for endless retries, or raise `limit`"],
     );
 }
 
@@ -368,7 +368,7 @@ limit: 40s
     play("{matchLabels: {never: set}}")?;
     let error = play("{}").unwrap_err().to_string();
     assert!(
-        error.ends_with("it did not settle within 40s of virtual time; check for endless retries, or raise the scenario's `limit`"),
+        error.ends_with("the scenario did not settle within 40s of virtual time; check for endless retries, or raise `limit`"),
         "{error}"
     );
     Ok(())

@@ -73,9 +73,9 @@ pub(super) struct FinalState {
 /// The reason why a scenario did not settle.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum SettleError {
-    #[error("it did not settle within {0:?} of virtual time; check for endless retries, or raise the scenario's `limit`")]
+    #[error("the scenario did not settle within {0:?} of virtual time; check for endless retries, or raise `limit`")]
     TimeLimit(Duration),
-    #[error("it did not settle within {0} handler calls")]
+    #[error("the scenario did not settle within {0} handler calls")]
     CallLimit(usize),
     #[error("NoProgress: {0}; let the handler wait, or raise maxCallsPerInstant")]
     NoProgress(String),
