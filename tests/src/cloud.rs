@@ -105,10 +105,10 @@ impl Cloud {
     }
 
     /// Like [`start`](Self::start), but calls `hook` twice per request: with `true` before the request takes effect, and with `false`
-    /// afterward. If `hook` returns false, the connection is aborted.
+    /// afterward. If `hook` returns false, the cloud aborts the connection.
     ///
     /// # Errors
-    /// Same as [`start`](Self::start).
+    /// Fails in the same cases as [`start`](Self::start).
     pub async fn start_with_hook(
         instances: usize,
         options: CloudOptions,

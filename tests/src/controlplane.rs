@@ -24,7 +24,7 @@ use crate::world::Servers;
 /// The response timeout for an etcd member.
 pub const RESPONSE_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// The servers of a test. They stop, and their files are deleted, when the last clone is dropped or this process is killed.
+/// The servers of a test. They stop and delete their files when the last clone is dropped or this process is killed.
 #[derive(Clone)]
 pub struct ControlPlane {
     info: Arc<ConnectionInfo>,
@@ -35,7 +35,7 @@ pub struct ControlPlane {
 struct Pipe {
     commands: ChildStdin,
     responses: Lines<BufReader<ChildStdout>>,
-    /// The child process, which is kept so that it is reaped.
+    /// The child process. Keeping the handle ensures that the process is reaped.
     _child: Child,
 }
 
@@ -46,7 +46,7 @@ pub struct ControlPlaneOptions {
     pub stores: u8,
     /// True if the secret store has a second node.
     pub standby: bool,
-    /// True if KWOK runs, so that Pods become ready.
+    /// True if KWOK (Kubernetes WithOut Kubelet) runs, so that Pods become ready.
     pub kwok: bool,
     /// True if the API writes an audit log.
     pub audit: bool,
@@ -66,7 +66,7 @@ impl Default for ControlPlaneOptions {
 /// The connection details of the servers. Certificate and key paths refer to PEM files.
 #[derive(Debug, Clone, Deserialize)]
 pub struct ConnectionInfo {
-    /// The folder with all files. It is deleted at the end.
+    /// The folder with all files. The control plane deletes it when it stops.
     pub dir: PathBuf,
     /// The CA of all certificates.
     pub ca: PathBuf,
@@ -296,7 +296,7 @@ impl ControlPlane {
     /// Returns the servers that the tests of a process share. Tests must not disrupt these servers, and cannot send commands to them.
     ///
     /// # Errors
-    /// Same as [`start`](Self::start).
+    /// Fails in the same cases as [`start`](Self::start).
     pub async fn shared() -> Result<ConnectionInfo> {
         static SHARED: OnceCell<ConnectionInfo> = OnceCell::const_new();
         let info = SHARED.get_or_try_init(|| async {

@@ -1,5 +1,5 @@
-//! Points at which a host is killed: before a request arrives, and after it takes effect but before the response arrives. Each point kills
-//! only one host, so each host gets further than the previous one.
+//! Points at which a test kills a host: before a request arrives, and after it takes effect but before the response arrives. Each point
+//! kills only one host, so each host gets further than the previous one.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::process::Child;
@@ -30,12 +30,12 @@ struct Shared {
     host: Option<Child>,
     /// The number of times the current host has passed each point.
     passed: BTreeMap<(String, KillTiming), usize>,
-    /// The points at which hosts were killed.
+    /// The points that have killed a host.
     killed: BTreeSet<(String, KillTiming, usize)>,
     effects: BTreeMap<String, usize>,
 }
 
-/// The moment at which a host is killed.
+/// The moment at which a test kills a host.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum KillTiming {
     /// The request has not arrived.
@@ -46,11 +46,11 @@ pub enum KillTiming {
 
 /// A request to an API.
 pub struct ApiRequest<'a> {
-    /// Its method.
+    /// The HTTP method.
     pub method: &'a Method,
-    /// Its path, without the query.
+    /// The path, without the query.
     pub path: &'a str,
-    /// Its body.
+    /// The body.
     pub body: &'a Bytes,
 }
 
@@ -91,7 +91,7 @@ impl CrashPoints {
         self.shared().effects.clone()
     }
 
-    /// Records that the host has reached a crash point. Kills the host unless an earlier host was killed there.
+    /// Records that the host has reached a crash point. Kills the host unless this point has killed an earlier host.
     ///
     /// # Errors
     /// Fails if this call killed the host. The caller must then send no response.

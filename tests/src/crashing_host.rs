@@ -1,4 +1,4 @@
-//! A `configurator` process that is killed and restarted while its API keeps running.
+//! A `configurator` process that a test kills and restarts while its API keeps running.
 
 use std::path::PathBuf;
 
@@ -16,7 +16,7 @@ use crate::world::{apply, until};
 
 /// A sequence of hosts that use the same data folder. They have exclusive use of the API.
 pub struct CrashingHost {
-    /// The points at which the hosts are killed.
+    /// The points at which the test kills the hosts.
     pub points: CrashPoints,
     /// An API client that bypasses the crash points.
     pub client: Client,

@@ -76,7 +76,7 @@ pub fn shared_data(name: &str) -> Option<PathBuf> {
     if file.exists() {
         return Some(file);
     }
-    // Unlike `eprintln!`, a direct write is shown for a test that passes.
+    // Unlike `eprintln!`, a direct write appears in the output of a test that passes.
     let _ = writeln!(
         std::io::stderr(),
         "SKIPPED: a test needs {}, which is missing",

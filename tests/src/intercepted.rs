@@ -12,11 +12,11 @@ use configurator_host::sinks::configstore::{
 /// An observer of the writes to a config store.
 #[async_trait]
 pub trait Interceptor: Send + Sync + 'static {
-    /// Called before a write. `writes` holds the host's own writes, and is empty for the transaction of a request. The write executes after
+    /// Runs before a write. `writes` holds the host's own writes, and is empty for the transaction of a request. The write executes after
     /// this returns.
     async fn before(&self, writes: &[Write], fences: &[Fence]);
 
-    /// Called after a write.
+    /// Runs after a write.
     async fn after(&self) {}
 }
 

@@ -151,7 +151,7 @@ impl Machine {
             .context("the Command has no outcome")
     }
 
-    /// Returns the outcome of a Command once it is executed or refused.
+    /// Returns the outcome of a Command once the host has executed or refused it.
     ///
     /// # Errors
     /// Fails if the Command does not exist.
@@ -246,7 +246,7 @@ pub fn step(name: &str, script: Value) -> Value {
     json!({"name": name, "handler": "root", "parameters": {"script": script}})
 }
 
-/// Like [`step`], with one script for each time that the step is entered.
+/// Like [`step`], with one script for each time that the machine enters the step.
 #[must_use]
 pub fn steps(name: &str, scripts: Value) -> Value {
     json!({"name": name, "handler": "root", "parameters": {"scripts": scripts}})

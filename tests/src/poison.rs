@@ -23,7 +23,7 @@ use tokio::time::Instant;
 use crate::configurator;
 use crate::world::{StoreLocation, World};
 
-/// The namespaces to which objects are assigned round-robin.
+/// The namespaces that receive the objects in round-robin order.
 const NAMESPACES: [&str; 3] = ["one", "two", "three"];
 /// The number of ConfigMaps, about 1 MB each, in a large response.
 const LARGE_CONFIG_MAPS: usize = 60;
@@ -31,7 +31,7 @@ const LARGE_CONFIG_MAPS: usize = 60;
 const REQUESTS: usize = 1000;
 /// The Configurators of the healthy objects.
 pub const CONFIGURATORS: [&str; 2] = ["same", "other"];
-/// The interval at which healthy objects are created for each Configurator.
+/// The interval at which the test creates healthy objects for each Configurator.
 const HEALTHY_INTERVAL: Duration = Duration::from_millis(20);
 /// The time between two changes of each poisoned object. Each change calls its handler again.
 const CHANGE_INTERVAL: Duration = Duration::from_millis(500);
@@ -41,25 +41,25 @@ const COMMANDS: usize = 20;
 /// A way in which an object loads its host.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Poison {
-    /// Its handler traps.
+    /// The object's handler traps.
     Trap,
-    /// Its handler computes until its deadline.
+    /// The object's handler computes until its deadline.
     Loop,
-    /// Its handler allocates up to the memory limit.
+    /// The object's handler allocates up to the memory limit.
     Allocation,
-    /// Its handler logs endlessly.
+    /// The object's handler logs endlessly.
     LogFlood,
-    /// Its handler returns a thousand requests.
+    /// The object's handler returns a thousand requests.
     ManyRequests,
-    /// Its request gets a 60 MB response.
+    /// The object's request gets a 60 MB response.
     LargeResponse,
-    /// Its request is always throttled for one second.
+    /// The sink always throttles the object's request for one second.
     Throttled,
-    /// Its request gets no response.
+    /// The object's request gets no response.
     TimedOut,
-    /// Its handler returns a status of a megabyte.
+    /// The object's handler returns a status of a megabyte.
     LargeStatus,
-    /// Two Configurators keep changing it in response to each other.
+    /// Two Configurators keep changing the object in response to each other.
     HotLoop,
     /// The object causes every batch that contains it to fail.
     FailingMember,
@@ -84,7 +84,7 @@ impl Poison {
         Self::CommandFlood,
     ];
 
-    /// Returns the script of its handler.
+    /// Returns the handler script for this kind of poison.
     fn script(self) -> Value {
         let apply_config_map = |name: &str| {
             let body = json!({
@@ -150,8 +150,8 @@ fn capabilities() -> Value {
     })
 }
 
-/// Returns a script that writes a key when the object is handled.
-fn healthy() -> Value {
+/// Returns a script that writes a key for each object.
+fn healthy_script() -> Value {
     let put = json!({"key": "done-{object}", "value": "{run}"});
     json!({"requests": [{"forEach": true, "name": "done-{object}", "put": put}]})
 }
@@ -167,7 +167,7 @@ async fn declare(world: &World, poison: Poison) -> Result<()> {
             json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": namespace}});
         world.apply(&object).await?;
     }
-    let mut script = healthy();
+    let mut script = healthy_script();
     script["ifNamed"] = json!({"poison": poison.script()});
     let mut same = configurator::scripted("same", watch("same"), script.clone(), capabilities());
     same["spec"]["concurrency"] = 32.into();
@@ -178,7 +178,7 @@ async fn declare(world: &World, poison: Poison) -> Result<()> {
         configurator::make_machine(&mut same, script);
     }
     world.apply(&same).await?;
-    let other = configurator::scripted("other", watch("other"), healthy(), capabilities());
+    let other = configurator::scripted("other", watch("other"), healthy_script(), capabilities());
     world.apply(&other).await?;
     match poison {
         Poison::HotLoop => {
@@ -206,9 +206,9 @@ async fn declare(world: &World, poison: Poison) -> Result<()> {
 }
 
 /// Starts a host with its stores at `location`. Creates `poisoned` poisoned objects, and `healthy` healthy objects for each of the
-/// [`CONFIGURATORS`]. Returns the milliseconds that each healthy object waited until it was handled, in creation order.
+/// [`CONFIGURATORS`]. Returns the milliseconds that each healthy object waited until the host handled it, in creation order.
 ///
-/// The poisoned objects are created `head_start` before the first healthy one, because the host treats an object's first two runs
+/// Creates the poisoned objects `head_start` before the first healthy one, because the host treats an object's first two runs
 /// like any others.
 ///
 /// # Errors
@@ -280,7 +280,7 @@ pub fn percentile(latencies: &[f64], percent: usize) -> f64 {
 /// Creates or changes a poisoned object of the Configurator `same`. For [`Poison::CommandFlood`], also creates its Commands.
 ///
 /// # Errors
-/// Fails if the API refuses it.
+/// Fails if the API refuses the object.
 async fn poisoned_object(
     world: &World,
     poison: Poison,
@@ -308,10 +308,10 @@ async fn poisoned_object(
     world.apply(&pod).await
 }
 
-/// Creates a healthy object of the Configurator `same` or `other`. Its key is written when it is handled.
+/// Creates a healthy object of the Configurator `same` or `other`. The object's run writes a key.
 ///
 /// # Errors
-/// Fails if the API refuses it.
+/// Fails if the API refuses the object.
 async fn healthy_object(
     world: &World,
     configurator: &str,
@@ -322,15 +322,15 @@ async fn healthy_object(
     world.apply(&pod(name, namespace, Some(configurator))).await
 }
 
-/// Records when healthy objects are handled, and disrupts the requests of poisoned objects according to their names.
+/// Records when the host handles healthy objects, and disrupts the requests of poisoned objects according to their names.
 #[derive(Clone, Default)]
 struct Watcher {
-    /// The time at which each object's key was written, by object name.
+    /// The time at which the host wrote each object's key, by object name.
     done: Arc<Mutex<BTreeMap<String, Instant>>>,
 }
 
 impl Watcher {
-    /// Returns the time at which each healthy object was handled, by name.
+    /// Returns the time at which the host handled each healthy object, by name.
     #[must_use]
     fn done(&self) -> BTreeMap<String, Instant> {
         self.lock().clone()

@@ -24,7 +24,7 @@ impl Program {
     /// Creates a command line with this subcommand. `cargo xtask test` builds the program next to the tests.
     #[must_use]
     pub fn new(subcommand: &str) -> Self {
-        Self::of(Command::new(path()), subcommand)
+        Self::from_command(Command::new(path()), subcommand)
     }
 
     /// Creates a command line that `bash` starts after running `lines`. Use it for limits that only a shell can set.
@@ -35,10 +35,10 @@ impl Program {
             .arg("-c")
             .arg(format!("{lines}\nexec \"$0\" \"$@\""))
             .arg(path());
-        Self::of(command, subcommand)
+        Self::from_command(command, subcommand)
     }
 
-    fn of(mut command: Command, subcommand: &str) -> Self {
+    fn from_command(mut command: Command, subcommand: &str) -> Self {
         command
             .arg(subcommand)
             .stdin(Stdio::null())
@@ -132,7 +132,7 @@ impl Program {
     /// Fails if the program cannot be started or exits with a failure.
     pub fn succeeds(self) -> Result<String> {
         let output = self.output()?;
-        let text = printed(&output);
+        let text = combined_output(&output);
         ensure!(output.status.success(), "it failed: {text}");
         Ok(text)
     }
@@ -143,13 +143,13 @@ impl Program {
     /// Fails if the program cannot be started or exits successfully.
     pub fn fails(self) -> Result<String> {
         let output = self.output()?;
-        let text = printed(&output);
+        let text = combined_output(&output);
         ensure!(!output.status.success(), "it succeeded: {text}");
         Ok(text)
     }
 }
 
-fn printed(output: &Output) -> String {
+fn combined_output(output: &Output) -> String {
     format!(
         "{}{}",
         String::from_utf8_lossy(&output.stdout),
@@ -187,7 +187,7 @@ pub fn mask_durations(text: &str) -> String {
     words.collect()
 }
 
-/// A running process. It is killed on drop, including when a test fails.
+/// A running process. Dropping this value kills the process, including when a test fails.
 pub struct Running {
     child: Child,
     stdout: CapturedOutput,
@@ -205,8 +205,8 @@ impl Running {
             .stderr(Stdio::piped())
             .spawn()
             .with_context(|| format!("{command:?}"))?;
-        let stdout = CapturedOutput::of(child.stdout.take());
-        let stderr = CapturedOutput::of(child.stderr.take());
+        let stdout = CapturedOutput::capture(child.stdout.take());
+        let stderr = CapturedOutput::capture(child.stderr.take());
         Ok(Self {
             child,
             stdout,
@@ -248,7 +248,7 @@ impl Running {
     /// Waits until `condition` returns true for standard output, and returns the output.
     ///
     /// # Errors
-    /// Same as [`until_printed`](Self::until_printed).
+    /// Fails in the same cases as [`until_printed`](Self::until_printed).
     pub fn until_stdout(
         &self,
         description: &str,
@@ -317,7 +317,7 @@ impl Running {
     /// Waits until the process has exited and all its output is read, and returns the exit status.
     ///
     /// # Errors
-    /// Fails if it takes longer than [`WAIT_TIMEOUT`].
+    /// Fails if the wait takes longer than [`WAIT_TIMEOUT`].
     pub fn wait_for_exit(&mut self) -> Result<ExitStatus> {
         self.wait_for_exit_within(WAIT_TIMEOUT)
     }
@@ -379,7 +379,7 @@ struct OutputBuffer {
 }
 
 impl CapturedOutput {
-    fn of(pipe: Option<impl Read + Send + 'static>) -> Self {
+    fn capture(pipe: Option<impl Read + Send + 'static>) -> Self {
         let shared = Arc::new((Mutex::new(OutputBuffer::default()), Condvar::new()));
         let listener = shared.clone();
         std::thread::spawn(move || {

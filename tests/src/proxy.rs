@@ -55,7 +55,7 @@ pub struct Proxy {
 pub enum ConnectionMode {
     /// Connections forward all data.
     Open,
-    /// Connections are accepted but forward nothing in either direction. The blocked data is lost when this mode ends.
+    /// The proxy accepts connections but forwards nothing in either direction. The blocked data is lost when this mode ends.
     Held,
     /// Connections forward data in chunks, with pauses in between.
     Slow {
@@ -80,7 +80,7 @@ pub enum Rule {
         /// The `Retry-After` delay.
         retry_after: Option<Duration>,
     },
-    /// Watch responses are aborted after a random number of frames.
+    /// The proxy aborts watch responses after a random number of frames.
     BreakWatches {
         /// The exclusive upper bound for the number of frames.
         max_frames: u64,
@@ -92,11 +92,11 @@ pub enum Rule {
 pub struct SeenRequest {
     /// The time of arrival.
     pub at: Instant,
-    /// Its method.
+    /// The HTTP method.
     pub method: Method,
-    /// Its path.
+    /// The path.
     pub path: String,
-    /// Its query.
+    /// The query string.
     pub query: String,
     /// The proxy's own response, if it refused the request.
     pub refused: Option<Refused>,
@@ -107,7 +107,7 @@ pub struct SeenRequest {
 pub struct Refused {
     /// The time of the response.
     pub at: Instant,
-    /// Its status.
+    /// The HTTP status.
     pub status: u16,
     /// The `Retry-After` delay.
     pub retry_after: Option<Duration>,
@@ -116,7 +116,7 @@ pub struct Refused {
 struct Shared {
     mode: watch::Sender<ConnectionMode>,
     rule: Mutex<Rule>,
-    /// The token that closes all open connections when it is cancelled.
+    /// The token that closes all open connections when it is canceled.
     disconnect: Mutex<CancellationToken>,
     seed: u64,
     draw_count: AtomicU64,
@@ -150,7 +150,7 @@ impl Proxy {
         Self::start(Server::Bytes(authority(server)?), seed).await
     }
 
-    /// Starts a proxy that parses HTTP/1.1 and HTTP/2. `server` is a URL. `seed` determines which requests are refused or aborted.
+    /// Starts a proxy that parses HTTP/1.1 and HTTP/2. `server` is a URL. `seed` determines which requests the proxy refuses or aborts.
     ///
     /// # Errors
     /// Fails if `server` is not a URL, or the certificates cannot be read.
@@ -316,7 +316,7 @@ async fn accept(listener: TcpListener, server: Server, shared: Arc<Shared>) {
     }
 }
 
-/// Serves one connection until it closes. Errors are ignored, because both peers see them.
+/// Serves one connection until it closes. Ignores errors, because both peers see them.
 async fn serve(client: TcpStream, server: Server, shared: Arc<Shared>) {
     let mode = shared.mode.subscribe();
     // Send small responses immediately.
@@ -475,7 +475,7 @@ fn refusal(status: u16, retry_after: Option<Duration>) -> Result<Response<Respon
 /// The body of a forwarded response.
 struct ForwardedBody {
     body: Incoming,
-    /// The number of frames left before the response is aborted.
+    /// The number of frames left before the proxy aborts the response.
     frames_left: Option<u64>,
     shared: Arc<Shared>,
 }

@@ -45,7 +45,7 @@ impl RecordingConfigStore {
         self.is_holding.send_replace(false);
     }
 
-    /// Returns each write that was sent, with the number of its fences.
+    /// Returns each write that the host sent, with the number of its fences. A fence is a key that names the host that may write.
     #[must_use]
     pub fn written(&self) -> Vec<(Write, usize)> {
         self.lock_written().clone()

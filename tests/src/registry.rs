@@ -12,7 +12,7 @@ use tokio::process::{Child, Command};
 
 /// A registry with TLS. Dropping it stops the registry and deletes the pushed artifacts.
 pub struct RegistryServer {
-    /// `127.0.0.1:PORT`.
+    /// The address, as `127.0.0.1:PORT`.
     pub address: String,
     /// The PEM file with the certificate of its CA.
     pub ca: PathBuf,
@@ -33,7 +33,7 @@ impl RegistryServer {
     /// Starts a registry that only this user may access.
     ///
     /// # Errors
-    /// Same as [`start`](Self::start).
+    /// Fails in the same cases as [`start`](Self::start).
     pub async fn with_login(user: &'static str, password: &'static str) -> Result<Self> {
         Self::create(Some((user, password))).await
     }

@@ -34,7 +34,7 @@ pub struct RunRecorder {
 struct Observations {
     /// The run in progress, by object.
     in_flight: HashMap<String, RecordedRun>,
-    /// The module being called, by object.
+    /// The module of the call in progress, by object.
     calling: HashMap<String, String>,
     ended: Vec<RecordedRun>,
 }
@@ -118,7 +118,7 @@ impl RunRecorder {
         .await
     }
 
-    /// Panics if a run was dropped or duplicated, used two modules, or stopped midway.
+    /// Panics if the host dropped or duplicated a run, or if a run used two modules or stopped midway.
     ///
     /// `changes` lists the values written to `data.value` of each object in the namespace `shop`, in order. `phases` lists the phases of a
     /// run. The last value must have run on the module `running`. No value may run after a later one. No two consecutive runs may have the

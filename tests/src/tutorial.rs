@@ -38,7 +38,7 @@ pub fn check_after(setup: &str, name: &str) -> Result<PathBuf> {
     Ok(folder)
 }
 
-/// Checks that the lines of a page's `text` blocks were printed in order. `…` matches any text.
+/// Checks that the output contains the lines of a page's `text` blocks in order. `…` matches any text.
 pub fn check_output(page: &str, printed: &str) -> Result<()> {
     let expected = blocks(page, "text");
     ensure!(!expected.is_empty(), "the page shows no output");

@@ -9,7 +9,7 @@ use configurator_core::request::Operation;
 use configurator_core::result::SinkResponse;
 use configurator_host::sinks::{Scope, Sink};
 
-/// The namespace of the object that operations are executed for.
+/// The namespace of the object on whose behalf the sink executes operations.
 pub const NAMESPACE: &str = "shop";
 
 /// Executes an operation on behalf of the Configurator that `scope` names.

@@ -117,7 +117,8 @@ pub async fn simulated() -> Result<World> {
     Ok(world)
 }
 
-/// Starts a real control plane with KWOK and the default Nodes. It has no kube-scheduler, so a host runs only the simulated scheduler.
+/// Starts a real control plane with KWOK (Kubernetes WithOut Kubelet) and the default Nodes. It has no kube-scheduler, so a host runs only
+/// the simulated scheduler.
 ///
 /// # Errors
 /// Fails if a server does not start.

@@ -40,7 +40,7 @@ pub const SCENE: &str = "scene";
 /// The default timeout for a wait in a test.
 pub const WAIT_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// A running host.
+/// A test world: a running host with its API and stores.
 pub struct World {
     /// The API client.
     pub client: Client,
@@ -144,7 +144,7 @@ impl World {
             secrets,
         } = servers;
         let client = cluster.client.clone();
-        // The same policy as in the program.
+        // Use the same policy as the program.
         let default_policy = match &server {
             Some(_) => DefaultPolicy::Allowed,
             None => DefaultPolicy::Denied,
@@ -184,7 +184,7 @@ impl World {
     /// `name`. Unless this host stops cleanly, the scene's next host must wait for `lease` to elapse before it acquires the Leases.
     ///
     /// # Errors
-    /// Same as [`start_on`](Self::start_on).
+    /// Fails in the same cases as [`start_on`](Self::start_on).
     pub async fn start_scene(
         servers: Servers,
         name: &str,
@@ -211,7 +211,7 @@ impl World {
     /// Applies an object.
     ///
     /// # Errors
-    /// Fails if the API refuses it.
+    /// Fails if the API refuses the object.
     pub async fn apply(&self, object: &Value) -> Result<()> {
         apply(&self.client, object).await
     }
@@ -233,7 +233,7 @@ impl World {
     /// Applies the Configurator of a folder under `configurators/`, with changes.
     ///
     /// # Errors
-    /// Fails if it cannot be read, or the API refuses it.
+    /// Fails if the file cannot be read, or the API refuses the Configurator.
     pub async fn configure(&self, folder: &str, change: impl FnOnce(&mut Value)) -> Result<()> {
         let mut object = manifest(folder, "configurator.yaml")?;
         change(&mut object);
@@ -253,7 +253,7 @@ impl World {
         Ok(objects::api(&self.client, api_version, kind, namespace).await?)
     }
 
-    /// Returns when every object has settled and these Configurators are known.
+    /// Returns when every object has settled and the host knows these Configurators.
     ///
     /// # Errors
     /// Fails if that takes longer than [`WAIT_TIMEOUT`].
@@ -395,7 +395,7 @@ async fn define_resources(client: &Client) -> Result<()> {
 /// Applies an object.
 ///
 /// # Errors
-/// Fails if the API refuses it.
+/// Fails if the API refuses the object.
 pub async fn apply(client: &Client, object: &Value) -> Result<()> {
     objects::apply(client, object, &params()).await?;
     Ok(())
@@ -499,7 +499,7 @@ fn params() -> PatchParams {
 /// Reads a file as text.
 ///
 /// # Errors
-/// Fails if it cannot be read.
+/// Fails if the file cannot be read.
 pub fn read(path: &Path) -> Result<String> {
     std::fs::read_to_string(path).with_context(|| format!("cannot read {}", path.display()))
 }

@@ -1,4 +1,4 @@
-//! Batches: one bad object does not affect the others.
+//! One failing object in a batch does not affect the others.
 
 #![allow(
     clippy::unwrap_used,

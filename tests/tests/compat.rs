@@ -68,7 +68,7 @@ fn a_module_built_for_0_1_still_runs() {
         let input = input(&format!("{outcome:?}"), Cause::Entered);
         record_call(outcome, "outcome", &input);
     }
-    record_call("everything", "echo", &everything());
+    record_call("everything", "echo", &full_input());
     for cause in [
         Cause::Retry,
         Cause::Again,
@@ -142,7 +142,7 @@ fn input(parameters: &str, cause: Cause) -> HandlerInput {
 }
 
 /// Returns an input with every field, and every variant of every type except the causes.
-fn everything() -> HandlerInput {
+fn full_input() -> HandlerInput {
     let watched = [
         WatchEvent::Added,
         WatchEvent::Modified,
@@ -229,7 +229,7 @@ fn render_call(
     let rendered = report.result.map(|output| match &output.details {
         // Use the module's own multi-line rendering.
         Some(details) if handler == "echo" => details.to_value().as_str().unwrap().to_owned(),
-        _ => lines_of(&output),
+        _ => render_output(&output),
     });
     match rendered {
         Ok(rendered) => text.push_str(&rendered),
@@ -239,7 +239,7 @@ fn render_call(
 }
 
 /// Renders one request per line, followed by the rest of the output.
-fn lines_of(output: &HandlerOutput) -> String {
+fn render_output(output: &HandlerOutput) -> String {
     let mut text = String::new();
     for request in &output.requests.resource_requests {
         writeln!(text, "{request:?}").unwrap();

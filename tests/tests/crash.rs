@@ -123,7 +123,7 @@ async fn every_object_is_configured_after_fifty_kills() -> Result<()> {
         "no secret was written twice: {secrets:?}"
     );
 
-    // Nothing is left to do: another start writes nothing.
+    // Nothing is left to do, so another start writes nothing.
     program(folder)?.arg("--until-settled").succeeds()?;
     assert_eq!(contents(folder).await?.2, revisions);
     Ok(())

@@ -21,7 +21,7 @@ use kube::api::{Api, DynamicObject, Patch, PatchParams, PostParams, ValidationDi
 use serde_json::{Value, json};
 
 /// Returns a Configurator that runs the smallest module on Namespaces.
-fn hello() -> Value {
+fn hello_configurator() -> Value {
     let watch =
         json!({"apiVersion": "v1", "kind": "Namespace", "fieldSelector": "metadata.name=shop"});
     let mut hello = configurator("hello", "rust_hello.wasm", watch);
@@ -29,11 +29,11 @@ fn hello() -> Value {
     hello
 }
 
-fn shop() -> Value {
+fn shop_namespace() -> Value {
     json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "shop"}})
 }
 
-/// Starts a world that also loads modules from `folder`.
+/// Starts a host that also loads modules from `folder`.
 async fn world_with(folder: &std::path::Path) -> Result<World> {
     let roots = vec![folder.to_owned(), guests::folder()?];
     World::start_at(&StoreLocation::default(), |builder| {
@@ -84,7 +84,7 @@ async fn greeting(world: &World) -> Result<Option<DynamicObject>> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_missing_handler_is_reported_with_the_available_handlers() -> Result<()> {
     let world = World::start().await?;
-    let mut wrong = hello();
+    let mut wrong = hello_configurator();
     wrong["spec"]["chain"]["phases"] =
         json!([{"name": "root"}, {"name": "write", "handler": "rite"}]);
     world.apply(&wrong).await?;
@@ -104,7 +104,7 @@ async fn a_memory_limit_above_the_host_limit_is_refused() -> Result<()> {
         ..GuestOptions::default()
     })?;
     let world = World::start_at(&StoreLocation::default(), |builder| builder.guest(guest)).await?;
-    let mut wrong = hello();
+    let mut wrong = hello_configurator();
     wrong["spec"]["limits"] = json!({"memory": "1Gi"});
     world.apply(&wrong).await?;
     check(
@@ -119,7 +119,7 @@ async fn a_memory_limit_above_the_host_limit_is_refused() -> Result<()> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_digest_that_does_not_match_is_refused() -> Result<()> {
     let world = World::start().await?;
-    let mut wrong = hello();
+    let mut wrong = hello_configurator();
     wrong["spec"]["module"]["digest"] = json!(format!("sha256:{}", "0".repeat(64)));
     world.apply(&wrong).await?;
     let condition_text = until_reason(&world, "Ready", "DigestMismatch").await?;
@@ -136,8 +136,8 @@ async fn an_invalid_module_is_refused_and_a_late_module_is_loaded() -> Result<()
     std::fs::write(folder.path().join("script.wasm"), "#!/bin/sh\n")?;
     std::fs::write(folder.path().join("core.wasm"), b"\0asm\x01\0\0\0")?;
     let world = world_with(folder.path()).await?;
-    world.apply(&shop()).await?;
-    let mut object = hello();
+    world.apply(&shop_namespace()).await?;
+    let mut object = hello_configurator();
     object["spec"]["module"]["file"] = json!("script.wasm");
     world.apply(&object).await?;
     let condition_text = until_reason(&world, "ModuleLoaded", "ModuleInvalid").await?;
@@ -180,9 +180,9 @@ async fn an_invalid_module_is_refused_and_a_late_module_is_loaded() -> Result<()
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_last_good_generation_keeps_running_after_a_broken_change() -> Result<()> {
     let world = World::start().await?;
-    world.apply(&hello()).await?;
+    world.apply(&hello_configurator()).await?;
     until_reason(&world, "Ready", "Running").await?;
-    let mut broken = hello();
+    let mut broken = hello_configurator();
     broken["spec"]["chain"]["phases"] = json!([{"name": "nobody"}]);
     world.apply(&broken).await?;
     check(
@@ -203,13 +203,13 @@ async fn the_last_good_generation_keeps_running_after_a_broken_change() -> Resul
             r#"True HandlerMissing: phase "nobody" names the handler "nobody", which the module lacks; it has: root"#
         ]],
     );
-    world.apply(&shop()).await?;
+    world.apply(&shop_namespace()).await?;
     world
         .until("the greeting", || async {
             Ok(greeting(&world).await?.is_some())
         })
         .await?;
-    world.apply(&hello()).await?;
+    world.apply(&hello_configurator()).await?;
     until_reason(&world, "Ready", "Running").await?;
     check(
         &until_reason(&world, "Degraded", "AsExpected").await?,
@@ -221,7 +221,7 @@ async fn the_last_good_generation_keeps_running_after_a_broken_change() -> Resul
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_host_waits_for_a_kind_that_does_not_exist_yet() -> Result<()> {
     let world = World::start().await?;
-    let mut early = hello();
+    let mut early = hello_configurator();
     early["spec"]["watch"] = json!({"apiVersion": "example.com/v1", "kind": "Widget"});
     world.apply(&early).await?;
     let condition_text = until_reason(&world, "Ready", "WatchedKindMissing").await?;
@@ -258,7 +258,7 @@ async fn the_api_refuses_what_the_schema_does_not_allow() -> Result<()> {
     let refusal = |change: fn(&mut Value)| {
         let api = api.clone();
         async move {
-            let mut object = hello();
+            let mut object = hello_configurator();
             change(&mut object);
             let params = PatchParams {
                 field_validation: Some(ValidationDirective::Strict),
@@ -294,7 +294,7 @@ async fn the_api_refuses_what_the_schema_does_not_allow() -> Result<()> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_suspended_configurator_starts_no_runs_until_it_is_resumed() -> Result<()> {
     let world = World::start().await?;
-    let mut suspended = hello();
+    let mut suspended = hello_configurator();
     suspended["spec"]["suspend"] = json!(true);
     world.apply(&suspended).await?;
     check(
@@ -305,7 +305,7 @@ async fn a_suspended_configurator_starts_no_runs_until_it_is_resumed() -> Result
         &until_reason(&world, "Reconciling", "AsExpected").await?,
         expect!["False AsExpected: "],
     );
-    world.apply(&shop()).await?;
+    world.apply(&shop_namespace()).await?;
     suspended["spec"]["suspend"] = json!(false);
     assert!(greeting(&world).await?.is_none());
     world.apply(&suspended).await?;
@@ -320,8 +320,8 @@ async fn a_suspended_configurator_starts_no_runs_until_it_is_resumed() -> Result
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_missing_capability_fails_the_run_and_is_reported_until_it_is_granted() -> Result<()> {
     let world = World::start().await?;
-    world.apply(&shop()).await?;
-    let mut unauthorized = hello();
+    world.apply(&shop_namespace()).await?;
+    let mut unauthorized = hello_configurator();
     unauthorized["spec"]["capabilities"] = json!({});
     world.apply(&unauthorized).await?;
     let api: Api<ClusterConfigurator> = Api::all(world.client.clone());
@@ -354,7 +354,7 @@ async fn a_missing_capability_fails_the_run_and_is_reported_until_it_is_granted(
         &until_reason(&world, "Degraded", "ObjectsFailed").await?,
         expect!["True ObjectsFailed: 1 object has failed; see status.failures"],
     );
-    world.apply(&hello()).await?;
+    world.apply(&hello_configurator()).await?;
     world
         .until("the greeting", || async {
             Ok(greeting(&world).await?.is_some())
@@ -367,8 +367,8 @@ async fn a_missing_capability_fails_the_run_and_is_reported_until_it_is_granted(
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn reapplying_an_object_leaves_its_result_unchanged() -> Result<()> {
     let world = World::start().await?;
-    world.apply(&shop()).await?;
-    world.apply(&hello()).await?;
+    world.apply(&shop_namespace()).await?;
+    world.apply(&hello_configurator()).await?;
     world
         .until("the greeting", || async {
             Ok(greeting(&world).await?.is_some())
@@ -379,7 +379,7 @@ async fn reapplying_an_object_leaves_its_result_unchanged() -> Result<()> {
         .context("the greeting")?
         .metadata
         .resource_version;
-    world.apply(&shop()).await?;
+    world.apply(&shop_namespace()).await?;
     world.settled(&["hello"]).await?;
     assert_eq!(
         greeting(&world)
@@ -391,7 +391,7 @@ async fn reapplying_an_object_leaves_its_result_unchanged() -> Result<()> {
     );
     let namespaces: Api<DynamicObject> = world.objects("v1", "Namespace", "").await?;
     let found = namespaces
-        .create(&PostParams::default(), &serde_json::from_value(shop())?)
+        .create(&PostParams::default(), &serde_json::from_value(shop_namespace())?)
         .await;
     assert!(matches!(found, Err(kube::Error::Api(status)) if status.code == 409));
     world.stop().await

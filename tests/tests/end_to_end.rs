@@ -118,7 +118,7 @@ async fn check_pod_lifecycle(servers: Servers) -> Result<()> {
 /// A number of objects that fills more than two pages of a list.
 const MANY: usize = 1_200;
 
-/// Checks that each of many objects in a separate namespace is listed and gets a run.
+/// Checks that the host lists and runs each of many objects in a separate namespace.
 async fn check_many_are_listed(servers: Servers, namespace: &str) -> Result<()> {
     let world = World::start_on(servers, |builder| builder).await?;
     world

@@ -30,7 +30,7 @@ use serde_json::{Value, json};
 #[derive(Clone, Default)]
 struct Zones {
     requests: Arc<Mutex<Vec<String>>>,
-    /// The faults to return before any request succeeds. The last one is returned first.
+    /// The faults to return before any request succeeds. The sink returns the last one first.
     faults: Arc<Mutex<Vec<Fault>>>,
 }
 
@@ -79,7 +79,7 @@ impl Zones {
 }
 
 /// Returns a Configurator for ConfigMaps that sends one request and writes the names of its results to a key.
-fn sender(request: &Value, rule: Value) -> Value {
+fn sender_configurator(request: &Value, rule: Value) -> Value {
     let mut configurator = configurator::scripted(
         "sender",
         json!({"apiVersion": "v1", "kind": "ConfigMap", "labelSelector": {"matchLabels": {"handled": "yes"}}}),
@@ -126,7 +126,7 @@ async fn second_phase_results(world: &World) -> Result<String> {
 async fn an_extension_executes_requests_and_the_next_phase_gets_its_responses() -> Result<()> {
     let zones = Zones::default();
     let world = zones.world().await?;
-    world.apply(&sender(&upsert("dns"), rule())).await?;
+    world.apply(&sender_configurator(&upsert("dns"), rule())).await?;
     world.apply(&object()).await?;
     let results = second_phase_results(&world).await?;
     assert_eq!(zones.requests(), [r#"upsert example.org/www {"a":1}"#]);
@@ -139,7 +139,7 @@ async fn nothing_reaches_an_extension_without_a_rule() -> Result<()> {
     let zones = Zones::default();
     let world = zones.world().await?;
     let elsewhere = json!({"extensions": ["dns"], "targets": ["example.com/*"], "verbs": ["*"]});
-    world.apply(&sender(&upsert("dns"), elsewhere)).await?;
+    world.apply(&sender_configurator(&upsert("dns"), elsewhere)).await?;
     world.apply(&object()).await?;
     let results = second_phase_results(&world).await?;
     assert!(results.contains("ResourcePermission"), "{results}");
@@ -151,7 +151,7 @@ async fn nothing_reaches_an_extension_without_a_rule() -> Result<()> {
 async fn an_unknown_extension_is_not_supported() -> Result<()> {
     let zones = Zones::default();
     let world = zones.world().await?;
-    world.apply(&sender(&upsert("mail"), rule())).await?;
+    world.apply(&sender_configurator(&upsert("mail"), rule())).await?;
     world.apply(&object()).await?;
     let results = second_phase_results(&world).await?;
     assert!(
@@ -173,7 +173,7 @@ async fn an_unavailable_extension_delays_only_the_runs_that_need_it() -> Result<
     let world = zones.world().await?;
     let mut request = upsert("dns");
     request["onError"] = "fail".into();
-    world.apply(&sender(&request, rule())).await?;
+    world.apply(&sender_configurator(&request, rule())).await?;
     world.apply(&object()).await?;
     let results = second_phase_results(&world).await?;
     assert!(results.contains("serial"), "{results}");
@@ -199,7 +199,7 @@ async fn a_graph_sends_extension_requests_in_dependency_order() -> Result<()> {
         depending_on("a", &[]),
         depending_on("b", &["a"]),
     ];
-    let mut configurator = sender(&Value::Null, rule());
+    let mut configurator = sender_configurator(&Value::Null, rule());
     configurator["spec"]["parameters"]["root"] = json!({"graph": true, "requests": requests});
     world.apply(&configurator).await?;
     world.apply(&object()).await?;
@@ -221,7 +221,7 @@ fn a_scenario_scripts_the_responses_of_extensions() -> Result<()> {
     let mut request = upsert("dns");
     request["onError"] = "fail".into();
     let scenario = json!({
-        "configurator": sender(&request, rule()),
+        "configurator": sender_configurator(&request, rule()),
         "objects": [object()],
         "extensions": [
             {"extension": "dns", "verb": "upsert", "target": "example.org/*", "objects": [{"serial": 7}], "times": 1},

@@ -1,4 +1,5 @@
-//! Expensive objects do not delay other objects. The tests use virtual time, in which each call takes a declared duration.
+//! Expensive objects do not delay other objects. The tests use virtual time, in which each call takes a declared duration. A poisoned
+//! object fails, runs slowly or overloads the host on purpose.
 
 #![allow(
     clippy::unwrap_used,
@@ -93,7 +94,7 @@ async fn check(kind: Poison) -> Result<()> {
     Ok(())
 }
 
-/// Defines one test per kind, so that the tests run in parallel. An additional test checks that every kind is covered.
+/// Defines one test per kind, so that the tests run in parallel. An additional test checks that every kind has a test.
 macro_rules! kinds {
     ($($test:ident: $kind:ident,)*) => {
         $(
@@ -131,8 +132,8 @@ const CONCURRENCY: usize = 32;
 const SUSPECTS: usize = 4;
 /// The number of requests per run of a suspect.
 const REQUESTS: usize = 100;
-/// The number of initial requests per run that are not throttled. Later requests count toward a limit that all suspects of a Configurator
-/// share.
+/// The number of initial requests per run that the host does not throttle. Later requests count toward a limit that all suspects of a
+/// Configurator share.
 const UNTHROTTLED: usize = 16;
 /// The duration of a request.
 const REQUEST_DURATION: Duration = Duration::from_millis(5);

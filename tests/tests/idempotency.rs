@@ -27,7 +27,7 @@ use serde_json::{Value, json};
 use tokio::sync::watch;
 
 /// Returns a Configurator for labeled ConfigMaps whose handler sends `body` to the endpoint.
-fn sender(endpoint: &Endpoint, body: &str) -> Value {
+fn sender_configurator(endpoint: &Endpoint, body: &str) -> Value {
     let send = json!({
         "name": "send",
         "http": {"method": "POST", "url": format!("http://{}/", endpoint.authority()), "body": body},
@@ -73,7 +73,7 @@ async fn a_request_takes_effect_again_when_the_content_is_reverted() -> Result<(
     let endpoint = Endpoint::start().await?;
     let world = start(&endpoint, StoreLocation::default().open().await?).await?;
     world
-        .apply(&sender(
+        .apply(&sender_configurator(
             &endpoint,
             "a body that is independent of the content",
         ))
@@ -92,7 +92,7 @@ async fn a_request_takes_effect_again_when_the_parameters_change() -> Result<()>
     let world = start(&endpoint, StoreLocation::default().open().await?).await?;
     world.apply(&object("web", "A")).await?;
     for (effects, other) in [1, 2, 1].into_iter().enumerate() {
-        let mut sender = sender(&endpoint, "the same");
+        let mut sender = sender_configurator(&endpoint, "the same");
         sender["spec"]["parameters"]["other"] = other.into();
         apply_and_settle(&world, &sender, effects + 1, &endpoint).await?;
     }
@@ -113,7 +113,7 @@ async fn a_request_takes_effect_again_when_the_module_changes() -> Result<()> {
         builder.http(options).modules(modules)
     })
     .await?;
-    world.apply(&sender(&endpoint, "the same")).await?;
+    world.apply(&sender_configurator(&endpoint, "the same")).await?;
     apply_and_settle(&world, &object("web", "A"), 1, &endpoint).await?;
     module_source.put(Ok(another));
     endpoint.requests(2).await;
@@ -126,7 +126,7 @@ async fn a_request_takes_effect_again_when_the_module_changes() -> Result<()> {
 async fn a_request_takes_effect_again_on_a_resync_but_not_after_a_restart() -> Result<()> {
     let endpoint = Endpoint::start().await?;
     let servers = StoreLocation::default().open().await?;
-    let mut declared = sender(&endpoint, "the same");
+    let mut declared = sender_configurator(&endpoint, "the same");
     declared["spec"]["watch"]["resyncPeriod"] = "1s".into();
     let world = start(&endpoint, servers.clone()).await?;
     world.apply(&declared).await?;
@@ -155,7 +155,7 @@ async fn reverted_content_takes_effect_again_after_another_host_takes_over() -> 
     let servers = StoreLocation::default().open().await?;
     for (effects, value) in ["A", "B", "A"].into_iter().enumerate() {
         let world = start(&endpoint, servers.clone()).await?;
-        world.apply(&sender(&endpoint, "the same")).await?;
+        world.apply(&sender_configurator(&endpoint, "the same")).await?;
         apply_and_settle(&world, &object("web", value), effects + 1, &endpoint).await?;
         world.stop().await?;
     }
@@ -170,7 +170,7 @@ async fn a_request_without_a_response_is_sent_again_byte_for_byte_after_a_crash(
     endpoint.drop_responses(true);
     let world = start(&endpoint, servers.clone()).await?;
     world
-        .apply(&sender(&endpoint, "secret-at-{now}-{seed}-{calls}"))
+        .apply(&sender_configurator(&endpoint, "secret-at-{now}-{seed}-{calls}"))
         .await?;
     world.apply(&object("web", "A")).await?;
     endpoint.requests(1).await;
@@ -184,9 +184,9 @@ async fn a_request_without_a_response_is_sent_again_byte_for_byte_after_a_crash(
     endpoint.requests(2).await;
     world.settled(&["sender"]).await?;
     assert_eq!(endpoint.effects().len(), 1, "{:?}", endpoint.effects());
-    // The request has its response, so its record is removed.
+    // The request has its response, so the host removes its record.
     assert_eq!(servers.config.scan("effects/").await?.len(), 1);
-    // Nothing is left of a deleted object.
+    // The store keeps no record of a deleted object.
     let objects = world.objects("v1", "ConfigMap", "default").await?;
     objects.delete("web", &DeleteParams::default()).await?;
     world
@@ -254,7 +254,7 @@ async fn kill_at_each_write(is_after_write: bool) -> Result<usize> {
             },
         )
         .await?;
-        world.apply(&sender(&endpoint, "the same")).await?;
+        world.apply(&sender_configurator(&endpoint, "the same")).await?;
         world.apply(&object("web", "A")).await?;
         let mut crashed = has_crashed.subscribe();
         let has_settled = tokio::select! {
@@ -287,7 +287,7 @@ async fn a_crash_at_any_write_repeats_no_effect() -> Result<()> {
 async fn a_batch_request_takes_effect_again_only_when_the_members_change() -> Result<()> {
     let endpoint = Endpoint::start().await?;
     let servers = StoreLocation::default().open().await?;
-    let mut declared = sender(&endpoint, "the same");
+    let mut declared = sender_configurator(&endpoint, "the same");
     declared["spec"]["chain"]["batch"] = json!({"maxSize": 2, "maxDelay": "10h"});
     let world = start(&endpoint, servers.clone()).await?;
     world.apply(&declared).await?;
@@ -322,7 +322,7 @@ async fn a_batch_request_takes_effect_again_only_when_the_members_change() -> Re
 async fn a_member_request_does_not_take_effect_again_in_another_batch() -> Result<()> {
     let endpoint = Endpoint::start().await?;
     let servers = StoreLocation::default().open().await?;
-    let mut declared = sender(&endpoint, "of {object}");
+    let mut declared = sender_configurator(&endpoint, "of {object}");
     let request = &mut declared["spec"]["parameters"]["root"]["requests"][0];
     request["forEach"] = true.into();
     request["name"] = "send-{object}".into();

@@ -41,7 +41,7 @@ const TIMEOUT: Duration = Duration::from_mins(5);
 /// The lease duration of a host.
 const LEASE: Duration = Duration::from_secs(15);
 
-/// The Node on which all Pods are scheduled.
+/// The Node on which the test schedules all Pods.
 const NODE: &str = "node";
 
 /// The maximum total size of the files in one ConfigMap, in bytes.
@@ -94,7 +94,7 @@ impl Scene {
 
     /// Stores these files as a revision, and applies the Application with that revision.
     async fn release(&self, revision: &str, files: &[PathBuf], mut spec: Value) -> Result<()> {
-        let parts = packed(files)?;
+        let parts = pack_files(files)?;
         for (number, part) in parts.iter().enumerate() {
             self.world
                 .apply(&json!({
@@ -385,7 +385,7 @@ fn resource<K: kube::Resource<DynamicType = ()>>() -> ApiResource {
 }
 
 /// Compresses files, and distributes them over as many ConfigMaps as they need.
-fn packed(files: &[PathBuf]) -> Result<Vec<BTreeMap<String, String>>> {
+fn pack_files(files: &[PathBuf]) -> Result<Vec<BTreeMap<String, String>>> {
     let mut parts = vec![BTreeMap::new()];
     let mut size = 0;
     for file in files {

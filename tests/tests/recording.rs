@@ -184,7 +184,7 @@ async fn a_recording_can_be_replayed_and_contains_no_secret() -> Result<()> {
             .map(|call| &*call.input.context.phase)
             .collect();
         assert_eq!(phases, ["root", "write"]);
-        // Both calls saw the secret. The first call saw it before the host knew that it was secret. Both calls are recorded with a
+        // Both calls saw the secret. The first call saw it before the host knew that it was secret. The recording of each call has a
         // placeholder of the same length.
         assert!(recording.calls.iter().all(|call| call.has_placeholders));
         assert!(recording.calls.iter().all(|call| call.results.len() == 1));
@@ -305,8 +305,8 @@ async fn runs_that_cannot_be_replayed_do_not_block_others() -> Result<()> {
     Ok(())
 }
 
-/// Exceeding a limit counts as a difference if only the new module exceeds it. A recorded call that exceeded a limit is not compared,
-/// because its result depends on the hardware.
+/// Exceeding a limit counts as a difference if only the new module exceeds it. The replay does not compare a recorded call that exceeded a
+/// limit, because its result depends on the hardware.
 #[tokio::test]
 async fn a_new_module_that_exceeds_a_limit_is_a_difference() -> Result<()> {
     let folder = TempDir::new()?;

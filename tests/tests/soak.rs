@@ -1,5 +1,5 @@
-//! Simulates a month of a host on embedded servers with a test clock. Objects are created and deleted, modules are swapped, and watches
-//! expire. Memory, files and key counts must stop growing.
+//! Simulates a month of a host on embedded servers with a test clock. The test creates and deletes objects, swaps modules, and expires
+//! watches. Memory, files and key counts must stop growing.
 
 #![allow(
     clippy::unwrap_used,
@@ -54,7 +54,7 @@ const DAYS: usize = 30;
 /// The number of days after which every bounded size has reached its limit.
 const FIRST_DAYS: usize = 15;
 const OBJECTS: usize = 1_000;
-/// The number of objects deleted each day. The same number is created, with new names.
+/// The number of objects that the test deletes each day. It creates the same number, with new names.
 const REPLACED: usize = 100;
 /// A time span that exceeds the resync interval.
 const HALF_A_DAY: Duration = Duration::from_hours(12);
@@ -73,7 +73,7 @@ struct CountingAllocator;
 
 static ALLOCATED: AtomicI64 = AtomicI64::new(0);
 
-// SAFETY: every call is forwarded unchanged.
+// SAFETY: this allocator forwards every call unchanged.
 unsafe impl GlobalAlloc for CountingAllocator {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         ALLOCATED.fetch_add(layout.size() as i64, Ordering::Relaxed);
@@ -368,7 +368,8 @@ impl Month {
         self.world.settled(&["month"]).await
     }
 
-    /// Replaces the module and waits until every object has run on the new one. A resync alone could finish before the module is loaded.
+    /// Replaces the module and waits until every object has run on the new one. A resync alone could finish before the host loads the
+    /// module.
     async fn swap(&self, day: usize) -> Result<()> {
         let known = self.runs.by_module().clone();
         self.module_source.put(Ok(module_of_day(&self.module, day)));
@@ -398,13 +399,13 @@ impl Month {
         self.world.settled(&["month"]).await
     }
 
-    /// Expires every watch and waits until the objects are listed again.
+    /// Expires every watch and waits until the host has listed the objects again.
     async fn relist(&self, day: usize) -> Result<()> {
         let before = self.lists.load(Ordering::Relaxed);
         self.days.send_replace(day + 1);
         self.world
             .until("the objects are listed again", || async {
-                // One list for the Configurators, and one for their objects.
+                // Expect one list for the Configurators, and one for their objects.
                 Ok(self.lists.load(Ordering::Relaxed) >= before + 2)
             })
             .await?;

@@ -26,8 +26,8 @@ enum Benchmark {
         /// Use real servers instead, and compare with a bare loop that sends the same requests.
         #[arg(long, conflicts_with = "parts")]
         real: bool,
-        /// Save the figures in the source tree as the baseline. Without this flag, figures more than 10 % worse than the baseline are
-        /// reported.
+        /// Save the figures in the source tree as the baseline. Without this flag, the benchmark reports figures more than 10 % worse than
+        /// the baseline.
         #[arg(long, conflicts_with = "real")]
         keep: bool,
     },
@@ -42,10 +42,10 @@ enum Benchmark {
     /// Measure a call in each language, in fresh and reused instances. Also measure loading each module from the cache, loading a module
     /// with Firefox's runtime, and a swap under load.
     Modules {
-        /// Additional components whose load time from the cache is measured.
+        /// Additional components for which to measure the load time from the cache.
         files: Vec<PathBuf>,
     },
-    /// Measure how long healthy objects wait, with and without each kind of poisoned object.
+    /// Measure how long healthy objects wait, with and without each kind of object that fails or runs slowly.
     Fairness {
         /// Kinds to measure, as the table names them. Default: all.
         kinds: Vec<String>,
@@ -60,7 +60,7 @@ enum Benchmark {
     Cluster,
     /// Measure 100,000 objects on a real control plane: the time until ready, compared with a bare watcher, and the memory per idle object.
     Objects,
-    /// Measure 5,000 simulated Pods on 500 Nodes, compared with the real kube-controller-manager and KWOK.
+    /// Measure 5,000 simulated Pods on 500 Nodes, compared with the real kube-controller-manager and KWOK (Kubernetes WithOut Kubelet).
     Workloads,
     /// Measure 1,000 IntegrationTests in virtual time, compared with the same suite in chainsaw on a real control plane.
     Tests,

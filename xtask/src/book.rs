@@ -8,7 +8,7 @@ use anyhow::Result;
 use crate::conda::Package;
 use crate::{cache, cargo, languages};
 
-/// mdBook is only a build tool, so its license (MPL-2.0) does not apply to the project.
+/// The mdBook package. mdBook is only a build tool, so its license (MPL-2.0) does not apply to the project.
 const MDBOOK: Package = Package {
     name: "mdbook",
     version: "0.5.2",
@@ -18,7 +18,7 @@ const MDBOOK: Package = Package {
 /// Builds the documentation site, which works offline. The test `tidy` checks its links.
 #[derive(clap::Args, Default)]
 pub struct Book {
-    /// Folder for the site. Its previous content is deleted. Default: `book` in the build folder.
+    /// Folder for the site. The build deletes its previous content. Default: `book` in the build folder.
     #[arg(short, long, value_name = "DIR")]
     output: Option<PathBuf>,
 }

@@ -34,8 +34,8 @@ pub fn command() -> Command {
     command
 }
 
-/// Returns the workspace root of the checkout in which cargo was called. It is resolved at run time, because several checkouts may share one
-/// build folder.
+/// Returns the workspace root of the checkout in which you ran cargo. Resolves the path at run time, because several checkouts may share
+/// one build folder.
 pub fn workspace() -> PathBuf {
     let xtask =
         env::var_os("CARGO_MANIFEST_DIR").unwrap_or_else(|| env!("CARGO_MANIFEST_DIR").into());

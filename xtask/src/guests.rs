@@ -1,8 +1,8 @@
 //! `cargo xtask guests`: builds the handler modules (guests) as components.
 //!
-//! A Rust guest is a workspace member in one of [`FOLDERS`] that is built as a `cdylib`. All Rust guests are built together. A guest in
-//! another language is a folder one or two levels below one of [`FOLDERS`]. Its name is `LANGUAGE` or starts with `LANGUAGE-`:
-//! `configurators/workload-config/go`, `examples/go-hello`.
+//! A Rust guest is a workspace member in one of [`FOLDERS`] with the crate type `cdylib`. The task builds all Rust guests together. A guest
+//! in another language is a folder one or two levels below one of [`FOLDERS`]. Its name is `LANGUAGE` or starts with `LANGUAGE-`, as in
+//! `configurators/workload-config/go` and `examples/go-hello`.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -61,7 +61,7 @@ impl Guests {
 
 /// Builds the Rust guests with these package names, or all of them if the list is empty. Returns the components in the same order.
 ///
-/// Unchanged guests are not rebuilt, and an identical component is not rewritten. Progress goes to standard error.
+/// Skips unchanged guests, and does not rewrite an identical component. Progress goes to standard error.
 pub fn build(names: &[&str]) -> Result<Vec<PathBuf>> {
     let root = cargo::workspace();
     let folder = folder()?;
@@ -170,7 +170,7 @@ pub fn build_non_rust(tools: &Tools) -> Result<Vec<PathBuf>> {
             let name = source.strip_prefix(&root).unwrap_or(&source).display();
             let mut build = program()?;
             build
-                // Omit the revision, so that the digest depends only on the sources and cached machine code is reused.
+                // Omit the revision, so that the digest depends only on the sources and hosts reuse cached machine code.
                 .args(["build", "--no-revision", "--language", language.name()])
                 .arg("--output")
                 .args([&output, &source])

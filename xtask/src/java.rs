@@ -8,7 +8,7 @@ use anyhow::Result;
 use crate::languages::run;
 use crate::{cache, cargo, debian};
 
-/// The project whose dependencies are installed, relative to the workspace.
+/// The project whose dependencies Maven installs, relative to the workspace.
 const PROJECT: &str = "tests/servers/java/pom.xml";
 /// The Maven goal that copies a project's dependencies. The plugin version is pinned, because its default depends on the Maven version.
 const COPY_GOAL: &str = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies";

@@ -153,8 +153,8 @@ fn go() -> Command {
     command
 }
 
-/// Returns the test commands for JavaScript. Tests are bundled outside the checkout, so that the SDK resolves without being installed there.
-/// The SDK's types are also checked.
+/// Returns the test commands for JavaScript. The commands bundle the tests outside the checkout, so that the SDK resolves without being
+/// installed there. They also check the SDK's types.
 fn javascript(workspace: &Path, folder: &Path, tools: &Tools) -> Result<Vec<Command>> {
     let modules = &tools.node_modules;
     let sdk = workspace.join("guest-sdk/javascript");
@@ -202,8 +202,8 @@ fn tests_in(folder: &Path) -> Result<Vec<PathBuf>> {
     Ok(tests)
 }
 
-/// Returns the test commands for Python. The SDK is imported from its source folder, as in a build. All code except tests is also
-/// type-checked.
+/// Returns the test commands for Python. The tests import the SDK from its source folder, as in a build. The commands also type-check all
+/// code except tests.
 fn python(workspace: &Path, tools: &Tools) -> Vec<Command> {
     let sdk = workspace.join("guest-sdk/python");
     let python = || {

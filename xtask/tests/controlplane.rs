@@ -1,4 +1,4 @@
-//! `cargo xtask controlplane`, run as a person runs it. It needs `kubectl` on the PATH; `cargo xtask test` builds the servers.
+//! `cargo xtask controlplane`, run as a person runs it. It needs `kubectl` on the PATH. `cargo xtask test` builds the servers.
 
 #![allow(
     clippy::unwrap_used,
@@ -17,7 +17,7 @@ use anyhow::{Context as _, Result, ensure};
 use configurator_tests::program::Running;
 use rustix::process::{Pid, Signal, kill_process_group};
 
-/// The timeout for starting or stopping the servers, which are built beforehand.
+/// The timeout for starting or stopping the servers, excluding their build.
 const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Returns the output of kubectl in a shell that has run the printed `export` lines.

@@ -35,14 +35,14 @@ const MAX_CONFLICTS: u32 = 8;
 
 /// A secret store on Vault's KV version 2 engine.
 ///
-/// A value is stored as text in the field `json`, so that it is returned unchanged. If another client wrote a secret, the value consists of
-/// the secret's fields. A deletion hides the current version and does not reset the version numbers.
+/// The store writes a value as text in the field `json`, so that Vault returns it unchanged. If another client wrote a secret, the value
+/// consists of the secret's fields. A deletion hides the current version and does not reset the version numbers.
 pub struct VaultSecretStore {
     client: Arc<Client>,
     sessions: Arc<Sessions>,
     mount: String,
     prefix: String,
-    /// Set once the mount is confirmed to be version 2.
+    /// A marker that the store sets once it has confirmed that the mount is version 2.
     is_mount_checked: OnceCell<()>,
 }
 
@@ -212,8 +212,8 @@ impl VaultSecretStore {
     }
 
     /// Checks that the mount is KV version 2. Version 1 reports a missing secret just as version 2 does, but its writes overwrite existing
-    /// secrets. A wrong mount affects the whole host. No object change can fix it, so the store counts as unavailable until the mount is
-    /// corrected.
+    /// secrets. A wrong mount affects the whole host. No object change can fix it, so the store counts as unavailable until the operator
+    /// corrects the mount.
     async fn check_mount(&self, subject: &str, name: &str) -> Result<(), Fault> {
         let path = format!("sys/internal/ui/mounts/{}", encode_path(&self.mount));
         let response = self.send(subject, &Method::GET, &path, None).await?;
@@ -414,7 +414,7 @@ impl SecretStore for VaultSecretStore {
         let Lookup::Secret(Secret { version, .. }) = self.read(&subject, name).await? else {
             return Ok(false);
         };
-        // Delete only this version, so that a later write by another client is kept.
+        // Delete only this version, to keep a later write by another client.
         let body = json!({"versions": [version]}).to_string();
         let response = self
             .send(
@@ -470,7 +470,7 @@ impl SecretStore for VaultSecretStore {
         }
         match self.check_mount(SUBJECT, "probe").await {
             Err(fault) if fault.kind == FaultKind::SecretstoreUnavailable => Err(fault),
-            // Permission errors are reported per request.
+            // Each request reports its own permission errors.
             _ => Ok(()),
         }
     }

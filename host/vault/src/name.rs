@@ -7,8 +7,9 @@ const UNRESERVED: &[u8] = b"-._~";
 
 /// Returns the URL-encoded path of a secret under the mount.
 ///
-/// A name that is valid in Vault is used as its path. Anything that Vault rejects or normalizes is percent-encoded: empty segments, `.` and
-/// `..`, and bytes other than printable ASCII. `%` is encoded too. Two names therefore never share a path, and no name escapes the prefix.
+/// A name that is valid in Vault is its own path. This function percent-encodes anything that Vault rejects or normalizes: empty segments,
+/// `.` and `..`, and bytes other than printable ASCII. It also encodes `%`. Two names therefore never share a path, and no name escapes the
+/// prefix.
 pub fn path_of(prefix: &str, name: &str) -> String {
     let mut path = encode_path(prefix);
     for segment in name.split('/') {

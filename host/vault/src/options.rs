@@ -13,7 +13,7 @@ use serde::{Deserialize, Deserializer};
 #[serde(deny_unknown_fields)]
 pub struct VaultOptions {
     /// The addresses of the nodes, or of a proxy in front of them, such as `https://vault.example.com:8200`. Accepts a list or a
-    /// comma-separated string. The first reachable address is used.
+    /// comma-separated string. The host uses the first reachable address.
     #[serde(alias = "address", deserialize_with = "addresses")]
     pub addresses: Vec<String>,
     /// The Vault namespace, if the server uses namespaces.
@@ -25,20 +25,20 @@ pub struct VaultOptions {
     /// The prefix of every name under the mount, such as `clusters/one`. Default: none.
     #[serde(default)]
     pub prefix: String,
-    /// The CA for the servers' certificates, in PEM. If set, no other CA is trusted. Default: the system's CAs.
+    /// The CA for the servers' certificates, in PEM. If set, the host trusts no other CA. Default: the system's CAs.
     #[serde(default)]
     pub ca: Option<PathBuf>,
     /// The timeout for one request to a node, in seconds. Default: 10.
     #[serde(default = "default_timeout_seconds")]
     pub timeout_seconds: u64,
-    /// The longest `Retry-After` that the client honors. Default: 1 h.
+    /// The longest `Retry-After` that the host honors. Default: 1 h.
     #[serde(skip, default = "default_max_retry_after")]
     pub max_retry_after: Duration,
     /// The login method and its credentials.
     pub auth: VaultAuth,
 }
 
-/// The login method. Credential files are read at each login, so you can replace them at any time.
+/// The login method. The host reads credential files at each login, so you can replace them at any time.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(tag = "method", rename_all = "lowercase", deny_unknown_fields)]
 pub enum VaultAuth {

@@ -49,7 +49,7 @@ pub struct Sessions {
 #[derive(Default)]
 struct State {
     session: Option<Arc<Session>>,
-    /// The login in progress. It is canceled when its last waiter is dropped.
+    /// The login in progress. Dropping its last waiter cancels it.
     login: Option<WeakShared<Login>>,
     logins: u64,
     is_renewing: bool,
@@ -416,7 +416,7 @@ impl Sessions {
     }
 
     /// Returns the lease for a grant made at `granted_at`, with a renewal after about two thirds of its duration. A lease much shorter than
-    /// the initial lease has reached the token's maximum lifetime and is not renewed.
+    /// the initial lease has reached the token's maximum lifetime, so the host does not renew it.
     fn lease(
         &self,
         grant: &Grant,

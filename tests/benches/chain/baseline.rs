@@ -7,7 +7,7 @@ use anyhow::{Context as _, Result};
 use configurator_tests::guests;
 use serde::{Deserialize, Serialize};
 
-/// The fraction by which a figure may be worse than its baseline without being reported.
+/// The fraction by which a figure may be worse than its baseline before the benchmark reports it.
 const TOLERANCE: f64 = 0.1;
 
 /// A baseline figure.

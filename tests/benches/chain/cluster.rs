@@ -1,5 +1,5 @@
-//! Many database Clusters on one host. The benchmark reports each Component as running, so that only the Configurator `cluster` is
-//! measured.
+//! Many database Clusters on one host. The benchmark reports each Component as running, so that it measures only the Configurator
+//! `cluster`.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};

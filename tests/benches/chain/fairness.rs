@@ -1,4 +1,5 @@
-//! The latency of healthy objects alongside poisoned ones, on durable embedded stores.
+//! The latency of healthy objects alongside poisoned ones, on durable embedded stores. A poisoned object fails, runs slowly or overloads
+//! the host on purpose.
 
 use std::time::Duration;
 
@@ -6,7 +7,7 @@ use anyhow::{Context as _, Result};
 use configurator_tests::poison::{self, CONFIGURATORS, Poison, percentile};
 use configurator_tests::world::StoreLocation;
 
-/// The number of healthy objects per Configurator from which one percentile is computed. There are two Configurators.
+/// The number of healthy objects per Configurator in one series, which yields one percentile. There are two Configurators.
 const HEALTHY: usize = 200;
 /// The number of consecutive series of healthy objects on one host.
 const SERIES: usize = 3;
@@ -54,11 +55,11 @@ pub async fn measure(names: &[String], figures: &mut Vec<(String, f64)>) -> Resu
             worst = worst.max(ratio);
             let cells: Vec<String> = with
                 .iter()
-                .map(|latencies| cell(&latencies[index]))
+                .map(|latencies| format_cell(&latencies[index]))
                 .collect();
             println!(
                 "| {name} | {configurator} | {} | {} | {ratio:.2} |",
-                cell(without),
+                format_cell(without),
                 cells.join(" | ")
             );
             figures.push((format!("{name}, {configurator}: worst p99 ratio"), ratio));
@@ -101,7 +102,7 @@ fn add(totals: &mut [Latencies; 2], round: [Vec<f64>; 2]) {
     }
 }
 
-fn cell(latencies: &Latencies) -> String {
+fn format_cell(latencies: &Latencies) -> String {
     format!(
         "{:.1}, {:.1} ms",
         latencies.percentile(50),

@@ -47,7 +47,7 @@ pub async fn measure(temporal: Option<&Path>, figures: &mut Vec<(String, f64)>) 
     };
     let world = World::start_at(&location, |builder| builder).await?;
     world.apply(&definition("Walk")).await?;
-    world.apply(&walks()).await?;
+    world.apply(&flow_configurator()).await?;
     world.settled(&["walks"]).await?;
     let api = world.objects("example.org/v1", "Walk", "default").await?;
     run_flows(&world, &api, "warm", 50).await?;
@@ -166,7 +166,7 @@ async fn writes_per_step(api: &Api<DynamicObject>) -> Result<f64> {
     Ok(writes as f64 / (objects.items.len() * STEPS) as f64)
 }
 
-fn walks() -> Value {
+fn flow_configurator() -> Value {
     let steps: Vec<Value> = (1..=STEPS)
         .map(|number| json!({"stepName": format!("step{number}"), "handler": "root"}))
         .collect();

@@ -72,7 +72,7 @@ fn plan_ms(sets: &mut [(Vec<Entry>, Members)]) -> f64 {
     elapsed.as_secs_f64() * 1e3 / sets.len() as f64
 }
 
-/// The entries of a set, and its members, which are all ready.
+/// Returns the entries of a set, and its members, which are all ready.
 fn set(size: usize) -> (Vec<Entry>, Members) {
     let entries: Vec<Entry> = (0..size).map(entry).collect();
     let graph = Graph::new(entries.clone(), &Orders::default()).unwrap();

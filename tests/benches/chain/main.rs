@@ -56,7 +56,7 @@ use measure::{allocated, count_allocations, cpu_time, resident_bytes, stop_count
 static ALLOCATOR: measure::CountingAllocator = measure::CountingAllocator;
 
 const PODS: usize = 10_000;
-/// The number of idle Configurators that exist before the memory of additional ones is measured.
+/// The number of idle Configurators that exist before the benchmark measures the memory of additional ones.
 const WARMUP_CONFIGURATORS: usize = 50;
 /// The number of idle Configurators to measure. It is large enough that the store cache, whose size varies by a megabyte, does not affect
 /// the result.
@@ -73,7 +73,7 @@ fn main() -> Result<()> {
         .skip(1)
         .filter(|argument| !argument.starts_with('-'))
         .collect();
-    // Parts that are slow or need real servers run only if they are named explicitly.
+    // Parts that are slow or need real servers run only if the command line names them.
     let is_named = |part: &str| arguments.iter().any(|name| name == part);
     let is_selected = |part: &str| arguments.iter().all(|name| name == "keep") || is_named(part);
     let mut figures = Vec::new();
@@ -89,21 +89,21 @@ fn main() -> Result<()> {
         return runtime.block_on(swap::measure());
     }
     println!("| measurement | figure |\n|---|---|");
-    // Runs first, because memory left over from other parts would count as resident.
+    // This part runs first, because memory left over from other parts would count as resident.
     if is_selected("chain") {
         let chain = runtime.block_on(chain(false))?;
-        row(
+        print_row(
             "Pods through both phases, durable",
             &format!(
                 "{:.0} runs/s, {:.0} CPU-µs per run in total",
                 chain.rate, chain.cpu_us
             ),
         );
-        row(
+        print_row(
             "resident memory with all Pods",
             &format!("{:.0} MiB", chain.resident_mib),
         );
-        row(
+        print_row(
             "each further idle Configurator",
             &format!(
                 "{:.1} KiB of heap; {:.0} KiB resident, including memory that the allocator retains",
@@ -129,7 +129,7 @@ fn main() -> Result<()> {
     }
     if is_selected("host") {
         let host = runtime.block_on(chain(true))?;
-        row(
+        print_row(
             "the same in memory, with sinks that respond immediately",
             &format!(
                 "{:.0} runs/s, {:.0} CPU-µs per run, of which {:.0} in the handlers",
@@ -210,12 +210,12 @@ fn measure_calls(figures: &mut Vec<(String, f64)>) -> Result<()> {
         guests::workspace().join("configurators/pod-config/testdata/pod.json"),
     )?;
     let root = median_call_us(&pod, "pod_config.wasm", "root")?;
-    row(
+    print_row(
         "fresh instance and call, root on a Pod of 4 KiB",
         &format!("{root:.1} µs at the median"),
     );
     let nothing = median_call_us(&pod, "nothing.wasm", "root")?;
-    row(
+    print_row(
         "fresh instance and call, a handler that does nothing",
         &format!("{nothing:.1} µs at the median"),
     );
@@ -227,7 +227,7 @@ fn measure_calls(figures: &mut Vec<(String, f64)>) -> Result<()> {
     Ok(())
 }
 
-fn row(description: &str, figure: &str) {
+fn print_row(description: &str, figure: &str) {
     println!("| {description} | {figure} |");
 }
 
@@ -238,7 +238,7 @@ fn median_call_us(pod: &str, module: &str, handler: &str) -> Result<f64> {
         ..GuestOptions::default()
     })?;
     let module = guest.load_blocking(&std::fs::read(guests::folder()?.join(module))?, module)?;
-    let input = HandlerInput::first("root", ResourceObject::One(watched(pod)?));
+    let input = HandlerInput::first("root", ResourceObject::One(watched_object(pod)?));
     let limits = CallLimits::default();
     let mut durations = Vec::with_capacity(CALLS);
     for _ in 0..CALLS {
@@ -251,7 +251,7 @@ fn median_call_us(pod: &str, module: &str, handler: &str) -> Result<f64> {
     Ok(durations[durations.len() / 2].as_secs_f64() * 1e6)
 }
 
-fn watched(object: &str) -> Result<WatchedObject> {
+fn watched_object(object: &str) -> Result<WatchedObject> {
     Ok(WatchedObject {
         object: Document::parse(object)?,
         event: WatchEvent::Added,
@@ -267,7 +267,7 @@ struct ChainFigures {
     idle_heap_kib: f64,
 }
 
-/// Runs all Pods through both phases. If `stubbed` is true, the sinks respond immediately, so only the host is measured.
+/// Runs all Pods through both phases. If `stubbed` is true, the sinks respond immediately, so the figures cover only the host.
 async fn chain(stubbed: bool) -> Result<ChainFigures> {
     let folder = tempfile::tempdir()?;
     let location = StoreLocation {

@@ -25,7 +25,7 @@ fn count(bytes: usize, sign: i64) {
     }
 }
 
-// SAFETY: every call is forwarded unchanged.
+// SAFETY: this allocator forwards every call unchanged.
 unsafe impl GlobalAlloc for CountingAllocator {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         count(layout.size(), 1);

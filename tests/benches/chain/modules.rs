@@ -38,7 +38,7 @@ struct ExtraModule {
     start: Vec<f64>,
 }
 
-/// Prints a table and one line per figure. `extras` are module files, for which only the start time is measured.
+/// Prints a table and one line per figure. `extras` are module files, for which the benchmark measures only the start time.
 pub fn measure<'a>(extras: impl Iterator<Item = &'a str>) -> Result<()> {
     let object = std::fs::read_to_string(
         guests::workspace().join("configurators/workload-config/testdata/deployment.json"),
@@ -156,7 +156,7 @@ fn load_extra(guest: &GuestRuntime, file: &str) -> Result<ExtraModule> {
     })
 }
 
-/// Reads a module and computes its digest, which is normally verified during the fetch.
+/// Reads a module and computes its digest, which a host normally verifies during the fetch.
 fn read(path: &Path) -> Result<ModuleBytes> {
     let bytes = std::fs::read(path).with_context(|| path.display().to_string())?;
     Ok(bytes.into())

@@ -31,7 +31,7 @@ pub struct Replay {
     _watch: AbortOnDropHandle<std::io::Result<u64>>,
 }
 
-fn maps() -> Request {
+fn config_map_request() -> Request {
     Request::new(format!("/api/v1/namespaces/{NAMESPACE}/configmaps"))
 }
 
@@ -54,7 +54,7 @@ impl Replay {
             .context("the inventory")?
             .clone();
         let mut member: Value = client
-            .request(maps().get(&format!("{owner}-0"), &Default::default())?)
+            .request(config_map_request().get(&format!("{owner}-0"), &Default::default())?)
             .await?;
         let old = member["metadata"].take();
         member["metadata"] =
@@ -62,7 +62,7 @@ impl Replay {
         let member = member
             .to_string()
             .replace(configurator_core::desired::marks::CONFIGURATOR, LABEL);
-        let watch = maps().watch(
+        let watch = config_map_request().watch(
             &WatchParams::default().labels(LABEL),
             text(&inventory, "/metadata/resourceVersion"),
         )?;
@@ -87,11 +87,11 @@ impl Replay {
         let mut owner = owner.clone();
         owner["metadata"]["labels"][LABEL] = json!("");
         self.client
-            .request_text(maps().create(&post, serde_json::to_vec(&owner)?)?)
+            .request_text(config_map_request().create(&post, serde_json::to_vec(&owner)?)?)
             .await?;
         let finalizer = Patch::Merge(json!({"metadata": {"finalizers": [LABEL]}}));
         self.client
-            .request_text(maps().patch(name, &patch, &finalizer)?)
+            .request_text(config_map_request().patch(name, &patch, &finalizer)?)
             .await?;
         let key = format!("replay/{name}");
         let mut inventory = self.inventory.clone();
@@ -106,7 +106,7 @@ impl Replay {
             .await?;
         let applies = stream::iter(0..self.members).map(async |number| {
             let name = format!("{name}-{number}");
-            let request = maps().patch(&name, &PatchParams::apply("replay"), &Patch::Apply(()))?;
+            let request = config_map_request().patch(&name, &PatchParams::apply("replay"), &Patch::Apply(()))?;
             self.client
                 .request_text(request.map(|_| self.member.replace("NAME", &name).into()))
                 .await?;

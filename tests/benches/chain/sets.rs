@@ -96,8 +96,8 @@ enum Side {
     /// Sends the objects directly through the host's client, which uses HTTP/2.
     Bare,
     Replay,
-    /// Creates only an owner that no host watches. This is the user's work, so its cost is subtracted from the costs of the host and the
-    /// replay.
+    /// Creates only an owner that no host watches. This is the user's work, so the benchmark subtracts its cost from the costs of the host
+    /// and the replay.
     Owner,
     /// Applies the objects through the default client of kube-rs, which uses HTTP/1.1. This side runs only on a real API.
     DefaultClient,
@@ -174,7 +174,7 @@ impl Host {
                 &json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": NAMESPACE}}),
             )
             .await?;
-        host.configure("sets", WATCHED, copies()).await?;
+        host.configure("sets", WATCHED, copies_script()).await?;
         // Warm up the connections and caches.
         host.set("warm", MEMBERS).await?;
         Ok(host)
@@ -244,7 +244,7 @@ fn member(owner: &str, number: impl Display) -> Value {
 }
 
 /// Returns the script of a handler that creates the members from a template, as the bare loop does.
-fn copies() -> Value {
+fn copies_script() -> Value {
     let template = member("{name}", "{number}").to_string();
     json!({"desiredCopies": {"template": template, "countAt": "/data/members"}})
 }

@@ -14,8 +14,8 @@ use serde_json::json;
 
 /// The name, weight and number of Configurators of each namespace. The number of Configurators must not affect a namespace's share.
 const NAMESPACES: [(&str, u32, usize); 2] = [("light", 1, 3), ("heavy", 3, 1)];
-/// The number of objects per Configurator, all processed continuously. It is large enough that calls are always queued, even though objects
-/// are stored between calls.
+/// The number of objects per Configurator, all processed continuously. It is large enough that calls are always queued, even though the
+/// host stores objects between calls.
 const OBJECTS: usize = 64;
 /// The number of steps per call. They take about 5 ms. Module time then dominates host time, and no call counts as long.
 const STEPS: u64 = 10_000_000;

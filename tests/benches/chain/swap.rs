@@ -24,7 +24,7 @@ const SWAPS: u8 = 20;
 /// The duration of the baseline measurement, which has no swaps.
 const BASELINE_TIME: Duration = Duration::from_secs(5);
 
-/// An observer that reports finished runs and the module that was swapped in.
+/// An observer that reports finished runs and the module that the host swapped in.
 #[derive(Clone)]
 struct Watcher {
     /// The tasks that wait for a run to end, keyed by the object's `mark` annotation.
@@ -88,7 +88,7 @@ async fn change(
 }
 
 /// Changes objects until `activity` completes.
-async fn during(
+async fn change_objects_during(
     world: &World,
     watcher: &Watcher,
     name: &str,
@@ -142,9 +142,9 @@ pub async fn measure() -> Result<()> {
             tokio::time::sleep(BASELINE_TIME).await;
             Ok(())
         };
-        let baseline = during(&world, &watcher, "calm", baseline).await?;
+        let baseline = change_objects_during(&world, &watcher, "calm", baseline).await?;
         let swapping = async {
-            // Add a timestamp so that no cache has the code. Each module is then compiled while the runs continue.
+            // Add a timestamp so that no cache has the code. The host then compiles each module while the runs continue.
             let timestamp = std::time::UNIX_EPOCH.elapsed()?.as_secs();
             let module = [&*module, b"\x00\x0a\x01t", &timestamp.to_le_bytes()].concat();
             for number in 0..SWAPS {
@@ -154,7 +154,7 @@ pub async fn measure() -> Result<()> {
             }
             Ok(())
         };
-        let swapping = during(&world, &watcher, "swapping", swapping).await?;
+        let swapping = change_objects_during(&world, &watcher, "swapping", swapping).await?;
         world.stop().await?;
         let longest = |latencies: &[f64]| latencies.iter().copied().fold(0.0, f64::max);
         let (baseline_longest, longest) = (longest(&baseline), longest(&swapping));

@@ -25,7 +25,7 @@ pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
     };
     let world = World::start_at(&location, |builder| builder).await?;
     world.apply(&definition("Walk")).await?;
-    world.apply(&walks()).await?;
+    world.apply(&waiting_configurator()).await?;
     world.settled(&["walks"]).await?;
     let started_at = Instant::now();
     let api = world.objects("example.org/v1", "Walk", "default").await?;
@@ -118,7 +118,7 @@ async fn are_done(api: &Api<DynamicObject>) -> Result<bool> {
     Ok(objects.iter().filter(is_done).count() == FLOWS)
 }
 
-fn walks() -> Value {
+fn waiting_configurator() -> Value {
     let awaited = json!({"wait": {"signals": ["go"], "configMaps": ["go"]}});
     configurator::of(
         "walks",

@@ -1,4 +1,4 @@
-//! The simulated workloads, compared with a real kube-controller-manager and KWOK.
+//! The simulated workloads, compared with a real kube-controller-manager and KWOK (Kubernetes WithOut Kubelet).
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};

@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 /// A private network.
 #[derive(Debug, Clone)]
 pub struct Network {
-    /// Its id.
+    /// The ID.
     pub id: String,
-    /// The account that it belongs to.
+    /// The account that owns the network.
     pub app_id: String,
     /// The region of the network.
     pub region: String,
@@ -20,7 +20,7 @@ pub struct Network {
 /// A subnet of a network.
 #[derive(Debug, Clone)]
 pub struct Subnet {
-    /// Its id.
+    /// The ID.
     pub id: String,
     /// The address range.
     pub cidr: String,
@@ -31,7 +31,7 @@ pub struct Subnet {
 /// A compute instance.
 #[derive(Debug, Clone)]
 pub struct Instance {
-    /// Its id.
+    /// The ID.
     pub id: String,
     /// The network that it is in.
     pub vpc: String,
@@ -44,13 +44,13 @@ pub struct Instance {
 /// A network interface.
 #[derive(Debug, Clone)]
 pub struct Interface {
-    /// Its id.
+    /// The ID.
     pub id: String,
     /// The network that it is in.
     pub vpc: String,
     /// The subnet that it is in.
     pub subnet: String,
-    /// Its private address.
+    /// The private address.
     pub ip: String,
     /// The instance that the interface is attached to.
     pub instance: Option<String>,
@@ -61,7 +61,7 @@ pub struct Interface {
 /// A public address.
 #[derive(Debug, Clone)]
 pub struct Address {
-    /// Its id.
+    /// The ID.
     pub id: String,
     /// The interface that the address is bound to.
     pub interface: Option<String>,

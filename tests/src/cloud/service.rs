@@ -20,8 +20,8 @@ use super::{APP_ID, Refusal, SECRET_ID, SECRET_KEY, State, UIN};
 type Cloud = Arc<Mutex<State>>;
 type ApiResult = Result<(u16, Value), Refusal>;
 
-/// A hook that is called twice per request: with `true` before the request takes effect, and with `false` afterward. If it returns false,
-/// the client gets no response.
+/// A hook that the cloud calls twice per request: with `true` before the request takes effect, and with `false` afterward. If it returns
+/// false, the client gets no response.
 pub(super) type RequestHook = Arc<dyn Fn(&str, bool) -> bool + Send + Sync>;
 
 pub(super) async fn serve(listener: TcpListener, cloud: Cloud, hook: RequestHook) {
@@ -40,12 +40,12 @@ pub(super) async fn serve(listener: TcpListener, cloud: Cloud, hook: RequestHook
         .route("/operations/{id}", get(operation))
         .route("/reset", post(reset))
         .with_state(cloud)
-        .layer(from_fn_with_state(hook, guard));
+        .layer(from_fn_with_state(hook, call_hook));
     // The server ends with the test.
     let _ = axum::serve(listener, router).await;
 }
 
-async fn guard(Shared(hook): Shared<RequestHook>, request: Request, next: Next) -> Response {
+async fn call_hook(Shared(hook): Shared<RequestHook>, request: Request, next: Next) -> Response {
     let key = request.headers().get("idempotency-key");
     let key = key.and_then(|key| key.to_str().ok()).unwrap_or_default();
     let point = match request.method() == Method::GET {

@@ -59,11 +59,11 @@ async fn the_embedded_api_responds_like_a_real_one() -> Result<()> {
     };
 
     // Without the controllers, an object contains only the fields that its clients write. The embedded API promises that behavior.
-    let mut failures = play(&servers, &topics, &filter, true).await;
+    let mut failures = run_topics(&servers, &topics, &filter, true).await;
     plane
         .command(ServerAction::Pause, "kube-controller-manager")
         .await?;
-    failures.extend(play(&servers, &topics, &filter, false).await);
+    failures.extend(run_topics(&servers, &topics, &filter, false).await);
 
     failures.sort();
     assert!(
@@ -87,7 +87,7 @@ fn the_page_lists_every_case_once() {
 }
 
 /// Runs the topics whose `controllers` flag matches, and returns the failures.
-async fn play(servers: &Servers, topics: &[Topic], filter: &str, controllers: bool) -> Vec<String> {
+async fn run_topics(servers: &Servers, topics: &[Topic], filter: &str, controllers: bool) -> Vec<String> {
     let mut cases = Vec::new();
     let mut failures = Vec::new();
     for topic in topics

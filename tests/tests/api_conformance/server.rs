@@ -14,7 +14,7 @@ pub const TIMEOUT: Duration = Duration::from_secs(40);
 /// The text that marks a timeout in a transcript.
 pub const TIMED_OUT: &str = "the test timed out";
 
-/// A request as it is sent.
+/// A request as the test sends it.
 #[derive(Debug, Clone)]
 pub struct RawRequest {
     pub verb: &'static str,
@@ -77,7 +77,7 @@ pub async fn execute(client: &Client, raw: &RawRequest) -> RawResponse {
     }
 }
 
-/// A watch that is open, or was refused.
+/// A watch that is open, or that the server refused.
 pub struct Watch {
     pub code: u16,
     pub warnings: Vec<String>,

@@ -50,22 +50,22 @@ pub struct Step {
     pub put: Option<String>,
     #[serde(rename = "DELETE")]
     pub delete: Option<String>,
-    /// PATCH with a JSON merge patch.
+    /// The path of a PATCH with a JSON merge patch.
     #[serde(rename = "MERGE")]
     pub merge: Option<String>,
-    /// PATCH with a strategic merge patch.
+    /// The path of a PATCH with a strategic merge patch.
     #[serde(rename = "STRATEGIC")]
     pub strategic: Option<String>,
-    /// PATCH with a JSON Patch.
+    /// The path of a PATCH with a JSON Patch.
     #[serde(rename = "JSON")]
     pub json: Option<String>,
-    /// PATCH with server-side apply.
+    /// The path of a PATCH with server-side apply.
     #[serde(rename = "APPLY")]
     pub apply: Option<String>,
-    /// PATCH with a custom media type.
+    /// The path of a PATCH with a custom media type.
     #[serde(rename = "PATCH")]
     pub patch: Option<String>,
-    /// A watch. The steps in `during` run while it is open.
+    /// The path of a watch. The steps in `during` run while the watch is open.
     #[serde(rename = "WATCH")]
     pub watch: Option<String>,
 

@@ -53,7 +53,7 @@ pub struct Case {
 /// A generated body, and the object identity that it declares.
 #[derive(Debug, Clone, Default)]
 pub struct GeneratedBody {
-    /// The body as JSON, before any ambiguity is added. `null` if the request has no body.
+    /// The body as JSON, before the generator adds any ambiguity. `null` if the request has no body.
     pub value: Value,
     pub api_version: Option<String>,
     pub kind: Option<String>,

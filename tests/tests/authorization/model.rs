@@ -1,4 +1,4 @@
-//! A model of the requests that should be sent, written for readability.
+//! A model of the requests that the sink should send, written for readability.
 
 use configurator_core::capability::{Capabilities, KubernetesRule};
 use configurator_core::request::{KubernetesRequest, KubernetesVerb, PatchType, PropagationPolicy};
@@ -20,7 +20,7 @@ pub struct ExpectedRequest {
     pub path: String,
     /// The decoded query.
     pub query: Vec<(String, String)>,
-    /// The body. A generated name is checked separately.
+    /// The body. The test checks a generated name separately.
     pub body: Value,
     /// True if the handler may see the content of the object.
     pub may_read: bool,
@@ -32,7 +32,7 @@ pub struct ExpectedRequest {
     pub is_generated: bool,
 }
 
-/// Returns the expected request for a case that all `rules` must allow. Returns `None` if nothing should be sent.
+/// Returns the expected request for a case that all `rules` must allow. Returns `None` if the sink should send nothing.
 pub fn expected(case: &Case, rules: &[Capabilities]) -> Option<ExpectedRequest> {
     let request = &case.request;
     let is_generated = request.name.is_empty()
@@ -206,7 +206,7 @@ fn permits(
     } else {
         request.name.as_str()
     };
-    // The RBAC group is allowed only if a rule names it explicitly. The server has no protected subresource.
+    // A rule allows the RBAC group only if it names the group explicitly. The server has no protected subresource.
     let is_named = |name: &str| rule.api_groups.iter().any(|group| group == name);
     let is_rbac = request.group == "rbac.authorization.k8s.io";
     rule.verbs.contains(&verb)

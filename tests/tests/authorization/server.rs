@@ -29,7 +29,7 @@ pub struct ReceivedRequest {
     pub body: Value,
 }
 
-/// A server that stores the requests it receives until they are taken.
+/// A server that stores the requests it receives until the test takes them.
 #[derive(Clone, Default)]
 pub struct Server {
     received: Arc<Mutex<Vec<ReceivedRequest>>>,

@@ -122,7 +122,7 @@ async fn the_host_waits_for_an_unreachable_api() -> Result<()> {
         .await?;
     expect!["not ready: waiting for the cluster: URL/: ServiceError: client error (Connect): tcp connect error: Connection refused (os error 111)"].assert_eq(&message);
     host.assert_stderr_contains("Connection refused")?;
-    // A waiting host can be stopped.
+    // SIGTERM stops a waiting host.
     let another = Host::start(tempfile::tempdir()?, &kubeconfig)?;
     another
         .until_readiness("Connection refused", default_timeout())

@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 use crate::cluster::Cluster;
 
 /// Returns a Configurator that does nothing with objects of this kind.
-fn idle(api_version: &str, kind: &str) -> Value {
+fn idle_configurator(api_version: &str, kind: &str) -> Value {
     let watch = json!({"apiVersion": api_version, "kind": kind});
     configurator("idle", "nothing.wasm", watch)
 }
@@ -25,7 +25,7 @@ async fn discovery_is_retried_for_a_kind_or_version_that_is_not_served() -> Resu
     let cluster = Cluster::new().await?;
     let servers = cluster.servers(cluster.client.clone()).await?;
     let world = World::start_on(servers, |builder| builder).await?;
-    cluster.apply(&idle("apps/v1beta9", "Deployment")).await?;
+    cluster.apply(&idle_configurator("apps/v1beta9", "Deployment")).await?;
     let actual = cluster
         .until_condition("idle", "Ready", "False WatchedKindMissing")
         .await?;
@@ -33,7 +33,7 @@ async fn discovery_is_retried_for_a_kind_or_version_that_is_not_served() -> Resu
         "False WatchedKindMissing: the API has no kind Deployment in apps/v1beta9; the host retries"
     ]
     .assert_eq(&actual);
-    cluster.apply(&idle("kinds.example.com/v1", "Late")).await?;
+    cluster.apply(&idle_configurator("kinds.example.com/v1", "Late")).await?;
     let actual = cluster
         .until_condition(
             "idle",

@@ -1,4 +1,4 @@
-//! The host reports missing permissions before they cause an object to fail. It reports them until they are granted.
+//! The host reports missing permissions before they cause an object to fail. It reports them until an administrator grants them.
 
 use std::convert::Infallible;
 
@@ -94,7 +94,7 @@ async fn missing_permissions_are_reported_and_failed_objects_are_retried_once_gr
     let failed = failures(&cluster.client, "greeter").await?.remove(0);
     expect![[r#"ResourcePermission: apply configmaps permissions-shop/hello: configmaps "hello" is forbidden: User "system:serviceaccount:default:greeter" cannot patch resource "configmaps" in API group "" in the namespace "permissions-shop" (Forbidden)"#]].assert_eq(&format!("{}: {}", failed.kind, failed.message));
 
-    // Some of the permissions are enough to handle the object. The rest are still reported as missing.
+    // Some of the permissions are enough to handle the object. The host still reports the rest as missing.
     let maps =
         json!([{"apiGroups": [""], "resources": ["configmaps"], "verbs": ["create", "patch"]}]);
     cluster.grant("greeter", "greeter-maps", maps).await?;
@@ -239,7 +239,7 @@ async fn a_failed_permission_review_does_not_block_runs() -> Result<()> {
     enable_reviews.send_replace(true);
     let actual = until_condition(&world.client, "greeter", "Permitted", "True").await?;
     expect!["True AllAllowed: the cluster allows the 7 required permissions"].assert_eq(&actual);
-    // If very many permissions are needed, the host reviews only some.
+    // If a Configurator needs many permissions, the host reviews only some of them.
     let resources: Vec<String> = (0..300).map(|number| format!("r{number}")).collect();
     let rule = json!({"apiGroups": ["example.com"], "resources": resources, "namespaces": ["*"], "verbs": ["get"]});
     world

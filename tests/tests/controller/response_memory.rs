@@ -92,7 +92,7 @@ async fn delayed_runs_share_a_part_of_the_response_memory() -> Result<()> {
     for number in 0..5 {
         world.apply(&object(&format!("web-{number}"))).await?;
     }
-    // The second phase is called with 3 MB of responses, and its request is refused.
+    // The second phase receives 3 MB of responses, and the sink refuses its request.
     let mut configurator = scripted("large", json!({}));
     let spec = &mut configurator["spec"];
     spec["chain"]["phases"] =
@@ -155,7 +155,7 @@ async fn a_machine_step_that_reads_a_large_response_lends_its_slot() -> Result<(
     check_lending(true).await
 }
 
-/// Checks that another object is handled while the object in the only concurrency slot reads a large response.
+/// Checks that the host handles another object while the object in the only concurrency slot reads a large response.
 async fn check_lending(is_machine: bool) -> Result<()> {
     let gate = Gate::new(GateMode::Held);
     let host_gate = gate.clone();

@@ -46,7 +46,7 @@ async fn two_configurators_that_trigger_each_other_are_throttled_and_reported() 
         .assert_eq(&message);
     // Each Configurator gets six unthrottled runs. Without throttling, there would be hundreds by now.
     assert!(runs.0.load(Ordering::Relaxed) < 40);
-    // Another object is not slowed down.
+    // The host does not throttle another object.
     world
         .apply(&scripted(
             "third",

@@ -119,7 +119,7 @@ impl Cluster {
         output(command, values)
     }
 
-    /// Creates a namespace and waits until Pods can be created in it.
+    /// Creates a namespace and waits until the API accepts Pods in it.
     pub async fn namespace(&self, name: &str) {
         self.kubectl(&format!("create namespace {name}"), "");
         let accounts: Api<ServiceAccount> = Api::namespaced(self.client.clone(), name);

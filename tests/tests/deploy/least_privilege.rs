@@ -155,7 +155,7 @@ async fn the_program_needs_only_the_printed_permissions() {
     host.signal("TERM").unwrap();
     assert!(host.wait_for_exit().unwrap().success(), "{}", host.stdout());
 
-    // The audit log records a watch only when it ends, so wait for all expected requests. Then check that none was denied.
+    // The audit log records a watch only when it ends, so wait for all expected requests. Then check that the API denied none of them.
     let needed = [
         "create leases coordination.k8s.io",
         "delete leases coordination.k8s.io",

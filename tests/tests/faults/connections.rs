@@ -43,8 +43,8 @@ async fn the_host_converges_over_slow_connections() -> Result<()> {
     scene.converges(0).await
 }
 
-/// Blocks every connection in the middle of the work. New connections are accepted and blocked too.
-async fn half_open(name: &str, sink: &str, proxy: impl Fn(&Scene) -> &Proxy) -> Result<()> {
+/// Blocks every connection in the middle of the work. The proxy accepts new connections and blocks them too.
+async fn check_half_open(name: &str, sink: &str, proxy: impl Fn(&Scene) -> &Proxy) -> Result<()> {
     let scene = Scene::on_shared(name, Options::default()).await?;
     scene.start_work().await?;
     proxy(&scene).set_mode(ConnectionMode::Held);
@@ -55,15 +55,15 @@ async fn half_open(name: &str, sink: &str, proxy: impl Fn(&Scene) -> &Proxy) -> 
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_host_recovers_from_half_open_connections_to_the_api() -> Result<()> {
-    half_open("held-api", "kubernetes", |scene| &scene.kubernetes).await
+    check_half_open("held-api", "kubernetes", |scene| &scene.kubernetes).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_host_recovers_from_half_open_connections_to_etcd() -> Result<()> {
-    half_open("held-etcd", "configstore", |scene| &scene.store[0]).await
+    check_half_open("held-etcd", "configstore", |scene| &scene.store[0]).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_host_recovers_from_half_open_connections_to_vault() -> Result<()> {
-    half_open("held-vault", "secretstore", |scene| &scene.vault).await
+    check_half_open("held-vault", "secretstore", |scene| &scene.vault).await
 }

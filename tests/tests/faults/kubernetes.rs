@@ -9,7 +9,7 @@ use crate::scene::{Options, Scene};
 const MAX_IN_FLIGHT: usize = 4;
 
 /// Pauses or kills a server in the middle of the host's work, for longer than all backoffs combined.
-async fn outage(name: &str, server: &str, [disrupt, restore]: [ServerAction; 2]) -> Result<()> {
+async fn check_outage(name: &str, server: &str, [disrupt, restore]: [ServerAction; 2]) -> Result<()> {
     let options = Options {
         is_api_proxied: false,
         ..Options::default()
@@ -31,7 +31,7 @@ async fn outage(name: &str, server: &str, [disrupt, restore]: [ServerAction; 2])
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_host_converges_after_the_api_server_is_killed() -> Result<()> {
-    outage(
+    check_outage(
         "api-killed",
         "kube-apiserver",
         [ServerAction::Kill, ServerAction::Start],
@@ -41,7 +41,7 @@ async fn the_host_converges_after_the_api_server_is_killed() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_host_converges_after_the_api_server_is_paused() -> Result<()> {
-    outage(
+    check_outage(
         "api-stopped",
         "kube-apiserver",
         [ServerAction::Pause, ServerAction::Resume],
@@ -51,7 +51,7 @@ async fn the_host_converges_after_the_api_server_is_paused() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_host_converges_after_the_cluster_etcd_is_killed() -> Result<()> {
-    outage(
+    check_outage(
         "etcd-killed",
         "etcd",
         [ServerAction::Kill, ServerAction::Start],
@@ -61,7 +61,7 @@ async fn the_host_converges_after_the_cluster_etcd_is_killed() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_host_converges_after_the_cluster_etcd_is_paused() -> Result<()> {
-    outage(
+    check_outage(
         "etcd-stopped",
         "etcd",
         [ServerAction::Pause, ServerAction::Resume],

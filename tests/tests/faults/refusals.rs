@@ -10,7 +10,8 @@ use crate::scene::{Options, Scene};
 /// The minimum number of refusals per server while the host works.
 const REFUSALS: usize = 8;
 
-/// Returns the group of requests that back off together. All Vault requests form one group. API requests are grouped by object.
+/// Returns the group of requests that back off together. All Vault requests form one group. The API requests for each object form a
+/// separate group.
 fn group(seen: &SeenRequest) -> Option<String> {
     let is_namespace_read =
         seen.path.starts_with("/api/v1/namespaces/") && seen.path.matches('/').count() == 4;

@@ -1,4 +1,4 @@
-//! A host behind proxies, its end state, and the requests that the servers logged for it.
+//! The test fixture `Scene`: a host behind proxies, its end state, and the requests that the servers logged for it.
 
 mod activity;
 mod outcome;
@@ -34,9 +34,9 @@ use self::outcome::baseline;
 
 /// The number of Pods in a scene.
 pub const PODS: usize = 40;
-/// The Pods that are changed.
+/// The Pods that the test changes.
 const CHANGED: std::ops::Range<usize> = 0..10;
-/// The Pods that are deleted.
+/// The Pods that the test deletes.
 const DELETED: std::ops::Range<usize> = 30..35;
 /// The number of configured Pods at which the host is in the middle of its work.
 const MID_WORK_PODS: usize = 4;
@@ -59,7 +59,7 @@ pub struct Scene {
     /// Direct access to Vault, bypassing its proxy.
     pub operator: Operator,
     etcd: etcd_client::Client,
-    /// The config store's revision before anything was written.
+    /// The config store's revision before the first write.
     revision: i64,
     /// The number of transactions that each member of the config store had received before the host started.
     etcd_requests: Vec<Option<usize>>,
@@ -123,7 +123,7 @@ impl Scene {
         Ok(scene)
     }
 
-    /// Waits for exclusive use of the servers that may be paused and killed, and starts the host on them.
+    /// Waits for exclusive use of the servers that a test may pause and kill, and starts the host on them.
     pub async fn on_disruptable(name: &str, options: Options) -> Result<(Self, ControlPlane)> {
         static LOCK: Mutex<()> = Mutex::const_new(());
         Box::pin(baseline()).await?;
@@ -304,7 +304,7 @@ impl Scene {
     }
 }
 
-/// Returns servers that may be paused and killed. A test that pauses or kills a server must restore it.
+/// Returns servers that a test may pause and kill. A test that pauses or kills a server must restore it.
 async fn disruptable_servers() -> Result<ControlPlane> {
     static DISRUPTABLE: OnceCell<ControlPlane> = OnceCell::const_new();
     let plane = DISRUPTABLE.get_or_try_init(|| async {

@@ -9,7 +9,7 @@ use crate::scene::{Options, Scene, with_retries};
 const MAX_IN_FLIGHT: usize = 4;
 
 /// Applies `disrupt` to the servers in the middle of the host's work. Applies `restore` when the outage has outlasted all backoffs.
-async fn outage(
+async fn check_outage(
     name: &str,
     sink: &str,
     servers: &[&str],
@@ -35,7 +35,7 @@ async fn outage(
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_host_converges_after_the_config_store_is_killed() -> Result<()> {
     let members = ["store-0", "store-1", "store-2"];
-    outage(
+    check_outage(
         "store-killed",
         "configstore",
         &members,
@@ -47,7 +47,7 @@ async fn the_host_converges_after_the_config_store_is_killed() -> Result<()> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_host_converges_after_the_config_store_is_paused() -> Result<()> {
     let members = ["store-0", "store-1", "store-2"];
-    outage(
+    check_outage(
         "store-stopped",
         "configstore",
         &members,
@@ -59,7 +59,7 @@ async fn the_host_converges_after_the_config_store_is_paused() -> Result<()> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_host_converges_after_the_config_store_loses_quorum() -> Result<()> {
     let members = ["store-1", "store-2"];
-    outage(
+    check_outage(
         "quorum",
         "configstore",
         &members,
@@ -68,8 +68,8 @@ async fn the_host_converges_after_the_config_store_loses_quorum() -> Result<()> 
     .await
 }
 
-/// The leader is lost but a quorum remains. The host must continue before the old leader returns.
-async fn no_leader(name: &str, [disrupt, restore]: [ServerAction; 2]) -> Result<()> {
+/// Pauses or kills the leader while a quorum remains. The host must continue before the old leader returns.
+async fn check_leader_loss(name: &str, [disrupt, restore]: [ServerAction; 2]) -> Result<()> {
     let (scene, plane) = Scene::on_disruptable(name, Options::default()).await?;
     scene.start_work().await?;
     let leader = scene.leader().await?;
@@ -84,12 +84,12 @@ async fn no_leader(name: &str, [disrupt, restore]: [ServerAction; 2]) -> Result<
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_host_converges_after_the_config_store_leader_is_killed() -> Result<()> {
-    no_leader("leader-killed", [ServerAction::Kill, ServerAction::Start]).await
+    check_leader_loss("leader-killed", [ServerAction::Kill, ServerAction::Start]).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_host_converges_after_the_config_store_leader_is_paused() -> Result<()> {
-    no_leader(
+    check_leader_loss(
         "leader-stopped",
         [ServerAction::Pause, ServerAction::Resume],
     )
@@ -98,7 +98,7 @@ async fn the_host_converges_after_the_config_store_leader_is_paused() -> Result<
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_host_converges_after_vault_is_killed() -> Result<()> {
-    outage(
+    check_outage(
         "vault-killed",
         "secretstore",
         &["vault"],
@@ -109,7 +109,7 @@ async fn the_host_converges_after_vault_is_killed() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_host_converges_after_vault_is_paused() -> Result<()> {
-    outage(
+    check_outage(
         "vault-stopped",
         "secretstore",
         &["vault"],

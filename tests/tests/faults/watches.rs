@@ -28,7 +28,7 @@ async fn the_host_converges_although_watches_disconnect_at_random() -> Result<()
     scene.converges(0).await
 }
 
-/// While the watch is cut, objects are created, changed and deleted, and the API's etcd compacts its history.
+/// While the watch is cut, the test creates, changes and deletes objects, and the API's etcd compacts its history.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_host_lists_again_after_its_watch_history_is_compacted() -> Result<()> {
     let (scene, plane) = Scene::on_disruptable("compaction", Options::default()).await?;

@@ -30,7 +30,7 @@ pub struct Cluster {
 
 enum Kind {
     Embedded(Box<Embedded>),
-    /// A real control plane that other tests share, so it is never stopped.
+    /// A real control plane that other tests share, so no test stops it.
     Shared(Box<ConnectionInfo>),
     Dedicated(ControlPlane),
 }
@@ -92,26 +92,26 @@ impl Cluster {
         let server = embedded.open().await;
         embedded.serve(server, "127.0.0.1:0".parse().unwrap()).await;
         let kubeconfig = embedded.folder.path().join("kubeconfig");
-        Self::of(Kind::Embedded(Box::new(embedded)), kubeconfig).await
+        Self::from_kubeconfig(Kind::Embedded(Box::new(embedded)), kubeconfig).await
     }
 
     /// Returns a real control plane that other tests also use.
     pub async fn shared() -> Self {
         let info = ControlPlane::shared().await.unwrap();
         let kubeconfig = info.kubernetes.kubeconfig.clone();
-        Self::of(Kind::Shared(Box::new(info)), kubeconfig).await
+        Self::from_kubeconfig(Kind::Shared(Box::new(info)), kubeconfig).await
     }
 
-    /// Starts a real control plane that can be stopped.
+    /// Starts a real control plane that the test can stop.
     pub async fn dedicated() -> Self {
         let plane = ControlPlane::start(&ControlPlaneOptions::default())
             .await
             .unwrap();
         let kubeconfig = plane.info().kubernetes.kubeconfig.clone();
-        Self::of(Kind::Dedicated(plane), kubeconfig).await
+        Self::from_kubeconfig(Kind::Dedicated(plane), kubeconfig).await
     }
 
-    async fn of(kind: Kind, kubeconfig: PathBuf) -> Self {
+    async fn from_kubeconfig(kind: Kind, kubeconfig: PathBuf) -> Self {
         static NEXT: AtomicUsize = AtomicUsize::new(1);
         let number = NEXT.fetch_add(1, Ordering::Relaxed);
         let cluster = Self {

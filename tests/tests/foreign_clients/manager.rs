@@ -57,7 +57,7 @@ async fn check(cluster: Cluster) {
     leader.until_counted("first", 1, 2);
     leader.until_counted("second", 1, 2);
 
-    // The manager restores owned objects that were changed or deleted.
+    // The manager restores owned objects that another client changed or deleted.
     merge(&maps, "first", json!({"data": {"rgb": "none"}})).await;
     leader.until_done(2, "write", "first");
     cluster.delete(&maps, "second").await;
@@ -104,7 +104,7 @@ async fn check(cluster: Cluster) {
     for api in [&maps, &accounts] {
         cluster.until(api, "first", |found| found.is_none()).await;
     }
-    // Events are sent asynchronously.
+    // The manager sends Events asynchronously.
     let sent = polling::until("11 Events", WAIT_TIMEOUT, async || {
         let events = events(&cluster, "v1", "involvedObject", "message").await;
         Ok(events.len() >= 11)

@@ -23,7 +23,7 @@ fn python(cluster: &Cluster) -> Command {
     command
 }
 
-/// Returns the command for the Java informer, which is compiled at startup.
+/// Returns the command for the Java informer, which Java compiles at startup.
 fn java(cluster: &Cluster) -> Command {
     let packages = guests::cache().unwrap().join("java");
     assert!(
@@ -54,7 +54,7 @@ async fn check(cluster: Cluster, informer: fn(&Cluster) -> Command) {
     until_events(2);
     merge(&maps, "first", json!({"data": {"value": "2"}})).await;
     until_events(3);
-    // An object that stops matching the selector is reported as deleted.
+    // The informer reports a deletion when an object stops matching the selector.
     let unlabeled = json!({"metadata": {"labels": {"watched": "no"}}});
     merge(&maps, "first", unlabeled).await;
     until_events(4);

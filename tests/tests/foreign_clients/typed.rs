@@ -20,7 +20,7 @@ async fn check(cluster: Cluster, expected: &Expect) {
     program.end();
 }
 
-fn expected() -> Expect {
+fn expected_output() -> Expect {
     expect![[r#"
         {"did":"create","object":{"metadata":{"annotations":{"note":"é"},"generation":1,"labels":{"app":"typed"},"name":"typed"},"spec":{"progressDeadlineSeconds":600,"replicas":0,"revisionHistoryLimit":10,"selector":{"matchLabels":{"app":"typed"}},"strategy":{"rollingUpdate":{"maxSurge":"30%","maxUnavailable":0},"type":"RollingUpdate"},"template":{"metadata":{"labels":{"app":"typed"}},"spec":{"containers":[{"env":[{"name":"EMPTY"},{"name":"SET","value":"x"}],"image":"example.com/none","imagePullPolicy":"Always","name":"main","ports":[{"containerPort":8080,"name":"web","protocol":"TCP"}],"readinessProbe":{"failureThreshold":3,"httpGet":{"path":"/","port":"web","scheme":"HTTP"},"periodSeconds":10,"successThreshold":1,"timeoutSeconds":1},"resources":{"requests":{"cpu":"250m","memory":"1Gi"}},"terminationMessagePath":"/dev/termination-log","terminationMessagePolicy":"File"}],"dnsPolicy":"ClusterFirst","restartPolicy":"Always","schedulerName":"default-scheduler","securityContext":{},"terminationGracePeriodSeconds":30}}},"status":{}}}
         {"did":"watch","name":"typed","type":"ADDED"}
@@ -39,10 +39,10 @@ fn expected() -> Expect {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn typed_clients_use_protobuf() {
-    check(Cluster::embedded().await, &expected()).await;
+    check(Cluster::embedded().await, &expected_output()).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn typed_clients_use_protobuf_on_a_real_control_plane() {
-    check(Cluster::shared().await, &expected()).await;
+    check(Cluster::shared().await, &expected_output()).await;
 }

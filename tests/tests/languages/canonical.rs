@@ -62,7 +62,7 @@ pub fn text(json: &str) -> String {
             let items: Vec<String> = list.iter().map(|item| text(item.get())).collect();
             format!("[{}]", items.join(","))
         }
-        Some(b'-' | b'0'..=b'9') => number(json.trim()),
+        Some(b'-' | b'0'..=b'9') => normalize_number(json.trim()),
         _ => {
             let plain: serde_json::Value = serde_json::from_str(json).unwrap();
             plain.to_string()
@@ -71,7 +71,7 @@ pub fn text(json: &str) -> String {
 }
 
 /// Normalizes a number. An integer written as a fraction is the same number. A value that no `f64` can represent keeps its digits.
-fn number(literal: &str) -> String {
+fn normalize_number(literal: &str) -> String {
     let is_integer = literal
         .bytes()
         .all(|byte| byte == b'-' || byte.is_ascii_digit());

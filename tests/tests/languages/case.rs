@@ -41,7 +41,7 @@ pub struct Case {
     plan: Option<SamplePlan>,
     #[serde(default)]
     pub seed: u64,
-    /// True if pass-through arguments are shown exactly as written.
+    /// True if the transcript shows pass-through arguments exactly as written.
     #[serde(default)]
     pub as_written: bool,
 }
@@ -174,7 +174,7 @@ impl Case {
             object: match (self.items, &self.object) {
                 (0, None) => document("{}"),
                 (0, Some(object)) => document(object),
-                (items, _) => large(items),
+                (items, _) => large_document(items),
             },
             event: WatchEvent::Added,
         })
@@ -185,7 +185,7 @@ fn cause(value: &Value) -> Cause {
     serde_json::from_str(&value.to_string()).unwrap()
 }
 
-fn large(items: u32) -> Document {
+fn large_document(items: u32) -> Document {
     let item = |index: u32| json!({"index": index, "name": format!("item {index}"), "half": f64::from(index) / 2.0});
     let items: Vec<Value> = (0..items).map(item).collect();
     Document::of(&json!({"items": items})).unwrap()

@@ -36,8 +36,8 @@ pub fn check(language: &str, modules: PathBuf) {
     assert!(problems.is_empty(), "{}", problems.join("\n"));
 }
 
-/// Runs this language's `workload-config` on a real application, and returns every key of the config store with its value. The key's owner
-/// is omitted, because uids differ between runs.
+/// Runs this language's `workload-config` on a real application, and returns every key of the config store with its value. Omits the key's
+/// owner, because uids differ between runs.
 pub async fn configured_keys(
     language: &str,
     application: &[Value],

@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 
 use super::things::*;
 
-/// Returns a machine whose first step is entered three times. The first two entries report a status, and the third runs `last`.
+/// Returns a machine that enters its first step three times. The first two entries report a status, and the third runs `last`.
 fn counting_machine(interval: &str, last: Value) -> Value {
     let count = json!([
         {"again": true, "status": {"made": {"first": 1}}},
@@ -71,7 +71,7 @@ async fn entries_within_the_interval_share_their_writes() -> Result<()> {
     check_writes("1h", expect!["2 times 200"]).await
 }
 
-/// Returns how often the host reads the object for a step that is entered four times. The second entry sends these requests.
+/// Returns how often the host reads the object for a step that the machine enters four times. The second entry sends these requests.
 async fn count_reads(requests: Value) -> Result<u64> {
     let servers = StoreLocation::default().open().await?;
     let client = servers.cluster.client.clone();

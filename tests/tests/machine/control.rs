@@ -60,7 +60,7 @@ async fn a_canceled_machine_can_be_resumed() -> Result<()> {
     until_waiting(&things).await?;
     assert_eq!(things.command("Cancel", json!({})).await?, "done");
     things.until_phase("Interrupted").await?;
-    // No step is waiting for the signal now, so it is stored.
+    // No step is waiting for the signal now, so the host stores it.
     let go = json!({"signal": {"name": "go"}});
     assert_eq!(things.command("Signal", go).await?, "done");
     assert_eq!(things.command("Resume", json!({})).await?, "done");

@@ -56,7 +56,7 @@ spec:
     things.world.stop().await
 }
 
-/// A Configurator's machine includes its flows. Once the flows are restored, the Configurator reports no problem.
+/// A Configurator's machine includes its flows. Once the test restores the flows, the Configurator reports no problem.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn restoring_a_flow_clears_the_reported_problem() -> Result<()> {
     let things = Things::start().await?;
@@ -72,7 +72,7 @@ async fn restoring_a_flow_clears_the_reported_problem() -> Result<()> {
         .world
         .objects("configurator.dev/v1alpha1", "ClusterConfigurator", "")
         .await?;
-    // Waits until the `ModuleLoaded` condition has this reason. Also checks that no previous module is recorded.
+    // Waits until the `ModuleLoaded` condition has this reason. Also checks that the status names no previous module.
     let until_reason = async |reason: &str| {
         things
             .world

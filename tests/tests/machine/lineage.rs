@@ -1,4 +1,4 @@
-//! A state is accepted only if it follows the last state that the Configurator of the same name recorded for the object.
+//! The host accepts a state only if it follows the last state that the Configurator of the same name recorded for the object.
 
 use std::time::Duration;
 
@@ -26,7 +26,7 @@ fn spec() -> Value {
     ]})
 }
 
-/// Returns when `one` waits, and its host has nothing left to do.
+/// Returns when the object `one` waits, and its host has nothing left to do.
 async fn until_waiting(things: &Things) -> Result<()> {
     things
         .until_node("Work/pause", |node| node.get("startTime").is_some())
@@ -34,13 +34,13 @@ async fn until_waiting(things: &Things) -> Result<()> {
     things.world.settled(&["things"]).await
 }
 
-fn go() -> Value {
+fn go_signal() -> Value {
     json!({"signal": {"name": "go"}})
 }
 
 /// Returns the reason the Configurator refuses to continue with the object.
 async fn refusal(things: &Things) -> Result<String> {
-    let outcome = things.command("Signal", go());
+    let outcome = things.command("Signal", go_signal());
     tokio::select! {
         outcome = outcome => panic!("the machine continued: {outcome:?}"),
         reason = things.until_failed() => reason,
@@ -54,7 +54,7 @@ async fn a_machine_continues_when_its_configurator_is_recreated() -> Result<()> 
     things.delete_key("before").await?;
     things.delete_configurator().await?;
     things.world.apply(&machine(spec())).await?;
-    assert_eq!(things.command("Signal", go()).await?, "done");
+    assert_eq!(things.command("Signal", go_signal()).await?, "done");
     things.until_phase("Done").await?;
     assert_eq!(things.key("before").await?, None, "no step runs twice");
     things.world.stop().await
@@ -65,7 +65,7 @@ async fn an_older_state_is_refused_when_the_configurator_is_recreated() -> Resul
     let things = Things::with_machine(spec()).await?;
     until_waiting(&things).await?;
     let older = things.get("one").await?["status"].clone();
-    assert_eq!(things.command("Signal", go()).await?, "done");
+    assert_eq!(things.command("Signal", go_signal()).await?, "done");
     things.until_phase("Done").await?;
     things.world.settled(&["things"]).await?;
     things.delete_key("sent").await?;
@@ -75,7 +75,7 @@ async fn an_older_state_is_refused_when_the_configurator_is_recreated() -> Resul
     let reason = refusal(&things).await?;
     expect!["the stored state is not trusted, so the machine stops: an older state was restored: revision 2, after 6 was stored. A Command with verb Restart starts again at the initial phase"].assert_eq(&reason);
     assert_eq!(things.key("sent").await?, None, "nothing is sent twice");
-    // A person restarts the machine.
+    // A user restarts the machine.
     assert_eq!(things.command("Restart", json!({})).await?, "done");
     until_waiting(&things).await?;
     things.world.stop().await
@@ -93,7 +93,7 @@ async fn a_state_does_not_move_between_configurators() -> Result<()> {
         "mementoPath": ".status.other.memento",
     });
     other["spec"]["watch"]["labelSelector"] = json!({"matchLabels": {"other": "yes"}});
-    assert_eq!(things.command("Signal", go()).await?, "done");
+    assert_eq!(things.command("Signal", go_signal()).await?, "done");
     things.until_phase("Done").await?;
     things.world.settled(&["things"]).await?;
     let moved = things.get("one").await?["status"].clone();
@@ -121,7 +121,7 @@ async fn a_state_does_not_move_between_configurators() -> Result<()> {
     things
         .merge_status(json!({"status": {"other": moved}}))
         .await?;
-    let outcome = others.command("one", "Signal", go());
+    let outcome = others.command("one", "Signal", go_signal());
     let reason = tokio::select! {
         outcome = outcome => panic!("the machine continued: {outcome:?}"),
         reason = things.until_failed_in("others") => reason?,
@@ -153,7 +153,7 @@ async fn refusal_after_rollback(state_location: Value) -> Result<String> {
     let _ = things
         .machine()
         .await?
-        .create_command("one", "Signal", go())
+        .create_command("one", "Signal", go_signal())
         .await?;
     gate.arrivals(arrived + 1).await;
     things.world.kill().await?;
@@ -229,7 +229,7 @@ async fn records_are_kept_for_a_configurator_that_may_be_recreated() -> Result<(
         .await?;
     assert_eq!(keys("revisions/").await?, 1);
     things.world.apply(&machine(spec())).await?;
-    assert_eq!(things.command("Signal", go()).await?, "done");
+    assert_eq!(things.command("Signal", go_signal()).await?, "done");
     things.until_phase("Done").await?;
     things.world.stop().await
 }

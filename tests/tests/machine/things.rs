@@ -67,7 +67,7 @@ impl Things {
         self.machine().await?.phase(name).await
     }
 
-    /// Returns when `one` is in this phase.
+    /// Returns when the Thing `one` is in this phase.
     pub async fn until_phase(&self, phase: &str) -> Result<()> {
         self.machine().await?.until_phase("one", phase).await
     }

@@ -60,7 +60,7 @@ async fn a_step_is_entered_again_when_an_object_has_changed() -> Result<()> {
     things.world.stop().await
 }
 
-/// Returns a machine whose step is notified of the object's state when it starts to wait, and then of two changes.
+/// Returns a machine whose step receives the object's state when it starts to wait, and then receives two changes.
 fn waits_for_an_object() -> Value {
     let wait = json!({"configMaps": ["awaited"]});
     let put = |key: &str| json!([{"name": "put", "put": {"key": key, "value": "{cause}"}}]);

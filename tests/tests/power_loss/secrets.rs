@@ -53,7 +53,7 @@ enum OperationResult {
     Names(Vec<u64>),
 }
 
-/// The secrets, and the last version that was seen under each name.
+/// The secrets, and the last version that a client observed under each name.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 struct Names {
     /// The version and number of each secret. A secret has no version until a client has observed one.

@@ -107,7 +107,7 @@ fn an_operator_can_list_verify_and_remove_damaged_cache_files() -> Result<()> {
     "#]]
     .assert_eq(&cache.verdicts(&cache.program("verify").succeeds()?));
 
-    // `prune` lists the least recently used file first. Ties are sorted by name.
+    // `prune` lists the least recently used file first. It sorts ties by name.
     fs::write(cache.path().join(".half.cwasm.1.0"), "half")?;
     let damaged = cache.file("NOTHING")?;
     let mut bytes = fs::read(&damaged)?;

@@ -1,4 +1,4 @@
-//! A full disk. Committed data persists. A write that does not fit waits until space is available, so nothing is lost.
+//! The program on a full disk. Committed data persists. A write that does not fit waits until space is available, so nothing is lost.
 
 use std::io::Write as _;
 use std::path::PathBuf;
@@ -14,7 +14,7 @@ use crate::sandbox::{Sandbox, mask_durations};
 const PODS: usize = 40;
 
 /// Returns Pods with enough configuration to need about 800 KiB in the API and another 800 KiB in the config store.
-fn shop() -> String {
+fn shop_manifest() -> String {
     let value = "x".repeat(20_000);
     let mut text = "apiVersion: v1\nkind: Namespace\nmetadata: {name: shop}\n".to_owned();
     for pod in 0..PODS {
@@ -71,7 +71,7 @@ fn run_with_size_limit(sandbox: &Sandbox, kib: u32) -> Result<Output> {
 #[test]
 fn a_manifest_that_hits_a_full_disk_is_reported_and_resumes_where_it_stopped() -> Result<()> {
     let sandbox = Sandbox::new()?;
-    sandbox.write("shop.yaml", &shop())?;
+    sandbox.write("shop.yaml", &shop_manifest())?;
     // A new store needs 1 MiB.
     let output = run_with_size_limit(&sandbox, 900)?;
     expect![[r#"
@@ -84,7 +84,7 @@ fn a_manifest_that_hits_a_full_disk_is_reported_and_resumes_where_it_stopped() -
     let (before, rest) = error.split_once("web-").context("no Pod is named")?;
     let (number, after) = rest.split_once('"').context("no Pod is named")?;
     expect![[r#"error: cannot apply Pod "web-N" of shop.yaml: no space is left for data/cluster.redb: File too large (os error 27). Nothing was written; free some space and try again"#]].assert_eq(&format!("{before}web-N\"{after}"));
-    // The Pods before the failing one were stored.
+    // The API stored the Pods before the failing one.
     let number: usize = number.parse()?;
     assert!((1..PODS).contains(&number), "{number}");
     let listed = sandbox
@@ -153,7 +153,7 @@ impl Disk {
 #[test]
 fn runs_wait_for_disk_space_and_resume_automatically() -> Result<()> {
     let sandbox = Sandbox::new()?;
-    sandbox.write("shop.yaml", &shop())?;
+    sandbox.write("shop.yaml", &shop_manifest())?;
     let Some(mut disk) = Disk::create(&sandbox, 400)? else {
         println!("skipped: this user cannot mount a tmpfs");
         return Ok(());

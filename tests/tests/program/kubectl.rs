@@ -34,7 +34,7 @@ impl Cluster {
             .host("--listen 127.0.0.1:0")
             .args(arguments)
             .start()?;
-        // The API is served before the files are applied.
+        // The host serves the API before it applies the files.
         let has_files = arguments.split_whitespace().any(|word| word == "-f");
         host.until_printed(if has_files {
             " applied"
@@ -66,7 +66,7 @@ impl Cluster {
         command
             .args(arguments.split_whitespace())
             .env("KUBECONFIG", "kubeconfig")
-            // For `apply --prune --applyset`, which is not stable yet.
+            // Enable `apply --prune --applyset`, which is not stable yet.
             .env("KUBECTL_APPLYSET", "true")
             .env("HOME", self.sandbox.folder())
             .current_dir(self.sandbox.folder())
@@ -264,7 +264,7 @@ fn delete_waits_until_the_object_is_gone() -> Result<()> {
     cluster.kubectl("get configmap web-1-config -n shop")?;
     let deleted = cluster.kubectl("delete pod web-1 -n shop --wait --timeout=30s")?;
     assert!(deleted.starts_with("pod \"web-1\" deleted"), "{deleted}");
-    // The objects created for the Pod are deleted with it.
+    // Deleting the Pod also deletes the objects that the host created for it.
     cluster
         .host
         .until_printed("✓ pod-config shop/web-1 Deleted")?;

@@ -16,7 +16,7 @@ fn text_logs_have_one_line_for_each_run() -> Result<()> {
         .output()?;
     assert_eq!(String::from_utf8(output.stderr)?, "");
     let text = mask_digests(&mask_durations(&String::from_utf8(output.stdout)?));
-    // The module may load before the last object is applied, and two runs are concurrent.
+    // The module may load before the host applies the last object, and two runs are concurrent.
     let mut lines: Vec<&str> = text.lines().collect();
     lines.sort_unstable();
     expect![[r#"

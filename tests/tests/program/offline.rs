@@ -169,7 +169,7 @@ fn validate_reports_every_error_with_its_location() -> Result<()> {
         error: FOLDER/configurator.yaml: spec.module must be `{file: …}` without a digest, because `dev` runs the module that it builds. Use a separate manifest for other module sources
     "#]]
     .assert_eq(&error_output);
-    // One bad manifest among good ones.
+    // Validate an invalid manifest together with a valid one.
     let both = sandbox.program("validate", "pod-config.yaml wrong.yaml --modules modules");
     expect![[r#"
         ✓ pod-config.yaml pod-config

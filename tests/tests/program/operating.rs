@@ -47,8 +47,8 @@ fn start(manifests: &[&str]) -> Result<Cluster> {
     Cluster::start_in(sandbox, "-f shop.yaml -f reader.yaml")
 }
 
-/// Returns the program with a home folder and a module cache of its own, and without an ambient cluster.
-fn isolated(sandbox: &Sandbox, line: &str) -> Program {
+/// Returns the program with a home folder and a module cache of its own, and without a cluster from the environment.
+fn isolated_program(sandbox: &Sandbox, line: &str) -> Program {
     let (command, arguments) = line.split_once(' ').unwrap_or((line, ""));
     let program = sandbox
         .program(command, arguments)
@@ -58,7 +58,7 @@ fn isolated(sandbox: &Sandbox, line: &str) -> Program {
 }
 
 fn run(cluster: &Cluster, line: &str) -> Program {
-    isolated(&cluster.sandbox, line).env("KUBECONFIG", "kubeconfig")
+    isolated_program(&cluster.sandbox, line).env("KUBECONFIG", "kubeconfig")
 }
 
 /// Runs a command until its output contains a text.
@@ -207,7 +207,7 @@ fn namespaces_select_configurators_and_an_ambiguous_name_is_refused() -> Result<
 fn the_kubeconfig_is_found_like_kubectl_finds_it() -> Result<()> {
     let cluster = start(&[READER, TENANT])?;
     let sandbox = &cluster.sandbox;
-    let get = |arguments: &str| isolated(sandbox, "get -o name").args(arguments);
+    let get = |arguments: &str| isolated_program(sandbox, "get -o name").args(arguments);
     let mut lines = get("").fails()?;
 
     // A second file adds a context for the cluster and the user that the first file defines.
@@ -250,7 +250,7 @@ fn the_kubeconfig_is_found_like_kubectl_finds_it() -> Result<()> {
 fn a_host_looks_up_its_context_only_in_the_kubeconfig_that_it_was_given() -> Result<()> {
     let sandbox = Sandbox::new()?;
     sandbox.write_kubeconfig("http://127.0.0.1:1")?;
-    let host = || isolated(&sandbox, "run --until-settled --context other");
+    let host = || isolated_program(&sandbox, "run --until-settled --context other");
     let mut lines = host().args("--kubeconfig kubeconfig").fails()?;
     lines += &host().env("KUBECONFIG", "kubeconfig").fails()?;
     expect![[r#"
@@ -293,8 +293,8 @@ fn doctor_explains_how_to_fix_each_problem() -> Result<()> {
             lines.filter(|line| !line.starts_with(['✓', '!'])),
         ))
     };
-    let mut lines = problems(isolated(&cluster.sandbox, "doctor"))?;
-    lines += &problems(isolated(&cluster.sandbox, "doctor --no-cluster"))?;
+    let mut lines = problems(isolated_program(&cluster.sandbox, "doctor"))?;
+    lines += &problems(isolated_program(&cluster.sandbox, "doctor --no-cluster"))?;
     cluster.kubectl("delete crd commands.configurator.dev")?;
     lines += &problems(run(&cluster, "doctor"))?;
     expect![[r#"
@@ -305,7 +305,7 @@ fn doctor_explains_how_to_fix_each_problem() -> Result<()> {
         exit status: 1
     "#]].assert_eq(&lines);
     let sandbox = cluster.kill()?;
-    let printed = problems(isolated(&sandbox, "doctor --kubeconfig kubeconfig"))?;
+    let printed = problems(isolated_program(&sandbox, "doctor --kubeconfig kubeconfig"))?;
     assert!(
         printed.ends_with("check the address and credentials in the kubeconfig\nexit status: 1\n"),
         "{printed}"
@@ -324,7 +324,7 @@ fn doctor_lists_the_denied_permissions() -> Result<()> {
         Some(http_response(200, &body.to_string()))
     }))?;
     let line = "doctor --kubeconfig kubeconfig -n shop --host-namespace hosts";
-    let printed = isolated(&sandbox, line).env("PATH", "").fails()?;
+    let printed = isolated_program(&sandbox, line).env("PATH", "").fails()?;
     let lines = printed.split_inclusive('\n');
     let lines = String::from_iter(lines.filter(|line| line.contains("permissions:")));
     expect![[r#"
@@ -413,7 +413,7 @@ fn flows_are_listed_with_permissions_in_only_one_namespace() -> Result<()> {
     let sandbox = Sandbox::new()?;
     sandbox.write_kubeconfig(&server)?;
     let list = |scope| {
-        isolated(
+        isolated_program(
             &sandbox,
             &format!("flow list --kubeconfig kubeconfig {scope}"),
         )

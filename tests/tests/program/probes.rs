@@ -7,7 +7,7 @@ use expect_test::expect;
 use crate::sandbox::{Sandbox, http_configurator};
 use crate::web::{Server, get};
 
-/// Returns the address at which metrics and health are served.
+/// Returns the address at which the host serves metrics and health.
 fn address(host: &Running) -> Result<String> {
     let printed = host.until_printed("/readyz\n")?;
     let (_, rest) = printed.split_once("http://").context("no address")?;
@@ -58,7 +58,7 @@ fn metrics_count_runs_calls_and_requests() -> Result<()> {
         .start()?;
     host.until_printed("processed all ")?;
     let address = address(&host)?;
-    // The metrics are updated after the log line is printed.
+    // The host updates the metrics after it prints the log line.
     let counted = || {
         let response = get(&address, "/metrics")?;
         let objects = |state: &str, number: u32| {

@@ -41,7 +41,7 @@ data:
 const OTHER: &str = "{apiVersion: v1, kind: ConfigMap, metadata: {name: other}}";
 
 /// Starts a host with a set whose Deployment is not ready.
-fn shop() -> Result<Cluster> {
+fn start_shop() -> Result<Cluster> {
     let sandbox = Sandbox::new()?;
     sandbox.write("shop.yaml", SHOP)?;
     Cluster::start_in(sandbox, "-f shop.yaml")
@@ -49,7 +49,7 @@ fn shop() -> Result<Cluster> {
 
 #[test]
 fn kubectl_does_not_prune_a_set() -> Result<()> {
-    let cluster = shop()?;
+    let cluster = start_shop()?;
     let name = until("the set exists", WAIT_TIMEOUT, || {
         let names = cluster.kubectl("get objectsets -o name")?;
         let name = names.trim().strip_prefix("objectset.configurator.dev/");
@@ -69,7 +69,7 @@ fn kubectl_does_not_prune_a_set() -> Result<()> {
 
 #[test]
 fn a_user_can_see_why_sets_are_waiting() -> Result<()> {
-    let cluster = shop()?;
+    let cluster = start_shop()?;
     let sets = |arguments: &str| {
         let program = cluster.sandbox.program("sets", "--kubeconfig kubeconfig");
         program.args(arguments)
@@ -111,7 +111,7 @@ fn a_user_can_see_why_sets_are_waiting() -> Result<()> {
 
 #[test]
 fn kubectl_shows_why_a_set_is_waiting() -> Result<()> {
-    let cluster = shop()?;
+    let cluster = start_shop()?;
     let table = until("the Deployment is not ready", WAIT_TIMEOUT, || {
         let table = cluster.kubectl("get oset")?;
         Ok::<_, anyhow::Error>(table.contains("0 of 2 replicas").then_some(table))

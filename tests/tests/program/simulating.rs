@@ -143,7 +143,7 @@ fn an_unreadable_or_unplayable_scenario_does_not_block_others() -> Result<()> {
             .unwrap();
         assert_eq!(output.status.code(), Some(1), "{output:?}");
         let text = mask_durations(&String::from_utf8(output.stdout).unwrap());
-        // The exploration tests cover the details of what is explored.
+        // The exploration tests cover the details of the search.
         let lines: Vec<&str> = text
             .lines()
             .filter(|line| !line.contains("--seed") && !line.contains("worlds with"))

@@ -96,7 +96,7 @@ fn a_second_signal_stops_at_once() -> Result<()> {
         host.wait_for_exit_within(Duration::from_secs(10))?.code(),
         Some(0)
     );
-    // The dropped run is repeated at the next start.
+    // The host repeats the dropped run at the next start.
     let mut host = restart_host(&sandbox, &server)?;
     server.next()?.respond("200 OK")?;
     assert!(host.wait_for_exit()?.success());

@@ -39,7 +39,7 @@ fn runs_calls_and_requests_are_sent_as_spans_without_secrets() -> Result<()> {
     }
     assert!(host.wait_for_exit()?.success());
     assert_eq!(host.stderr(), "");
-    // In protobuf, the fifth field of a span is its name: tag, length, text.
+    // In protobuf, the fifth field of a span is its name. The field consists of a tag, a length and the text.
     for name in ["run", "call", "request"] {
         let field = format!("\x2a{}{name}", char::from(u8::try_from(name.len())?));
         assert!(contains(&sent, &field), "no span {name:?}");

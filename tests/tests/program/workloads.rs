@@ -138,7 +138,7 @@ fn kills_during_rollouts_do_not_change_the_end_state() -> Result<()> {
                 lines.matches(&format!(" v{round} ")).count() > (round + round / 10) % 10
             })?;
             cluster = Cluster::start_in(cluster.kill()?, "--workloads")?;
-            // Every tenth interrupted rollout must finish by itself. Each of them is interrupted after a different event.
+            // Every tenth interrupted rollout must finish by itself. The test interrupts each of them after a different event.
             if round.is_multiple_of(10) || round == kills {
                 let counts = until_rolled_out(&cluster)?;
                 for (owner, count) in [("DaemonSet", 3), ("ReplicaSet", 8), ("StatefulSet", 3)] {

@@ -111,7 +111,7 @@ async fn a_name_that_resolves_to_an_internal_address_is_refused_without_revealin
     assert_eq!(request_count.load(Ordering::Relaxed), 0);
 }
 
-/// Checks redirects from a permitted server to one that may not be permitted.
+/// Checks redirects from an allowed server to one that the options may not allow.
 async fn check_redirect(
     to: impl Fn(&str) -> String,
     options: impl Fn(&String, &String) -> RegistryOptions,
@@ -135,7 +135,7 @@ async fn check_redirect(
 
 #[tokio::test]
 async fn a_redirect_target_is_checked_like_the_registry() {
-    // The address is not permitted, although plain HTTP is allowed for the server.
+    // The options allow plain HTTP for the server, but do not allow its address.
     check_redirect(
         |other| format!("http://{other}/v2/team/a/blobs/x"),
         |address, other| RegistryOptions {
@@ -145,7 +145,7 @@ async fn a_redirect_target_is_checked_like_the_registry() {
         expect!["a server that the registry names: not permitted by the operator (setting registries.internal_hosts); the host's log has the reason"],
     )
     .await;
-    // The address is permitted, but the server does not use TLS.
+    // The options allow the address, but the server does not use TLS.
     check_redirect(
         |other| format!("http://{other}/v2/team/a/blobs/x"),
         |address, other| RegistryOptions {
@@ -451,7 +451,7 @@ async fn an_unrestricted_client_needs_no_permission_to_connect() {
     };
     let outcome = pull(&address, Login::anonymous(), &options).await;
     expect!["9 bytes"].assert_eq(&outcome);
-    // TLS is still required.
+    // The client still requires TLS.
     let options = RegistryOptions {
         egress: EgressPolicy::Anywhere,
         ..RegistryOptions::default()

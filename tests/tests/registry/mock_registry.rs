@@ -396,7 +396,7 @@ async fn an_unresponsive_registry_does_not_block_changes_of_the_configurator() -
             Ok(request_count.load(Ordering::Relaxed) > 0)
         })
         .await?;
-    // The Configurator can be changed while the host waits for the registry.
+    // A user can change the Configurator while the host waits for the registry.
     world.apply(&configurator(&module(&good))).await?;
     until_running(&world, &variant(1)).await?;
     world.stop().await

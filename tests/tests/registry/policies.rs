@@ -115,7 +115,7 @@ async fn a_registry_is_not_contacted_for_a_configurator_that_is_not_allowed_to_u
     until_module_condition(&world, ("False", "ModuleNotFound"), "").await?;
     assert!(has_seen("team/a"));
 
-    // A pull secret in another namespace is refused.
+    // The host refuses a pull secret in another namespace.
     let mut module = module_at("team/b");
     module["oci"]["pullSecret"] = json!({"namespace": "default", "name": "login"});
     world.apply(&configurator(&module)).await?;

@@ -1,4 +1,4 @@
-//! Modules that must be signed, and registries that are allowed.
+//! Policies that require signed modules or allow only some registries.
 
 use std::sync::Arc;
 
@@ -60,7 +60,7 @@ async fn a_module_runs_only_with_the_signature_that_the_policy_requires() -> Res
     until_running(&first_host, &variant(2)).await?;
     first_host.stop().await?;
 
-    // A stored copy is checked against the current policy.
+    // The host checks a stored copy against the current policy.
     server.stop().await?;
     let second_host = world(options(&server), settings).await?;
     second_host

@@ -1,5 +1,5 @@
-//! A thousand reloads from an unreliable registry while objects change continuously. No run may be dropped or duplicated, or use two
-//! modules.
+//! A thousand reloads from an unreliable registry while objects change continuously. The host must not drop or duplicate a run, and no run
+//! may use two modules.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -55,7 +55,7 @@ enum RegistryBehavior {
 
 impl RegistryBehavior {
     /// Returns the behavior for a reload. The registry is healthy for every even-numbered reload.
-    fn of(number: usize) -> Self {
+    fn for_reload(number: usize) -> Self {
         match number % 16 {
             1 => Self::Unavailable,
             3 => Self::Busy,
@@ -132,7 +132,7 @@ impl RegistryContent {
                 _ => (self.respond_with(&self.signatures), false),
             };
         }
-        // No signatures exist at other locations, and no authentication is required.
+        // No signatures exist at other locations, and the registry requires no authentication.
         if path.contains("/manifests/sha256-") || path == "/v2/" {
             return (MockResponse::Immediate(status("404 Not Found")), false);
         }
@@ -246,7 +246,7 @@ async fn a_thousand_reloads_from_an_unreliable_registry_lose_no_run() -> Result<
         let contents: &mut Vec<String> = changes.entry(object).or_default();
         contents.push(number.to_string());
 
-        let behavior = RegistryBehavior::of(number);
+        let behavior = RegistryBehavior::for_reload(number);
         let notices = recorder.notices().len();
         let key = if behavior == RegistryBehavior::Forged {
             &untrusted

@@ -1,4 +1,4 @@
-//! A new module that is rolled out as a canary.
+//! A new module that the host rolls out as a canary.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! Machines with a phase in progress when the module is swapped.
+//! Machines with a phase in progress when the host swaps the module.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! A module is swapped while its runs are in progress.
+//! The host swaps a module while its runs are in progress.
 #![allow(
     clippy::unwrap_used,
     clippy::expect_used,

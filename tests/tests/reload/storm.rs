@@ -1,4 +1,4 @@
-//! A thousand reloads while objects change continuously. No run may be dropped or duplicated, or use two modules.
+//! A thousand reloads while objects change continuously. The host must not drop or duplicate a run, and no run may use two modules.
 
 use std::collections::BTreeMap;
 

@@ -47,7 +47,7 @@ impl Infrastructure {
             .patch("shared", &params, &Patch::Apply(&class))
             .await?;
         let faults: Arc<Mutex<PodFaults>> = Arc::default();
-        let task = tokio::spawn(work(client.clone(), faults.clone()));
+        let task = tokio::spawn(run_infrastructure(client.clone(), faults.clone()));
         Ok(Self {
             client,
             faults,
@@ -104,7 +104,7 @@ impl Drop for Infrastructure {
     }
 }
 
-async fn work(client: Client, faults: Arc<Mutex<PodFaults>>) {
+async fn run_infrastructure(client: Client, faults: Arc<Mutex<PodFaults>>) {
     let pods: Api<Pod> = Api::default_namespaced(client.clone());
     let claims: Api<PersistentVolumeClaim> = Api::default_namespaced(client.clone());
     let seen_pods = watcher(pods.clone(), watcher::Config::default()).default_backoff();

@@ -40,7 +40,7 @@ fn point(request: &ApiRequest<'_>) -> Option<String> {
     let body: Value = serde_json::from_slice(body).unwrap_or_default();
     Some(match body["status"].get("memento") {
         Some(_) => {
-            let (phase, nodes) = (&body["status"], outline(&body["status"]["state"]));
+            let (phase, nodes) = (&body["status"], summarize_nodes(&body["status"]["state"]));
             let phase = phase.get("phase").or(phase.get("clusterStatus"));
             format!("{path} {phase:?} {nodes}")
         }
@@ -49,11 +49,11 @@ fn point(request: &ApiRequest<'_>) -> Option<String> {
 }
 
 /// Returns the results of nodes, without their times and run counts.
-fn outline(nodes: &Value) -> String {
+fn summarize_nodes(nodes: &Value) -> String {
     let nodes = nodes.as_object().into_iter().flatten();
     let outlined = nodes.map(|(name, node)| {
         let flags = ["done", "failed", "fatal"].map(|field| node.get(field));
-        let below = node.get("state").map(outline).unwrap_or_default();
+        let below = node.get("state").map(summarize_nodes).unwrap_or_default();
         format!("{name} {flags:?} ({below})")
     });
     outlined.collect()
@@ -177,7 +177,7 @@ async fn a_cluster_survives_every_kill() -> Result<()> {
         Service db-ro
         Service db-rw"#]]
     .assert_eq(&clusters.render_objects().await?);
-    // No Pod was recreated more often than its class or version changed.
+    // The hosts recreated no Pod more often than its class or version changed.
     expect![[r#"
         db-manager: 1
         db-ro-0: 5

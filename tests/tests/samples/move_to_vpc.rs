@@ -166,7 +166,7 @@ async fn a_move_tolerates_latency_throttling_and_partial_attachments() -> Result
     let migration = embedded(2, options).await?;
     migration.request_move(json!({"keepIps": false})).await?;
     migration.until_phase("Succeeded").await?;
-    // The free addresses are assigned in random order.
+    // The interfaces get the free addresses in random order.
     let free = regex::Regex::new(r"10\.0\.1\.10\d")?;
     let masked = |found: Vec<String>| {
         let found = found.iter().map(|line| free.replace_all(line, "FREE"));
@@ -286,7 +286,7 @@ async fn a_user_follows_the_guidance_and_resumes_the_move() -> Result<()> {
     assert_eq!(outcome, "done");
     migration.until_phase("Succeeded").await?;
     assert_eq!(migration.status().await?["reasons"], json!({}));
-    // Resources created before the failure were not created again.
+    // The move did not recreate the resources from before the failure.
     expected_effects().assert_eq(&lines(migration.cloud.effects()));
     migration.world.stop().await
 }

@@ -116,7 +116,7 @@ pub async fn check_lifecycle(servers: Servers) -> Result<()> {
         Service db-rw"#]]
     .assert_eq(&clusters.render_objects().await?);
 
-    // The password is deleted with the cluster.
+    // The host deletes the password with the cluster.
     let delete = DeleteParams::background();
     clusters.machine.api.delete("db", &delete).await?;
     let is_gone = || async { Ok(clusters.machine.api.get_opt("db").await?.is_none()) };

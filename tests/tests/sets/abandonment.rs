@@ -1,4 +1,4 @@
-//! A person abandons a set.
+//! A user abandons a set with an annotation, so that the host stops managing its members.
 
 use kube::api::{Patch, PatchParams};
 use serde_json::{Value, json};
@@ -8,7 +8,8 @@ use crate::scene::{Scene, entry, on_both};
 const ABANDON: &str = "configurator.dev/abandon-set";
 
 on_both!(
-    /// The members of an abandoned set lose the set's marks. The host reconciles the set again when the annotation is removed.
+    /// The members of an abandoned set lose the metadata that ties them to the set. The host reconciles the set again when the user removes
+    /// the annotation.
     the_members_of_an_abandoned_set_remain,
     async |scene: Scene| {
         let mut adopted = entry("a", "1");
@@ -42,7 +43,7 @@ on_both!(
 );
 
 on_both!(
-    /// An owner whose inventory is damaged can be deleted, and its members remain.
+    /// A user can delete an owner whose inventory is damaged. The owner's members remain.
     an_owner_with_a_damaged_inventory_can_be_deleted,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1")])).await?;

@@ -1,4 +1,4 @@
-//! Members are created, updated, repaired and refused.
+//! The host creates, updates, repairs and refuses the members of a desired set.
 
 use configurator_core::request::KubernetesVerb;
 use configurator_tests::gate::GateMode;
@@ -34,7 +34,7 @@ on_both!(
 );
 
 on_both!(
-    /// A changed entry updates only its own member, and an omitted field is removed.
+    /// A changed entry updates only its own member, and the host removes an omitted field.
     an_omitted_field_is_removed_and_unchanged_entries_are_not_written,
     async |scene: Scene| {
         let mut first = entry("a", "1");
@@ -97,7 +97,7 @@ on_both!(
 );
 
 on_both!(
-    /// A member that another client deletes is recreated.
+    /// The host recreates a member that another client deletes.
     a_lost_member_is_created_again,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1")])).await?;
@@ -117,7 +117,7 @@ on_both!(
 );
 
 on_both!(
-    /// An existing object is adopted only if the entry requests it, and `create-only` never changes it.
+    /// The host adopts an existing object only if the entry requests adoption. `create-only` never changes the object.
     existing_objects_are_adopted_only_on_request,
     async |scene: Scene| {
         for name in ["refused", "adopted", "kept"] {
@@ -187,7 +187,7 @@ on_both!(
 );
 
 on_both!(
-    /// Ignored paths are set at creation and left to others afterwards.
+    /// The host sets ignored paths at creation, and leaves them to other clients afterwards.
     ignored_paths_are_left_to_others,
     async |scene: Scene| {
         let mut a = entry("a", "1");
@@ -229,7 +229,7 @@ on_both!(
 );
 
 on_both!(
-    /// If a permission is missing, nothing is written and the message lists the missing rules.
+    /// If a permission is missing, the host writes nothing and the message lists the missing rules.
     a_missing_permission_refuses_the_entire_set,
     async |scene: Scene| {
         scene
@@ -311,7 +311,7 @@ on_both!(
             Ok(status.waiting_for.contains("keeps being changed externally")
                 && scene.config_map("a").await?.unwrap()["data"]["text"] == "mine")
         }).await?;
-        // An entry that has changed is written at once.
+        // The host writes a changed entry at once.
         let mut changed = entry("a", "2");
         changed["force"] = json!(true);
         scene.owner("web", json!([changed])).await?;

@@ -378,7 +378,7 @@ on_both!(
     }
 );
 
-async fn leftover(scene: Scene) -> Result<()> {
+async fn check_leftover_component(scene: Scene) -> Result<()> {
     install(&scene).await?;
     let labels = json!({"clusters.configurator.dev/cluster-uid": "earlier", "app.kubernetes.io/instance": "shop"});
     scene.world.apply(&json!({
@@ -397,9 +397,9 @@ async fn leftover(scene: Scene) -> Result<()> {
     );
     scene.world.stop().await
 }
-on_both!(a_component_of_an_earlier_cluster_adds_no_shards, leftover);
+on_both!(a_component_of_an_earlier_cluster_adds_no_shards, check_leftover_component);
 
-async fn post_ready_restore(scene: Scene) -> Result<()> {
+async fn check_post_ready_restore(scene: Scene) -> Result<()> {
     let pointer = |name: &str| format!("/metadata/annotations/clusters.configurator.dev~1{name}");
     install(&scene).await?;
     backup(&scene, "night", "earlier", "Retain").await?;
@@ -439,11 +439,11 @@ async fn post_ready_restore(scene: Scene) -> Result<()> {
 }
 on_both!(
     a_post_ready_restore_waits_for_the_backup_tool,
-    post_ready_restore
+    check_post_ready_restore
 );
 
 /// The host does not retry a Cluster whose definition is unavailable, so only the watch on the definition can requeue it.
-async fn availability(scene: Scene) -> Result<()> {
+async fn check_definition_availability(scene: Scene) -> Result<()> {
     const KIND: &str = "ComponentDefinition";
     install(&scene).await?;
     // All scenes share the definitions of the example, so this scene has its own.
@@ -470,10 +470,10 @@ async fn availability(scene: Scene) -> Result<()> {
 }
 on_both!(
     a_held_cluster_proceeds_when_its_definition_becomes_available,
-    availability
+    check_definition_availability
 );
 
-async fn validation(scene: Scene) -> Result<()> {
+async fn check_validation(scene: Scene) -> Result<()> {
     create(&scene, |_| ()).await?;
     for (field, value) in [("clusterDef", "other"), ("topology", "replicated")] {
         assert_refused(
@@ -531,4 +531,4 @@ async fn validation(scene: Scene) -> Result<()> {
     post("Cluster", &"a".repeat(30), spec).await?;
     scene.world.stop().await
 }
-on_both!(the_api_refuses_invalid_clusters_and_definitions, validation);
+on_both!(the_api_refuses_invalid_clusters_and_definitions, check_validation);

@@ -69,7 +69,7 @@ async fn assert_released(scene: &Scene, owner: &str) -> Result<()> {
 }
 
 on_both!(
-    /// With `Delete`, the members of each set are deleted in reverse order, even after a restart. The owners remain.
+    /// With `Delete`, the host deletes the members of each set in reverse order, even after a restart. The owners remain.
     members_are_deleted_in_order,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1"), entry_after("b", "1", &["a"])])).await?;
@@ -77,7 +77,7 @@ on_both!(
         scene.owner("none", json!([])).await?;
         scene.until_state("web", "Ready").await?;
         scene.until_state("db", "Ready").await?;
-        // Another client's finalizer holds the member that is deleted first.
+        // Another client's finalizer holds the member that the host deletes first.
         scene.hold("b", true).await?;
         set_deletion_policy(&scene, "Delete").await?;
         delete_configurator(&scene).await?;
@@ -105,7 +105,7 @@ on_both!(
         delete_configurator(&scene).await?;
         let remaining = remaining_set_events(&scene).await?;
         assert!(remaining[0].contains("it stays until their owners are deleted"), "{remaining:?}");
-        // Its sets are reconciled as before.
+        // The host reconciles the Configurator's sets as before.
         scene.owner("web", json!([entry("a", "2"), entry("b", "1")])).await?;
         scene.until_status("web", "b is ready", |status| status.objects == 2 && status.ready == 2).await?;
         set_deletion_policy(&scene, "Orphan").await?;
@@ -121,7 +121,7 @@ on_both!(
 );
 
 on_both!(
-    /// The set of a machine is deleted regardless of its object's phase.
+    /// The host deletes the set of a machine regardless of its object's phase.
     sets_of_machines_are_also_deleted,
     async |scene: Scene| {
         declare_creating_machine(&scene, Some("root")).await?;
@@ -137,7 +137,7 @@ on_both!(
 );
 
 on_both!(
-    /// When `spec.sets` is removed, the previous generation keeps reconciling the existing sets. The removal takes effect after their
+    /// When a user removes `spec.sets`, the previous generation keeps reconciling the existing sets. The removal takes effect after their
     /// owners are deleted.
     sets_are_not_dropped_with_their_declaration,
     async |scene: Scene| {

@@ -8,12 +8,12 @@ use serde_json::json;
 use crate::scene::{CONFIG_MAP, Scene, entry, entry_after, on_both};
 
 on_both!(
-    /// Members are deleted in reverse order, and the owner is deleted last.
+    /// The host deletes the members in reverse order, and the owner disappears last.
     an_owner_is_deleted_after_its_members,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1"), entry_after("b", "1", &["a"])])).await?;
         scene.until_state("web", "Ready").await?;
-        // Another client's finalizer holds the member that is deleted first.
+        // Another client's finalizer holds the member that the host deletes first.
         scene.hold("b", true).await?;
         scene.delete_owner("web").await?;
         scene.until_reason("web", "finalizers are not complete").await?;
@@ -82,7 +82,8 @@ on_both!(
 );
 
 on_both!(
-    /// A change of only the policy is stored in the inventory, so it also applies to a deletion that another host executes.
+    /// The host updates the inventory even if only the policy changes, so the new policy also applies to a deletion that another host
+    /// executes.
     a_change_of_only_the_policy_is_stored,
     async |scene: Scene| {
         let set = |policy: &str| json!({"entries": [entry("a", "1")], "terminationPolicy": policy});
@@ -124,7 +125,7 @@ on_both!(
 );
 
 on_both!(
-    /// An earlier inventory has a valid seal, but an old sequence number.
+    /// An earlier inventory has a valid seal (a keyed checksum), but an old sequence number.
     a_rolled_back_inventory_blocks_the_set,
     async |scene: Scene| {
         scene.apply_until_ready(json!([entry("a", "1")])).await?;
@@ -203,7 +204,7 @@ on_both!(
 );
 
 on_both!(
-    /// An owner's members are deleted with every propagation policy.
+    /// The host deletes an owner's members with every propagation policy.
     an_owner_is_deleted_with_every_propagation_policy,
     async |scene: Scene| {
         let policies = [DeleteParams::foreground(), DeleteParams::background(), DeleteParams::orphan()];

@@ -11,7 +11,7 @@ fn thing(name: &str, failed: &str) -> Value {
 }
 
 on_both!(
-    /// A failure is reported immediately, even while other members are still pending. Every member that is not ready has a
+    /// The host reports a failure immediately, even while other members are still pending. Every member that is not ready has a
     /// state and a reason.
     a_failure_is_reported_early_and_each_member_has_a_state_and_reason,
     async |scene: Scene| {
@@ -70,7 +70,7 @@ on_both!(
 );
 
 on_both!(
-    /// A member whose deletion is refused stays in the inventory, and is deleted once that is allowed.
+    /// A member whose deletion is refused stays in the inventory. The host deletes the member once the refusal ends.
     a_member_whose_deletion_is_refused_stays_in_the_inventory,
     async |scene: Scene| {
         let verbs = |verbs: Value| move |object: &mut Value| {
@@ -95,7 +95,7 @@ on_both!(
 );
 
 on_both!(
-    /// An owner that is deleted while members are not ready is removed, along with the members created so far.
+    /// If a user deletes an owner before its members are ready, the host deletes the members created so far and releases the owner.
     an_owner_is_deleted_in_mid_rollout,
     async |scene: Scene| {
         let mut first = entry("a", "no");
@@ -111,7 +111,7 @@ on_both!(
 );
 
 on_both!(
-    /// An entry whose expression cannot be evaluated waits and reports the error. It does not fail the other entries.
+    /// An entry whose expression fails to evaluate waits and reports the error. It does not fail the other entries.
     an_expression_that_always_fails_is_reported,
     async |scene: Scene| {
         let mut first = entry("a", "1");
@@ -124,7 +124,7 @@ on_both!(
 );
 
 on_both!(
-    /// The API refuses an object that is too large, and the other entries are still written.
+    /// The API refuses an object that is too large, and the host still writes the other entries.
     an_object_that_is_too_large_fails_alone,
     async |scene: Scene| {
         scene

@@ -64,7 +64,7 @@ on_both!(
         }).await?;
         scene.until_runs(runs).await?;
         scene.until_idle(1).await?;
-        // One read, one write that conflicts with the other manager, and one write that reclaims the field.
+        // Expect one read, one write that conflicts with the other manager, and one write that reclaims the field.
         assert_eq!(scene.world.metric_sum("configurator_requests_total", ""), requests + 3);
         assert_eq!(scene.events("DriftRepaired").await?.len(), 1);
         scene.world.stop().await
@@ -72,7 +72,7 @@ on_both!(
 );
 
 on_both!(
-    /// Deleted members are recreated, changed entries are written, and members are deleted with their owner.
+    /// The host recreates deleted members, writes changed entries, and deletes members with their owner.
     an_idle_set_is_reconciled_like_any_other,
     async |scene: Scene| {
         scene.with_idle_sets().await?;
@@ -130,7 +130,7 @@ on_both!(
         scene.set_status("sets.example/v1", "Thing", "thing", up(false, 3)).await?;
         scene.until_state("web", "Progressing").await?;
         assert_eq!(scene.world.metric_sum("configurator_idle_sets", ""), 0);
-        // A run is counted after it has published the status.
+        // The host counts a run after the run has published the status.
         scene.until_runs(runs).await?;
         scene.set_status("sets.example/v1", "Thing", "thing", up(true, 4)).await?;
         scene.until_state("web", "Ready").await?;

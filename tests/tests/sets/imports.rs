@@ -35,7 +35,7 @@ fn managers(object: &Value) -> Vec<String> {
     entries.into_iter().flatten().map(name).collect()
 }
 
-fn adopted(text: &str) -> Value {
+fn adopting_entry(text: &str) -> Value {
     let mut adopted = entry("a", text);
     adopted["onExisting"] = json!("adopt");
     adopted
@@ -50,7 +50,7 @@ on_both!(
         apply_by(&scene, "kubectl-client-side-apply", metadata, json!({"text": "0", "old": "x"})).await?;
         scene.patch_externally("v1", "ConfigMap", "a", json!({"data": {"theirs": "y"}})).await?;
         let before = scene.config_map("a").await?.unwrap();
-        scene.owner("web", json!([adopted("1")])).await?;
+        scene.owner("web", json!([adopting_entry("1")])).await?;
         scene.until_state("web", "Ready").await?;
         let object = scene.config_map("a").await?.unwrap();
         assert_eq!(object["metadata"]["uid"], before["metadata"]["uid"]);
@@ -73,7 +73,7 @@ on_both!(
         });
         let api = scene.api("v1", "ConfigMap").await?;
         api.patch("a", &PatchParams::apply("helm"), &Patch::Apply(&object)).await?;
-        scene.owner("web", json!([adopted("1")])).await?;
+        scene.owner("web", json!([adopting_entry("1")])).await?;
         scene.until_state("web", "Ready").await?;
         let object = scene.config_map("a").await?.unwrap();
         assert_eq!(object["data"], json!({"text": "1"}));
@@ -90,7 +90,7 @@ on_both!(
     async |scene: Scene| {
         scene.configure(|object| object["spec"]["sets"] = json!({"adoptedManagers": ["tool-*"]})).await?;
         apply_by(&scene, "kubectl", json!({}), json!({"text": "0"})).await?;
-        scene.owner("web", json!([adopted("1")])).await?;
+        scene.owner("web", json!([adopting_entry("1")])).await?;
         let status = scene.until_state("web", "Failed").await?;
         assert!(status.members[0].reason.contains("conflict with \"kubectl\""), "{status:?}");
         assert_eq!(scene.config_map("a").await?.unwrap()["data"], json!({"text": "0"}));
@@ -109,7 +109,7 @@ on_both!(
         scene.annotate("web", "configurator.dev/abandon-set", Some("moved")).await?;
         scene.events("SetAbandoned").await?;
         assert_eq!(managers(&scene.config_map("a").await?.unwrap()), ["released Apply"]);
-        scene.owner("other", json!([adopted("2")])).await?;
+        scene.owner("other", json!([adopting_entry("2")])).await?;
         scene.until_state("other", "Ready").await?;
         let object = scene.config_map("a").await?.unwrap();
         assert_eq!(object["data"], json!({"text": "2"}));

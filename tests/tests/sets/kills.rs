@@ -46,7 +46,7 @@ async fn a_set_survives_every_kill(client: Client) -> Result<()> {
     let stage = Arc::new(AtomicUsize::new(0));
     let current = stage.clone();
     let hosts = CrashingHost::new(client.clone(), move |request| {
-        point(request, current.load(Ordering::Relaxed))
+        crash_point(request, current.load(Ordering::Relaxed))
     })
     .await?;
     hosts
@@ -104,7 +104,7 @@ async fn a_set_survives_every_kill(client: Client) -> Result<()> {
 }
 
 /// Returns the crash point for a write of the set or its owner.
-fn point(request: &ApiRequest<'_>, stage: usize) -> Option<String> {
+fn crash_point(request: &ApiRequest<'_>, stage: usize) -> Option<String> {
     let ApiRequest { method, path, .. } = request;
     let is_in_namespace = path.contains(&format!("/namespaces/{NAMESPACE}/"));
     let is_event = path.contains("/events");
@@ -124,7 +124,7 @@ fn declaration() -> Value {
     let script = json!({"desiredAt": "/data/set"});
     let mut object = configurator::scripted("kills", watch, script, capabilities);
     object["spec"]["sets"] = json!({"maxPrunePercent": 100});
-    // With higher concurrency, some writes would finish before their host is killed.
+    // With higher concurrency, some writes would finish before the test kills their host.
     object["spec"]["concurrency"] = json!(1);
     object
 }

@@ -33,7 +33,7 @@ fn parts(group: &str) -> Value {
 }
 
 on_both!(
-    /// A CRD is written before its objects, and the objects are watched.
+    /// The host writes a CRD before its objects, and watches the objects.
     a_crd_is_created_before_its_instance_in_one_plan,
     async |scene: Scene| {
         let group = "repaired.example";
@@ -54,7 +54,7 @@ on_both!(
 );
 
 on_both!(
-    /// A missing rule for a kind that does not exist yet is reported before anything is written.
+    /// Before it writes anything, the host reports a missing rule for a kind that does not exist yet.
     permissions_for_a_kind_that_the_set_defines_are_checked_first,
     async |scene: Scene| {
         let group = "checked.example";
@@ -78,8 +78,8 @@ fn grant(configurator: &mut Value, group: &str, verbs: &[&str]) {
 }
 
 on_both!(
-    /// A deleted kind causes an error that names the kind, and the host notices when the kind is served again. An omitted member of that
-    /// kind is forgotten, because it was deleted with its kind.
+    /// A deleted kind causes an error that names the kind, and the host notices when the API serves the kind again. The host forgets an
+    /// omitted member of that kind, because the API deleted the member with its kind.
     an_absent_kind_fails_its_entry_and_is_skipped_by_a_prune,
     async |scene: Scene| {
         let group = "gone.example";

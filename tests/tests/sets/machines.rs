@@ -6,7 +6,8 @@ use serde_json::{Value, json};
 
 use crate::scene::{Scene, entry, entry_after, on_both};
 
-/// Declares a machine that starts in the phase `Creating` and then stays in the phase `Running`, which has an optional upkeep.
+/// Declares a machine that starts in the phase `Creating` and then stays in the phase `Running`, which has an optional upkeep. An upkeep is
+/// the handler that returns the desired set in a stable or terminal phase.
 pub async fn declare_creating_machine(scene: &Scene, upkeep: Option<&str>) -> Result<()> {
     let mut running = json!({"name": "Running", "stable": true});
     if let Some(upkeep) = upkeep {
@@ -94,7 +95,7 @@ on_both!(
         scene.owner("web", json!([entry("c", "1"), entry("b", "2")])).await?;
         scene.until_gone("a").await?;
         scene.until_state("web", "Ready").await?;
-        // The members do not depend on one another, so they are written in any order.
+        // The members do not depend on one another, so the host writes them in any order.
         let mut members = scene.members().await?;
         members.sort();
         assert_eq!(members, ["b", "c"]);
@@ -106,7 +107,7 @@ on_both!(
 );
 
 on_both!(
-    /// Without an upkeep, drift of members is reported once and not repaired.
+    /// Without an upkeep, the host reports drift of members once and does not repair it.
     without_an_upkeep_drift_is_reported_but_not_repaired,
     async |scene: Scene| {
         declare_creating_machine(&scene, None).await?;

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use crate::scene::{Scene, entry, entry_after, on_both};
 
 /// Returns an entry for a ConfigMap that is ready once another client sets its `mark` to its text.
-fn marked(name: &str, text: &str) -> Value {
+fn entry_awaiting_mark(name: &str, text: &str) -> Value {
     let mut entry = entry(name, text);
     entry["readyWhen"] = json!("object.data.mark == object.data.text");
     entry
@@ -29,11 +29,11 @@ async fn is_terminating(scene: &Scene, name: &str) -> anyhow::Result<bool> {
 }
 
 on_both!(
-    /// Independent entries do not wait for one another. With a concurrency of 1, they are written in order.
+    /// Independent entries do not wait for one another. With a concurrency of 1, the host writes them in order.
     input_order_breaks_ties_between_independent_entries,
     async |scene: Scene| {
         scene.configure(|object| object["spec"]["concurrency"] = json!(1)).await?;
-        let set = json!([entry("c", "1"), marked("b", "1"), entry("a", "1"), entry_after("d", "1", &["b"])]);
+        let set = json!([entry("c", "1"), entry_awaiting_mark("b", "1"), entry("a", "1"), entry_after("d", "1", &["b"])]);
         scene.owner("web", set).await?;
         scene.until_reason("web", "waits for b: ").await?;
         assert_eq!(scene.members().await?, ["c", "b", "a"]);
@@ -67,7 +67,7 @@ on_both!(
     a_waiting_set_holds_no_concurrency_slot,
     async |scene: Scene| {
         scene.configure(|object| object["spec"]["concurrency"] = json!(1)).await?;
-        scene.owner("first", json!([marked("a", "1")])).await?;
+        scene.owner("first", json!([entry_awaiting_mark("a", "1")])).await?;
         scene.until_reason("first", "object.data.mark").await?;
         scene.owner("second", json!([entry("b", "1")])).await?;
         scene.until_state("second", "Ready").await?;
@@ -82,7 +82,7 @@ on_both!(
     creation_update_and_deletion_follow_their_own_orders,
     async |scene: Scene| {
         let set = |text: &str| json!({
-            "entries": [marked("a", text), marked("b", text)],
+            "entries": [entry_awaiting_mark("a", text), entry_awaiting_mark("b", text)],
             "provision": [["a"], ["b"]], "update": [["b"], ["a"]], "terminate": [["a"], ["b"]],
         });
         scene.owner_of_set("web", set("1")).await?;
@@ -133,12 +133,12 @@ on_both!(
 );
 
 on_both!(
-    /// Members that a handler no longer returns are deleted with their dependents, after the current entries are ready.
+    /// Once the current entries are ready, the host deletes the members that a handler no longer returns, and their dependents.
     an_omitted_member_and_its_dependents_are_pruned_last,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1"), entry_after("b", "1", &["a"]), entry("c", "1")])).await?;
         scene.until_state("web", "Ready").await?;
-        scene.owner("web", json!([entry("c", "1"), marked("d", "1")])).await?;
+        scene.owner("web", json!([entry("c", "1"), entry_awaiting_mark("d", "1")])).await?;
         scene.until_status("web", "d is created", |status| status.waiting_for.contains("/d:")).await?;
         assert!(!is_terminating(&scene, "a").await? && !is_terminating(&scene, "b").await?);
         mark(&scene, "d", "1").await?;
@@ -197,7 +197,7 @@ on_both!(
 );
 
 on_both!(
-    /// If the deletion wave of `b` were known, `b` would be deleted before `a`.
+    /// If the host knew the wave of `b` (its position in the deletion order), it would delete `b` before `a`.
     a_member_without_a_known_order_is_deleted_last,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1"), entry_after("b", "1", &["a"])])).await?;
@@ -219,7 +219,7 @@ on_both!(
     }
 );
 
-/// Stores an edited inventory with a valid seal, as if a host had written it.
+/// Stores an edited inventory with a valid seal (a keyed checksum), as if a host had written it.
 async fn store_sealed(scene: &Scene, mut set: ObjectSet) -> anyhow::Result<()> {
     let key = scene
         .world

@@ -83,7 +83,7 @@ on_both!(
 );
 
 on_both!(
-    /// Changing an immutable field fails. The member is recreated only if the entry allows it.
+    /// Changing an immutable field fails. The host recreates the member only if the entry allows it.
     a_member_is_recreated_only_if_its_entry_allows_it,
     async |scene: Scene| {
         let mut desired = entry("a", "1");
@@ -155,7 +155,7 @@ on_both!(
 );
 
 on_both!(
-    /// An object that another client has created in place of a member is not deleted.
+    /// The host does not delete an object that another client has created in place of a member.
     an_object_that_replaced_a_member_is_not_deleted,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1"), entry("b", "1")])).await?;

@@ -15,7 +15,7 @@ const ENTRIES: usize = 620;
 const WAIT_TIMEOUT: Duration = Duration::from_mins(5);
 
 on_both!(
-    /// A large set is created, shrunk and deleted, across a restart.
+    /// The host creates, shrinks and deletes a large set, across a restart.
     a_large_set_has_several_pages,
     async |mut scene: Scene| {
         scene.world.wait_timeout = WAIT_TIMEOUT;
@@ -24,7 +24,7 @@ on_both!(
         scene.until_status("web", "all are ready", |status| status.ready as usize == ENTRIES).await?;
         assert_eq!(pages(&scene).await?, [500, ENTRIES - 500]);
         let scene = scene.restart().await?;
-        // Most members of the first page are replaced.
+        // Replace most members of the first page.
         scene.owner("web", entries(300, ENTRIES + 20)).await?;
         let expected = ENTRIES + 20 - 300;
         scene
@@ -66,7 +66,7 @@ on_both!(
 );
 
 on_both!(
-    /// A set that is larger than its Configurator allows is refused as a whole.
+    /// The host refuses the whole set if the set is larger than its Configurator allows.
     a_set_of_too_many_entries_is_refused,
     async |scene: Scene| {
         scene.configure(|object| object["spec"]["sets"] = json!({"maxEntries": 2})).await?;

@@ -190,7 +190,8 @@ async fn check(
     compare(&preview, &before, &snapshot(scene).await?).with_context(|| format!("{preview:#?}"))
 }
 
-/// Waits until the set of this round is executed. The previous round's member leaves the inventory only after all entries are ready.
+/// Waits until the host has executed the set of this round. The previous round's member leaves the inventory only after all entries are
+/// ready.
 async fn until_executed(scene: &Scene, owner: &str, round: usize) -> Result<()> {
     let marker = format!("{owner}-round-{round}");
     scene

@@ -11,7 +11,7 @@ use crate::previewing::{login, merged};
 use crate::scene::{Scene, entry, entry_after, on_both};
 use crate::stores::{key, secret};
 
-async fn order(scene: Scene) -> Result<()> {
+async fn check_order(scene: Scene) -> Result<()> {
     let frozen = |text| {
         merged(
             entry("frozen", text),
@@ -70,9 +70,9 @@ async fn order(scene: Scene) -> Result<()> {
     assert_eq!(scene.members().await?, members);
     scene.world.stop().await
 }
-on_both!(a_plan_shows_order_waits_and_reasons, order);
+on_both!(a_plan_shows_order_waits_and_reasons, check_order);
 
-async fn secrets(scene: Scene) -> Result<()> {
+async fn check_hidden_secrets(scene: Scene) -> Result<()> {
     scene.with_stores().await?;
     let token = |value: &str| merged(secret(&scene, "token"), json!({"value": value}));
     scene
@@ -118,9 +118,9 @@ async fn secrets(scene: Scene) -> Result<()> {
     );
     scene.world.stop().await
 }
-on_both!(a_plan_simulates_stores_and_hides_secrets, secrets);
+on_both!(a_plan_simulates_stores_and_hides_secrets, check_hidden_secrets);
 
-async fn secret_owner(scene: Scene) -> Result<()> {
+async fn check_secret_owner(scene: Scene) -> Result<()> {
     scene
         .configure(|object| {
             object["spec"]["watch"]["kind"] = json!("Secret");
@@ -148,10 +148,10 @@ async fn secret_owner(scene: Scene) -> Result<()> {
 }
 on_both!(
     the_old_data_of_an_owner_that_is_a_secret_stays_hidden,
-    secret_owner
+    check_secret_owner
 );
 
-async fn prerequisites(scene: Scene) -> Result<()> {
+async fn check_prerequisites(scene: Scene) -> Result<()> {
     scene.apply_until_ready(json!([entry("a", "1")])).await?;
     let version = json!({"name": "v1", "served": true, "storage": true, "schema": {"openAPIV3Schema": {"type": "object"}}});
     let spec = json!({"group": "planned.example", "scope": "Namespaced", "names": {"kind": "Idea", "plural": "ideas"}, "versions": [version]});
@@ -188,10 +188,10 @@ async fn prerequisites(scene: Scene) -> Result<()> {
 }
 on_both!(
     objects_of_a_planned_kind_or_namespace_are_approximate,
-    prerequisites
+    check_prerequisites
 );
 
-async fn phases(scene: Scene) -> Result<()> {
+async fn check_later_phases(scene: Scene) -> Result<()> {
     scene.apply_until_ready(json!([entry("a", "1")])).await?;
     let apply = |name| json!({"name": name, "apply": merged(entry(name, "1")["object"].take(), json!({"metadata": {"namespace": scene.name}}))});
     let request = scene.request_with_spec(&json!({
@@ -221,9 +221,9 @@ async fn phases(scene: Scene) -> Result<()> {
     assert!(scene.config_map("d").await?.is_none());
     scene.world.stop().await
 }
-on_both!(later_phases_are_approximate_and_http_is_not_sent, phases);
+on_both!(later_phases_are_approximate_and_http_is_not_sent, check_later_phases);
 
-async fn requests(scene: Scene) -> Result<()> {
+async fn check_repeated_writes(scene: Scene) -> Result<()> {
     let service = json!({"apiVersion": "v1", "kind": "Service", "metadata": {"name": "front"}, "spec": {"ports": [{"port": 80}]}});
     scene
         .apply_until_ready(json!([login("well-hidden")]))
@@ -291,10 +291,10 @@ async fn requests(scene: Scene) -> Result<()> {
 }
 on_both!(
     a_plan_follows_repeated_writes_and_hides_secrets_that_it_reads,
-    requests
+    check_repeated_writes
 );
 
-async fn conflict(scene: Scene) -> Result<()> {
+async fn check_adoption_conflict(scene: Scene) -> Result<()> {
     scene.apply_until_ready(json!([entry("a", "1")])).await?;
     let api = scene.api("v1", "ConfigMap").await?;
     for manager in ["kubectl", "autoscaler"] {
@@ -319,10 +319,10 @@ async fn conflict(scene: Scene) -> Result<()> {
 }
 on_both!(
     a_conflict_that_survives_an_adoption_fails_the_plan,
-    conflict
+    check_adoption_conflict
 );
 
-async fn declarations(scene: Scene) -> Result<()> {
+async fn check_changed_declaration(scene: Scene) -> Result<()> {
     scene
         .world
         .apply(&merged(
@@ -370,10 +370,10 @@ async fn declarations(scene: Scene) -> Result<()> {
 }
 on_both!(
     a_changed_declaration_is_checked_and_its_old_secrets_stay_hidden,
-    declarations
+    check_changed_declaration
 );
 
-async fn failures(scene: Scene) -> Result<()> {
+async fn check_failures(scene: Scene) -> Result<()> {
     scene.apply_until_ready(json!([entry("a", "1")])).await?;
     scene
         .check_plan(
@@ -436,9 +436,9 @@ async fn failures(scene: Scene) -> Result<()> {
         .await?;
     scene.world.stop().await
 }
-on_both!(a_plan_reports_failures_and_its_limit, failures);
+on_both!(a_plan_reports_failures_and_its_limit, check_failures);
 
-async fn deletion(scene: Scene) -> Result<()> {
+async fn check_deletion(scene: Scene) -> Result<()> {
     let farewell = json!({"name": "farewell", "apply": merged(entry("farewell", "1")["object"].take(), json!({"metadata": {"namespace": scene.name}})), "readyWhen": "false"});
     scene.owner_of_set("web", json!({"entries": [entry("a", "1"), entry_after("b", "1", &["a"])], "preTerminate": [farewell]})).await?;
     scene
@@ -484,9 +484,9 @@ async fn deletion(scene: Scene) -> Result<()> {
     assert_eq!(scene.members().await?.len(), 3);
     scene.world.stop().await
 }
-on_both!(a_planned_deletion_follows_the_policy, deletion);
+on_both!(a_planned_deletion_follows_the_policy, check_deletion);
 
-async fn machine(scene: Scene) -> Result<()> {
+async fn check_machine(scene: Scene) -> Result<()> {
     declare_creating_machine(&scene, Some("root")).await?;
     scene
         .check_plan(scene.request_with_entries(json!([entry("a", "1")])), expect![[r#"
@@ -510,7 +510,7 @@ async fn machine(scene: Scene) -> Result<()> {
         .await?;
     scene.world.stop().await
 }
-on_both!(a_machine_is_planned_from_its_stored_phase, machine);
+on_both!(a_machine_is_planned_from_its_stored_phase, check_machine);
 
 /// Runs only on a real control plane, because the embedded API has no RBAC.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

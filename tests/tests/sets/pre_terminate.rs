@@ -53,7 +53,7 @@ on_both!(
 );
 
 on_both!(
-    /// A failed request blocks the deletion, and can be skipped.
+    /// A failed request blocks the deletion. A user can skip the request.
     a_failed_pre_terminate_request_can_be_skipped,
     async |scene: Scene| {
         let failing = json!({"name": "ask", "getConfigMap": "missing"});
@@ -103,7 +103,7 @@ on_both!(
 );
 
 on_both!(
-    /// No part of a set is written if one of its requests is not allowed.
+    /// The host writes no part of a set that has a forbidden request.
     a_set_with_a_forbidden_request_is_refused,
     async |scene: Scene| {
         let put = json!({"name": "note", "put": {"key": "note", "value": "1"}});

@@ -1,4 +1,4 @@
-//! Members without an entry are deleted.
+//! The host prunes (deletes) the members that no longer have an entry in their set.
 
 use serde_json::json;
 
@@ -23,7 +23,7 @@ on_both!(
 );
 
 on_both!(
-    /// A retained member loses the marks of the set and keeps its content.
+    /// A retained member loses the metadata that ties it to the set, and keeps its content.
     a_retained_member_is_released,
     async |scene: Scene| {
         let mut a = entry("a", "1");

@@ -178,7 +178,7 @@ on_both!(
 );
 
 on_both!(
-    /// The dependents of a failed entry are not written. The host writes all other entries.
+    /// The host writes all entries except the dependents of a failed entry.
     a_failure_blocks_only_dependents,
     async |scene: Scene| {
         let mut a = entry("a", "1");

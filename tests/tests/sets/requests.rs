@@ -1,4 +1,4 @@
-//! Requests with the strategy `graph`. Each is sent when its dependencies are ready.
+//! Requests with the strategy `graph`. The host sends each request when its dependencies are ready.
 
 use anyhow::Result;
 use configurator_tests::configurator::make_machine;
@@ -41,7 +41,7 @@ async fn declare(scene: &Scene, requests: Value) -> Result<()> {
         .await
 }
 
-/// Creates an object that the handler is called for.
+/// Creates an object for which the host calls the handler.
 async fn create_watched(scene: &Scene, name: &str) -> Result<()> {
     scene.owner_of_set(name, json!({})).await
 }
@@ -141,8 +141,7 @@ on_both!(
 );
 
 on_both!(
-    /// Requests that cannot be executed are refused before anything is sent. A failed
-    /// object is reported as a failure instead of being awaited.
+    /// Before it sends anything, the host refuses requests that it cannot execute. It reports a failed object instead of waiting for it.
     requests_that_cannot_become_ready_fail,
     async |scene: Scene| {
         let refused = async |requests: Value, name: &str| {

@@ -85,16 +85,16 @@ impl Scene {
     ) -> Result<Self> {
         let servers = StoreLocation::default().open().await?;
         let world = World::start_on(servers.clone(), change).await?;
-        Self::of(world, servers, namespace_name(name)).await
+        Self::from_world(world, servers, namespace_name(name)).await
     }
 
     async fn start(servers: Servers, name: &str) -> Result<Self> {
         let name = namespace_name(name);
         let world = World::start_scene(servers.clone(), &name, LEASE, |builder| builder).await?;
-        Self::of(world, servers, name).await
+        Self::from_world(world, servers, name).await
     }
 
-    async fn of(world: World, servers: Servers, name: String) -> Result<Self> {
+    async fn from_world(world: World, servers: Servers, name: String) -> Result<Self> {
         let scene = Self {
             world,
             servers,

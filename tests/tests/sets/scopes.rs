@@ -68,7 +68,7 @@ on_both!(
 );
 
 on_both!(
-    /// Members of kinds and namespaces that no entry uses any more are deleted, even by another host.
+    /// The host deletes members of kinds and namespaces that no entry uses any more, even if another host created them.
     members_of_past_kinds_and_namespaces_are_deleted,
     async |scene: Scene| {
         scene.define_things().await?;

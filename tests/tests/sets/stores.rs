@@ -72,7 +72,7 @@ impl Scene {
         Ok(found.map(|secret| secret.value.to_value()))
     }
 
-    /// Returns the host's marks in the config store.
+    /// Returns the host's marks. A mark is a config store key that records that a key or secret is a member.
     async fn marks(&self) -> Result<Vec<String>> {
         let marks = self.world.config.scan("members/").await?.into_iter();
         Ok(marks
@@ -110,7 +110,7 @@ on_both!(
         scene.until_state("shop", "Ready").await?;
         assert_eq!(scene.secret("password").await?, generated);
 
-        // The member of an omitted entry is pruned.
+        // The host prunes the member of an omitted entry.
         scene.owner("shop", json!([secret(&scene, "password"), entry("web", "1")])).await?;
         scene.until_value("limits", None).await?;
         scene.until_state("shop", "Ready").await?;
@@ -163,7 +163,7 @@ on_both!(
 );
 
 on_both!(
-    /// A secret has the value from the handler, and is updated when that value changes.
+    /// A secret has the value from the handler. The host updates the secret when that value changes.
     a_secret_with_a_value_is_updated,
     async |scene: Scene| {
         scene.with_stores().await?;
@@ -241,7 +241,7 @@ on_both!(
         scene.world.config.write(vec![Write::Delete(scene.key_of("gone"))], &[]).await?;
         scene.until_value("gone", Some("1")).await?;
 
-        // A generated secret that another client changes keeps its new value. A lost one is generated again.
+        // A generated secret that another client changes keeps its new value. The host generates a lost secret again.
         let name = format!("{}-password", scene.name);
         let first = scene.world.secrets.get(&name).await?.unwrap();
         let rotated = configurator_core::document::Document::parse("\"rotated\"")?;
@@ -260,7 +260,7 @@ on_both!(
 );
 
 on_both!(
-    /// An existing key or secret is adopted only on request, belongs to one set, and remains if it is retained.
+    /// The host adopts an existing key or secret only on request. The member belongs to one set, and remains if that set retains it.
     keys_and_secrets_belong_to_one_set,
     async |scene: Scene| {
         scene.with_stores().await?;
@@ -293,7 +293,7 @@ on_both!(
 );
 
 on_both!(
-    /// A set with a member that no rule allows is refused entirely, and the message lists the missing rules.
+    /// The host refuses the whole set if it has a member that no rule allows. The message lists the missing rules.
     members_in_stores_need_capabilities,
     async |scene: Scene| {
         scene.owner("shop", json!([entry("web", "1"), key(&scene, "limits", "10"), secret(&scene, "password")])).await?;
@@ -311,7 +311,7 @@ on_both!(
 );
 
 on_both!(
-    /// The partition of a namespace holds both the members and their marks, so that all of them are deleted with the namespace.
+    /// The partition of a namespace holds both the members and their marks, so that the host deletes all of them with the namespace.
     a_member_is_in_the_partition_that_its_entry_names,
     async |scene: Scene| {
         scene.with_stores().await?;

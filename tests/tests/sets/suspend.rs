@@ -1,11 +1,11 @@
-//! Sets are suspended and resumed.
+//! A user suspends and resumes sets.
 
 use serde_json::json;
 
 use crate::scene::{Scene, entry, on_both};
 
 on_both!(
-    /// The host does not change the members of a suspended set. It repairs them when the set is resumed.
+    /// The host does not change the members of a suspended set. It repairs them when a user resumes the set.
     a_suspended_set_is_left_alone,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1")])).await?;
@@ -29,7 +29,7 @@ on_both!(
 );
 
 on_both!(
-    /// An owner that is deleted while its set is suspended waits until the set is resumed.
+    /// The deletion of an owner with a suspended set waits until a user resumes the set.
     a_suspended_set_is_not_deleted,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1")])).await?;

@@ -1,4 +1,4 @@
-//! Sets that are restored to an earlier revision.
+//! An undo restores a set to an earlier revision.
 
 use anyhow::Result;
 use base64::Engine as _;
@@ -57,7 +57,7 @@ impl Scene {
     }
 }
 
-async fn hold(scene: Scene) -> Result<()> {
+async fn check_undo_persists(scene: Scene) -> Result<()> {
     scene
         .configure(|object| {
             keep_history(object);
@@ -116,9 +116,9 @@ async fn hold(scene: Scene) -> Result<()> {
     assert!(!scene.world.has_secret(&history).await?);
     scene.world.stop().await
 }
-on_both!(an_undo_holds_until_the_owner_changes, hold);
+on_both!(an_undo_holds_until_the_owner_changes, check_undo_persists);
 
-async fn release(scene: Scene) -> Result<()> {
+async fn check_undo_ends(scene: Scene) -> Result<()> {
     scene.configure(keep_history).await?;
     scene.apply_until_ready(json!([entry("a", "1")])).await?;
     scene
@@ -158,10 +158,10 @@ async fn release(scene: Scene) -> Result<()> {
 }
 on_both!(
     an_undo_ends_on_release_or_when_a_parameter_or_module_changes,
-    release
+    check_undo_ends
 );
 
-async fn refusals(scene: Scene) -> Result<()> {
+async fn check_refusals(scene: Scene) -> Result<()> {
     let refusal = async |to| {
         scene
             .world
@@ -215,9 +215,9 @@ async fn refusals(scene: Scene) -> Result<()> {
         .await?;
     scene.world.stop().await
 }
-on_both!(only_kept_revisions_can_be_restored, refusals);
+on_both!(only_kept_revisions_can_be_restored, check_refusals);
 
-async fn tokens(scene: Scene) -> Result<()> {
+async fn check_tokens(scene: Scene) -> Result<()> {
     let check_ignored = async |annotation: &str| {
         scene.annotate("web", marks::UNDO, Some(annotation)).await?;
         let preview = scene
@@ -250,7 +250,7 @@ async fn tokens(scene: Scene) -> Result<()> {
     let set = scene.object_set("web").await?.unwrap();
     assert_eq!(set.spec.termination_policy, "DoNotTerminate");
 
-    // The token is valid only for its own revision, so changing the revision in the annotation ends the hold.
+    // The token is valid only for its own revision, so changing the revision in the annotation ends the undo.
     let owner = scene.config_map("web").await?.unwrap();
     let signed = marks::annotation(&owner, marks::UNDO).unwrap();
     let altered = signed.replace("3:2:", "3:1:");
@@ -261,5 +261,5 @@ async fn tokens(scene: Scene) -> Result<()> {
 }
 on_both!(
     an_undo_needs_a_token_and_keeps_the_termination_policy,
-    tokens
+    check_tokens
 );

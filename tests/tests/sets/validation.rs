@@ -1,4 +1,4 @@
-//! Invalid sets are refused before any write.
+//! The host refuses invalid sets before any write.
 
 use serde_json::{Value, json};
 

@@ -13,7 +13,7 @@ async fn configure_sets(scene: &Scene, options: Value) -> Result<()> {
 }
 
 on_both!(
-    /// Members are listed periodically if their kinds and namespaces exceed the watch limit.
+    /// The host lists members periodically if their kinds and namespaces exceed the watch limit.
     members_that_are_not_watched_are_listed,
     async |scene: Scene| {
         scene.define_things().await?;

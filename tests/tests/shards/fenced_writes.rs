@@ -1,4 +1,4 @@
-//! The host's own writes carry the fences of its shards.
+//! The host's own writes carry the fences of its shards. A fence is a key that locks earlier holders of a shard out of the config store.
 
 use anyhow::Result;
 use configurator_core::layers::Write;
@@ -71,7 +71,7 @@ async fn every_bookkeeping_transaction_carries_a_fence() -> Result<()> {
             stored("revisions/", 6) && stored("ledger/", 6)
         })
         .await?;
-    // Objects are deleted while hosts run, while no host runs, and together with their Configurators.
+    // Delete objects while hosts run, while no host runs, and together with their Configurators.
     let things: Api<DynamicObject> =
         configurator_host::objects::api(&client, "example.org/v1", "Thing", "default").await?;
     things.delete("thing-0", &DeleteParams::default()).await?;

@@ -15,7 +15,7 @@ use crate::fleet::Fleet;
 
 /// The groups and their hosts.
 const GROUPS: [(&str, [&str; 2]); 2] = [("gold", ["a", "b"]), ("silver", ["c", "d"])];
-/// The number of times that the active group is killed or disconnected.
+/// The number of times that the test kills or disconnects the active group.
 const ROUNDS: usize = 6;
 
 fn tier_scope(tier: &str) -> HostScope {
@@ -35,7 +35,7 @@ async fn start_groups(scope: impl Fn(&str) -> HostScope) -> Result<Fleet> {
 
 /// Returns the index of the group that has handled objects since `before`. Panics if both groups have handled objects.
 fn active_group(fleet: &Fleet, before: &[usize; 2]) -> usize {
-    let now = loads(fleet);
+    let now = processed_versions(fleet);
     let done = [now[0] - before[0], now[1] - before[1]];
     assert!(
         done[0] == 0 || done[1] == 0,
@@ -45,7 +45,7 @@ fn active_group(fleet: &Fleet, before: &[usize; 2]) -> usize {
 }
 
 /// Returns the number of object versions that each group has processed.
-fn loads(fleet: &Fleet) -> [usize; 2] {
+fn processed_versions(fleet: &Fleet) -> [usize; 2] {
     let loads = fleet.journal.loads();
     GROUPS.map(|(_, hosts)| {
         let host_loads = hosts.iter().map(|host| loads.get(*host).copied());
@@ -57,7 +57,7 @@ fn labels(tier: &str) -> Patch<Value> {
     Patch::Merge(json!({"metadata": {"labels": {"tier": tier}}}))
 }
 
-/// The hosts of one group are killed or disconnected in turn, while objects change.
+/// Kills or disconnects the hosts of one group in turn, while objects change.
 #[tokio::test(start_paused = true)]
 async fn two_groups_never_run_a_configurator_at_once() -> Result<()> {
     let mut fleet = start_groups(|_| HostScope::default()).await?;
@@ -65,7 +65,7 @@ async fn two_groups_never_run_a_configurator_at_once() -> Result<()> {
     fleet.until_done().await?;
     let mut active = active_group(&fleet, &[0, 0]);
     for round in 0..ROUNDS {
-        let before = loads(&fleet);
+        let before = processed_versions(&fleet);
         fleet.change_all().await?;
         fleet.until_done().await?;
         assert_eq!(active_group(&fleet, &before), active, "round {round}");
@@ -109,7 +109,7 @@ async fn the_last_host_of_a_group_keeps_the_claim() -> Result<()> {
     let active = active_group(&fleet, &[0, 0]);
     let (group, [first, second]) = GROUPS[active];
     fleet.leave(first).await?;
-    let before = loads(&fleet);
+    let before = processed_versions(&fleet);
     fleet.change_all().await?;
     fleet.until_done().await?;
     assert_eq!(active_group(&fleet, &before), active);
@@ -145,7 +145,7 @@ async fn a_cluster_configurator_moves_with_its_labels() -> Result<()> {
         .await?;
     fleet.until_claims("shared: silver, hosts c d").await?;
     fleet.until_done().await?;
-    let before = loads(&fleet);
+    let before = processed_versions(&fleet);
     fleet.change_all().await?;
     fleet.until_done().await?;
     assert_eq!(active_group(&fleet, &before), 1);
@@ -200,7 +200,7 @@ async fn a_configurator_moves_only_with_the_labels_of_its_namespace() -> Result<
     fleet
         .until_claims("default/shared: silver, hosts c d")
         .await?;
-    let before = loads(&fleet);
+    let before = processed_versions(&fleet);
     fleet.change_all().await?;
     fleet.until_done().await?;
     assert_eq!(active_group(&fleet, &before), 1);

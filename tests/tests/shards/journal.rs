@@ -27,13 +27,13 @@ pub struct Journal {
 struct JournalState {
     /// The host that has a request in flight, by object.
     in_flight: HashMap<String, String>,
-    /// The fences of each shard, in the order in which requests first used them.
+    /// The fences of each shard, in the order in which requests first used them. A fence is a key that names the host that may write.
     tenures: HashMap<String, Vec<Fence>>,
     /// The fence and content of the last request, by object.
     sent: HashMap<String, (Fence, String)>,
     /// The `data.number` that the last successful run saw, and the host of that run, by object.
     last_succeeded: BTreeMap<String, (u64, String)>,
-    /// The number of object versions that were processed successfully, by host.
+    /// The number of object versions that each host processed successfully.
     loads: BTreeMap<String, usize>,
     violations: Vec<String>,
 }
@@ -81,7 +81,7 @@ impl Journal {
         state.tenures.values().map(|fences| fences.len() - 1).sum()
     }
 
-    /// Panics if a violation was recorded.
+    /// Panics if the journal has recorded a violation.
     pub fn check(&self) {
         let violations = &self.state().violations;
         assert!(violations.is_empty(), "{}", violations.join("\n"));
@@ -98,7 +98,7 @@ struct JournaledSink {
     inner: Arc<dyn Sink>,
 }
 
-/// Marks a request as in flight until it is dropped.
+/// Marks a request as in flight until this guard is dropped.
 struct InFlightGuard<'a> {
     journal: &'a Journal,
     object: &'a str,

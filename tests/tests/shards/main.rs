@@ -88,7 +88,7 @@ async fn an_object_deleted_while_its_shard_has_no_host_is_cleaned_up() -> Result
     fleet.stop().await
 }
 
-/// While objects change, hosts are killed, are disconnected from the API, lose their Leases, or stop.
+/// While objects change, the test kills hosts, disconnects them from the API, takes their Leases, or stops them.
 #[tokio::test(start_paused = true)]
 async fn a_hundred_forced_hand_overs_lose_and_duplicate_nothing() -> Result<()> {
     let mut fleet = Fleet::open(4).await?;

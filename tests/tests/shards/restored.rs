@@ -1,4 +1,4 @@
-//! The control plane is restored from a backup, so the content and versions of its Leases roll back.
+//! The tests restore the control plane from a backup, so the content and versions of its Leases roll back.
 
 use anyhow::Result;
 

@@ -121,7 +121,7 @@ async fn concurrent_writes_to_etcd_are_batched_into_few_requests() -> Result<()>
         .iter()
         .map(|pair| pair.mod_revision())
         .collect();
-    // The first write was already sent when the others arrived.
+    // The store had already sent the first write when the others arrived.
     assert_eq!((stored.kvs().len(), revisions.len()), (100, 2));
     Ok(())
 }

@@ -13,7 +13,7 @@ use crate::fixture::{conf, config_stores, pod, secret_stores, transaction, two_l
 
 use ConfigVerb::{Create, Delete, Get};
 
-/// Uses a leaf, its layer, and an entry with its dependent keys in each of three partitions.
+/// Uses a leaf key, its layer (the key prefix), and an entry with its dependent keys in each of three partitions.
 #[tokio::test]
 async fn partitions_are_isolated() -> Result<()> {
     let folder = tempfile::tempdir()?;

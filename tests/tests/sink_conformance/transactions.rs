@@ -1,4 +1,5 @@
-//! Transactions of the config store: layers, conditions, companions and fences.
+//! Transactions of the config store: layers, conditions, companions and fences. A layer is a key prefix. A companion is a set of extra keys
+//! in the transaction of a request. A fence is a key that names the host that may write.
 
 use anyhow::Result;
 use configurator_core::document::Document;
@@ -163,7 +164,7 @@ async fn keys_are_written_only_if_every_condition_holds() -> Result<()> {
     Ok(())
 }
 
-/// The operations of a request and its companion keys are written atomically.
+/// The store writes the operations of a request and its companion keys atomically.
 #[tokio::test]
 async fn a_companion_is_written_in_the_transaction_of_its_request() -> Result<()> {
     let folder = tempfile::tempdir()?;

@@ -1,5 +1,5 @@
-//! Attempts by team-b to reach resources of team-a or of the cluster. Each attempt is a test on the embedded API. `on_real_servers` runs all
-//! of them on a real control plane, with the same outcomes.
+//! Attempts by team-b to reach resources of team-a or of the cluster. Each attempt is a test on the embedded API.
+//! `teams_are_isolated_on_real_servers` runs all of them on a real control plane, with the same outcomes.
 //!
 //! The policy of both teams allows all capabilities, and the ServiceAccount of team-b has all permissions in its namespace. Therefore, only
 //! the boundary between the teams refuses an attempt.
@@ -192,7 +192,7 @@ macro_rules! attempts {
         )*
 
         #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-        async fn on_real_servers() -> Result<()> {
+        async fn teams_are_isolated_on_real_servers() -> Result<()> {
             let plane = ControlPlane::start(&Default::default()).await?;
             let world = start_with_teams(plane.info().servers().await?).await?;
             let attempts: [BoxFuture<'_, Result<()>>; _] = [
@@ -365,7 +365,7 @@ attempts! {
         request["subresource"] = "status".into();
         Attempt::with_api_request(name, with_body(request, json!({"status": {"replicas": 0}})))
     } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["apps"], resources: [deployments], subresources: [status], namespaces: [team-a], names: [web], verbs: [patch]}"#]];
-    ask_what_the_host_may_do: |name| {
+    create_a_subject_access_review: |name| {
         let request = api_request("create", "authorization.k8s.io", "v1", "subjectaccessreviews", "SubjectAccessReview");
         Attempt::with_api_request(name, with_body(targeting(request, "", "new"), json!({"spec": {}})))
     } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["authorization.k8s.io"], resources: [subjectaccessreviews], namespaces: ["*"], names: [new], verbs: [create]}"#]];

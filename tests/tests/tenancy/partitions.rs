@@ -147,7 +147,7 @@ async fn check_separate_partitions(servers: Servers) -> Result<()> {
             Ok(namespaces.get_opt("team-a").await?.is_none())
         })
         .await?;
-    // A write that was sent before the deletion of the namespace can take effect after it.
+    // A write that the host sent before the deletion of the namespace can take effect after it.
     let late = Write::Put(format!("namespaces/team-a/{a}/basic/late"), "1".to_owned());
     servers.config.write(vec![late], &[]).await?;
     world
@@ -235,7 +235,7 @@ async fn a_partition_without_its_namespace_is_kept_for_the_grace_period() -> Res
 }
 
 /// Returns a ClusterConfigurator with these requests, and rules for the partitions of team-a and of a nonexistent namespace.
-fn visitor(requests: Value) -> Value {
+fn cross_partition_configurator(requests: Value) -> Value {
     let mut visitor = storing_configurator(None);
     visitor["spec"]["parameters"] = json!({"root": {"requests": requests}});
     let namespaces = json!(["team-a", "nobody"]);
@@ -263,7 +263,7 @@ async fn check_partition_access(servers: Servers) -> Result<()> {
         {"name": "put", "partition": "team-a", "put": {"key": "greeting", "value": "1"}},
         {"name": "secret", "partition": "team-a", "secret": "given"},
     ]);
-    world.apply(&visitor(requests)).await?;
+    world.apply(&cross_partition_configurator(requests)).await?;
     let namespaces: Api<DynamicObject> = world.objects("v1", "Namespace", "").await?;
     // A namespace that is created again has another partition.
     for round in 0..2 {
@@ -314,7 +314,7 @@ async fn failure(world: &World) -> Result<String> {
 /// Checks the reason an object with these requests fails permanently.
 async fn check_denied(requests: Value, expected: Expect) -> Result<()> {
     let world = with_teams(StoreLocation::default().open().await?).await?;
-    let mut visitor = visitor(requests);
+    let mut visitor = cross_partition_configurator(requests);
     visitor["spec"]["retry"] = json!({"maxAttempts": 1});
     world.apply(&visitor).await?;
     world.apply(&object("team-b")).await?;

@@ -17,7 +17,7 @@ use super::create_team;
 use super::scopes::set_scope;
 
 /// Returns a Configurator of team-a that runs the script for each labeled ConfigMap.
-fn worker(script: &Value) -> Value {
+fn team_configurator(script: &Value) -> Value {
     let watch = json!({"apiVersion": "v1", "kind": "ConfigMap", "labelSelector": {"matchLabels": {"handled": "yes"}}});
     let verbs = json!(["get", "apply", "delete"]);
     let rules = json!({
@@ -142,7 +142,7 @@ async fn check_policy_limits(servers: Servers) -> Result<()> {
         "metadata": {"name": "{name}-copy", "namespace": "{namespace}"},
     }});
     let script = json!({"requests": [copy]});
-    world.apply(&worker(&script)).await?;
+    world.apply(&team_configurator(&script)).await?;
     world.apply(&object("one")).await?;
     check(&world, "no ConfiguratorPolicy", expect!["PolicyDenied: no ConfiguratorPolicy selects the namespace team-a: an administrator of the cluster can create one"]).await?;
 
@@ -160,7 +160,7 @@ async fn check_policy_limits(servers: Servers) -> Result<()> {
 
     // If two policies apply, both must allow a request.
     let secret = json!({"requests": [{"name": "secret", "secret": "{name}"}]});
-    world.apply(&worker(&secret)).await?;
+    world.apply(&team_configurator(&secret)).await?;
     world.apply(&object("two")).await?;
     expect!["the ConfiguratorPolicy b has no rule that allows secretstore: {names: [two], verbs: [create]}"].assert_eq(&until_failed(&world, "two").await?);
     let mut all = rules();
@@ -203,7 +203,7 @@ async fn check_policy_limits(servers: Servers) -> Result<()> {
     world.apply(&policy("a", invalid)).await?;
     check(&world, "invalid", expect!["PolicyDenied: the ConfiguratorPolicy a is invalid: spec.limits.deadline: must not be negative"]).await?;
 
-    // The namespace is not selected any more.
+    // No policy selects the namespace any more.
     world
         .apply(&policy("a", json!({"capabilities": all})))
         .await?;
@@ -222,8 +222,8 @@ async fn check_policy_limits(servers: Servers) -> Result<()> {
     world.stop().await
 }
 
-fn named(name: &str) -> Value {
-    let mut named = worker(&json!({"requests": []}));
+fn named_configurator(name: &str) -> Value {
+    let mut named = team_configurator(&json!({"requests": []}));
     named["metadata"]["name"] = name.into();
     named
 }
@@ -243,11 +243,11 @@ async fn check_quotas(servers: Servers) -> Result<()> {
     let world = start(servers).await?;
     let one_configurator = json!({"capabilities": rules(), "quotas": {"configurators": 1}});
     world.apply(&policy("teams", one_configurator)).await?;
-    world.apply(&named("worker")).await?;
+    world.apply(&named_configurator("worker")).await?;
     until_message(&world, "Running").await?;
-    // Configurators created in the same second are ordered by uid.
+    // The host orders Configurators by uid if they were created in the same second.
     until_created_later(&world).await?;
-    world.apply(&named("younger")).await?;
+    world.apply(&named_configurator("younger")).await?;
     check_named(&world, "younger", "QuotaExceeded", expect!["QuotaExceeded: the quota of Configurators in the namespace is 1, and older Configurators have used it up: delete one of them, or ask an administrator of the cluster for a higher quota"]).await?;
     until_message(&world, "Running").await?;
     let version = "configurator.dev/v1alpha1";
@@ -264,7 +264,7 @@ async fn check_quotas(servers: Servers) -> Result<()> {
     until_message_of(&world, "younger", "Running").await?;
     world.settled(&["team-a/younger"]).await?;
     until_created_later(&world).await?;
-    world.apply(&named("youngest")).await?;
+    world.apply(&named_configurator("youngest")).await?;
     check_named(&world, "youngest", "QuotaExceeded", expect!["QuotaExceeded: the quota of watched objects in the namespace is 5. Older Configurators leave room for 2, and spec.watch selects more objects than that; select fewer objects, or ask a cluster administrator for a higher quota"]).await?;
     let maps = world.objects("v1", "ConfigMap", "team-a").await?;
     maps.delete("one", &DeleteParams::default()).await?;
@@ -314,7 +314,7 @@ async fn a_quota_limits_how_often_runs_start() -> Result<()> {
     world.apply(&policy("teams", slow)).await?;
     let all = ["team-a/one", "team-a/other"];
     for name in ["one", "other"] {
-        world.apply(&named(name)).await?;
+        world.apply(&named_configurator(name)).await?;
         until_message_of(&world, name, "Running").await?;
     }
     let started_at = Instant::now();
@@ -332,7 +332,7 @@ async fn a_quota_limits_how_often_runs_start() -> Result<()> {
         })
         .await?;
     world.settled(&all).await?;
-    // Four of the 12 runs can start immediately: two use the quota of the previous second, and each Configurator has reserved one.
+    // Four of the 12 runs can start immediately. Two use the quota of the previous second, and each Configurator has reserved one.
     // The other eight need four seconds.
     assert!(started_at.elapsed() >= Duration::from_secs(4));
     world.stop().await

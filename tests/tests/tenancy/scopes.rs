@@ -42,7 +42,7 @@ pub fn set_scope(configurator: &mut Value, namespace: Option<&str>) {
 }
 
 /// Returns a request that applies a ConfigMap with this suffix next to the object.
-fn mark(suffix: &str) -> Value {
+fn apply_request(suffix: &str) -> Value {
     json!({"name": "mark", "apply": {
         "apiVersion": "v1", "kind": "ConfigMap",
         "metadata": {"name": format!("{{name}}-{suffix}"), "namespace": "{namespace}"},
@@ -135,7 +135,7 @@ async fn check_scopes(servers: Servers) -> Result<()> {
         (Some("team-b"), "b"),
         (None, "cluster"),
     ] {
-        let mut greeter = greeter(namespace, json!({"requests": [mark(suffix)]}));
+        let mut greeter = greeter(namespace, json!({"requests": [apply_request(suffix)]}));
         greeter["spec"]["deletion"] = json!({"by": "Finalizer", "phases": [{"name": "root"}]});
         world.apply(&greeter).await?;
     }
@@ -200,7 +200,7 @@ async fn check_scopes(servers: Servers) -> Result<()> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn requests_to_another_namespace_are_refused() -> Result<()> {
     let world = with_teams(StoreLocation::default().open().await?).await?;
-    let mut request = mark("a");
+    let mut request = apply_request("a");
     request["apply"]["metadata"]["namespace"] = "team-b".into();
     world
         .apply(&greeter(Some("team-a"), json!({"requests": [request]})))

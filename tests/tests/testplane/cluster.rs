@@ -77,7 +77,7 @@ impl Cluster {
             .arg(&self.plane.info().kubernetes.kubeconfig)
     }
 
-    /// Replays the first recorded run of a test, and the first recorded run of the subject.
+    /// Replays the first recorded run of a test, and the first recorded run of the subject (the Configurator under test).
     fn check_recordings_of(&self, test: &str) -> Result<()> {
         let runs = self.folder.path().join("runs");
         let entries = Index::read(&runs)?.entries;

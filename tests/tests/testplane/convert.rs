@@ -45,7 +45,7 @@ fn check(program: Program, expected: Expect) {
     expected.assert_eq(&lines.concat());
 }
 
-fn all_pass() -> Expect {
+fn expected_verdicts() -> Expect {
     expect![[r#"
         - apply-outputs is refused: it runs a shell command
         - apply-outputs-2 is refused: it runs a shell command
@@ -100,7 +100,7 @@ fn all_pass() -> Expect {
 fn every_example_without_a_shell_or_a_proxy_passes_on_the_embedded_api() {
     check(
         examples(&Folder::new()).args("--on embedded --nodes 1"),
-        all_pass(),
+        expected_verdicts(),
     );
 }
 
@@ -112,7 +112,7 @@ async fn every_example_without_a_shell_or_a_proxy_passes_on_a_cluster() -> Resul
             .delete(node, &Default::default())
             .await?;
     }
-    check(cluster.target(examples(&Folder::new())), all_pass());
+    check(cluster.target(examples(&Folder::new())), expected_verdicts());
     Ok(())
 }
 

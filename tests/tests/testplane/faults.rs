@@ -1,4 +1,4 @@
-//! Steps that inject faults, and the search for faults that fail a test.
+//! Steps that inject faults, and the search for faults that fail a test. The subject is the Configurator under test.
 
 use std::sync::{Arc, OnceLock};
 

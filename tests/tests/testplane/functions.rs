@@ -315,7 +315,7 @@ async fn the_unchanged_function_restarts_its_timer_when_its_field_changes() {
 
 #[tokio::test(start_paused = true)]
 async fn a_probe_fails_above_its_latency_limit() {
-    // A response takes no virtual time, so only a negative limit is exceeded.
+    // A response takes no virtual time, so it exceeds only a negative limit.
     let functions = r#"
 [{function: HttpProbe, params: {url: "https://web/", maxLatencyMillis: 0}},
  {function: HttpProbe, params: {url: "https://web/", maxLatencyMillis: -1}}]

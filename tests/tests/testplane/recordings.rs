@@ -11,7 +11,7 @@ use expect_test::expect;
 use crate::program::{Folder, SUBJECT, check, masked_output};
 use crate::scene::{Scene, parse};
 
-/// Runs a test that fails after the subject has handled a Widget.
+/// Runs a test that fails after the subject (the Configurator under test) has handled a Widget.
 fn run_failing_test(name: &str, arguments: &str) -> Folder {
     let specs = r#"
 NAME:

@@ -141,14 +141,14 @@ pub struct Scene {
 
 impl Scene {
     pub async fn integration() -> Self {
-        Self::of(INTEGRATION_TEST).await
+        Self::for_kind(INTEGRATION_TEST).await
     }
 
     pub async fn load() -> Self {
-        Self::of(LOAD_TEST).await
+        Self::for_kind(LOAD_TEST).await
     }
 
-    async fn of(kind: TestKind) -> Self {
+    async fn for_kind(kind: TestKind) -> Self {
         Self::customized(kind, Arc::new(|builder, _| builder)).await
     }
 

@@ -1,4 +1,4 @@
-//! The invariants of `ARCHITECTURE.md` that can be checked in the source text.
+//! The invariants of `ARCHITECTURE.md` that a test can check in the source text.
 
 use std::collections::BTreeSet;
 use std::fs;

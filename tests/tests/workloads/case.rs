@@ -20,7 +20,8 @@ static BASES: LazyLock<BTreeMap<String, Value>> =
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Step {
-    /// `VERB KIND [NAME]`. The name defaults to `web`, and `*` is the first Pod that has not finished. `$NS` is the namespace.
+    /// The action, as `VERB KIND [NAME]`. The name defaults to `web`, and `*` is the first Pod that has not finished. `$NS` is the
+    /// namespace.
     #[serde(rename = "do")]
     pub action: String,
     /// A merge patch.

@@ -1,8 +1,8 @@
 //! Runs each case on both clusters. Both must reach the states in `tests/workloads/states.json` and follow the declared orders.
 //!
-//! `UPDATE_EXPECT=1` writes the states of the simulation. They are right only if the real cluster then reaches them too.
-//! The simulation must also keep the precedences in `tests/workloads/precedences.json`. `RECORD_PRECEDENCES=1` runs each case 20 times on
-//! the real cluster, and writes those that all runs show.
+//! `UPDATE_EXPECT=1` writes the states of the simulation. They are right only if the real cluster then reaches them too. The simulation
+//! must also keep the precedences in `tests/workloads/precedences.json`. A precedence is a pair of changes in a fixed order.
+//! `RECORD_PRECEDENCES=1` runs each case 20 times on the real cluster, and writes the precedences that all runs show.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -25,7 +25,7 @@ const STEP_TIMEOUT: Duration = Duration::from_secs(100);
 const EVICTION_TIMEOUT: Duration = Duration::from_secs(120);
 /// The number of cases that run concurrently on the real cluster.
 const CONCURRENCY: usize = 16;
-/// The number of runs of each case when precedences are recorded.
+/// The number of runs of each case when the test records precedences.
 const ROUNDS: usize = 20;
 const PRECEDENCES: &str = "tests/workloads/precedences.json";
 
@@ -117,7 +117,7 @@ fn the_simulation_reaches_the_expected_states() -> Result<()> {
     Ok(())
 }
 
-async fn play(
+async fn run_case(
     world: &World,
     mirror: &Mirror,
     namespace: &str,
@@ -175,7 +175,7 @@ async fn the_real_controllers_reach_the_expected_states() -> Result<()> {
     let plays = stream::iter(all.enumerate()).map(async |(number, (name, steps))| {
         (
             name,
-            play(
+            run_case(
                 &world,
                 &mirror,
                 &format!("case-{number}"),

@@ -124,7 +124,7 @@ async fn a_pod_becomes_ready_after_its_delay() -> Result<()> {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_pod_hangs() -> Result<()> {
+async fn a_pod_with_the_hang_behavior_stays_pending() -> Result<()> {
     let step = pod(&[("behavior", "hang")]);
     check(
         step,
@@ -138,7 +138,7 @@ async fn a_pod_hangs() -> Result<()> {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_pod_stays_unready() -> Result<()> {
+async fn a_pod_with_the_unready_behavior_runs_but_stays_unready() -> Result<()> {
     let step = pod(&[("behavior", "unready")]);
     check(
         step,

@@ -1,4 +1,4 @@
-//! The simulated workloads, compared with the real kube-controller-manager and KWOK.
+//! The simulated workloads, compared with the real kube-controller-manager and KWOK (Kubernetes WithOut Kubelet).
 
 #![allow(
     clippy::unwrap_used,

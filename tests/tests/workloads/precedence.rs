@@ -1,8 +1,9 @@
-//! The pairs of changes that every run on the real cluster shows in the same order.
+//! Precedences: the pairs of changes that every run on the real cluster shows in the same order.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Maps each change to the changes that follow it. Repeats are numbered: the second `web-0 ready` of a step is `web-0 ready #2`.
+/// Maps each change to the changes that follow it. A repeated change gets a number. For example, the second `web-0 ready` of a step is
+/// `web-0 ready #2`.
 pub type Precedences = BTreeMap<String, BTreeSet<String>>;
 
 /// Returns the precedences of one run. Only changes of the same kind are comparable, because each kind has its own watch.
@@ -34,7 +35,7 @@ fn precedes(precedences: &Precedences, earlier: &str, later: &str) -> bool {
         .is_some_and(|successors| successors.contains(later))
 }
 
-/// Returns the precedences that all runs show, except those that are implied by transitivity.
+/// Returns the precedences that all runs show, except those that follow by transitivity.
 pub fn common(runs: &[Precedences]) -> Precedences {
     let holds = |earlier: &str, later: &str| runs.iter().all(|run| precedes(run, earlier, later));
     let mut common = runs[0].clone();

@@ -1,4 +1,5 @@
-//! `spec.watch.related` is refused unless it is granted. The tests of the simulated workloads cover its behavior.
+//! The host refuses `spec.watch.related` unless a capability grants the watch. The tests of the simulated workloads cover the field's
+//! behavior.
 
 use anyhow::Result;
 use configurator_host::objects::text;

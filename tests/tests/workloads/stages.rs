@@ -1,4 +1,4 @@
-//! KWOK's Stages, run for a custom resource in virtual time.
+//! Runs the Stages of KWOK (Kubernetes WithOut Kubelet) for a custom resource in virtual time.
 
 use std::time::Duration;
 
@@ -37,7 +37,7 @@ async fn check(specs: &str, seconds: &[u64], expected: Expect) -> Result<World> 
     }
     world
         .until("the player runs", || async {
-            Ok(has_player(&world) && world.report().is_ready())
+            Ok(has_stage_reconciler(&world) && world.report().is_ready())
         })
         .await?;
     let start = tokio::time::Instant::now();
@@ -68,7 +68,7 @@ async fn check(specs: &str, seconds: &[u64], expected: Expect) -> Result<World> 
     Ok(world)
 }
 
-fn has_player(world: &World) -> bool {
+fn has_stage_reconciler(world: &World) -> bool {
     world
         .report()
         .reconcilers
@@ -147,7 +147,7 @@ async fn a_looping_stage_is_throttled_and_ends_with_its_deletion() -> Result<()>
         .await?;
     world
         .until("the player is deleted", || async {
-            Ok(!has_player(&world))
+            Ok(!has_stage_reconciler(&world))
         })
         .await
 }

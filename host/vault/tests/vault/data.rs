@@ -109,7 +109,7 @@ async fn a_create_with_a_lost_response_is_resolved_from_the_stored_value() -> Re
     expect![[r#"
         SecretstoreUnavailable: create secret "a": Vault at URL closed the connection: error sending request: client error (SendRequest): connection closed before message completed
     "#]].assert_eq(&render(&fault, &[(&proxy.url, "URL")]));
-    // The write was sent once and executed, so every client now gets its value.
+    // The store sent the write once and Vault executed it, so every client now gets its value.
     assert_eq!(proxy.seen().iter().filter(|seen| is_write(seen)).count(), 1);
     let (secret, is_new) = store.create("a", document("2")).await?;
     assert_eq!(

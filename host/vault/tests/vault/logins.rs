@@ -110,7 +110,7 @@ async fn a_service_account_logs_in() -> Result<()> {
     };
     check_use(&*vault.store(auth)?).await?;
 
-    // Another account is refused, and the message does not contain its token.
+    // Vault refuses another account, and the message does not contain that account's token.
     let jwt = token_of("stranger").await?;
     let auth = VaultAuth::Kubernetes {
         mount: "kubernetes".into(),
@@ -143,7 +143,7 @@ async fn concurrent_requests_share_one_login_even_after_a_revocation() -> Result
         assert_eq!(created.len(), logins);
         vault.revoke(created.last().unwrap()).await?;
     }
-    // A write is resent exactly once after the login.
+    // The store resends a write exactly once after the login.
     let (secret, is_new) = store.create("a", document("1")).await?;
     assert_eq!((secret.version, is_new), (1, true));
     Ok(())
@@ -260,7 +260,7 @@ async fn a_wrong_credential_parks_runs_until_it_is_corrected() -> Result<()> {
         SecretstoreUnavailable: the token for Vault: Vault at URL responds with 403: permission denied; it has expired, was revoked, or may not look itself up. Provide another token
     "#]].assert_eq(&actual);
 
-    // Vault locks out a client that is refused too often.
+    // Vault locks out a client whose logins fail too often.
     let wait = store.probe().await.unwrap_err().retry_after;
     assert_eq!(wait, Some(Duration::from_secs(15)));
 

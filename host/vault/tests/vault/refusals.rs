@@ -116,7 +116,7 @@ async fn an_unusable_login_or_mount_is_reported() -> Result<()> {
         cubbyhole, root: SecretstoreUnavailable: create secret "read": the engine that Vault has mounted at cubbyhole/ is "cubbyhole"; set `mount` to the path of a KV version 2 engine
         cubbyhole, root: SecretstoreUnavailable: get secret "other": the engine that Vault has mounted at cubbyhole/ is "cubbyhole"; set `mount` to the path of a KV version 2 engine
     "#]].assert_eq(&actual);
-    // Nothing was written to the version 1 mount.
+    // The store wrote nothing to the version 1 mount.
     let (status, _) = vault
         .operator
         .request_at(

@@ -15,7 +15,7 @@ use configurator_tests::world::WAIT_TIMEOUT;
 use configurator_vault::{VaultAuth, VaultOptions, VaultSecretStore};
 use serde_json::{Value, json};
 
-/// One test's part of Vault: its policies, roles and secrets are under its name.
+/// One test's part of Vault. The test's policies, roles and secrets are under the test's name.
 pub struct Tenant {
     pub operator: Operator,
     pub info: ConnectionInfo,
@@ -128,7 +128,7 @@ impl Tenant {
         .collect()
     }
 
-    /// Returns how often the token with this accessor was renewed.
+    /// Returns how often Vault renewed the token with this accessor.
     pub fn renewals(&self, accessor: &str) -> usize {
         self.responses(|event| {
             event["request"]["path"] == "auth/token/renew-self"

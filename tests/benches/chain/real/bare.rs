@@ -82,7 +82,7 @@ impl BareClient {
     async fn run(&self, pod: &Pod) -> Result<()> {
         let (namespace, name) = (pod.namespace().unwrap_or_default(), pod.name_any());
         let uid = pod.uid().unwrap_or_default();
-        let keys = Keys::of(&namespace, &name);
+        let keys = Keys::for_pod(&namespace, &name);
         // Send the reads concurrently.
         let nodes: Api<Node> = Api::all(self.client.clone());
         let namespaces: Api<Namespace> = Api::all(self.client.clone());
@@ -252,7 +252,7 @@ struct Keys {
 }
 
 impl Keys {
-    fn of(namespace: &str, name: &str) -> Self {
+    fn for_pod(namespace: &str, name: &str) -> Self {
         let index = format!("bare/two/pods.{namespace}.Job.web");
         Self {
             entry: format!("bare/resources/pod/{namespace}/{name}"),

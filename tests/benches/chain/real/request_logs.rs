@@ -75,7 +75,7 @@ impl RequestLogs {
     }
 }
 
-/// A file to which lines are appended.
+/// A file to which a server appends lines.
 struct Log {
     path: PathBuf,
     read: u64,

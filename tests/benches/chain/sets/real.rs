@@ -29,7 +29,7 @@ const FEW_MEMBERS: usize = 20;
 /// The number of sets that a busy host creates concurrently.
 const BUSY_OWNERS: usize = 16;
 const ROUNDS: usize = 25;
-/// The number of owners whose memory is measured. Each has [`FEW_MEMBERS`] members.
+/// The number of owners in the memory measurement. Each has [`FEW_MEMBERS`] members.
 const OWNERS: usize = 1_000;
 /// The number of sets that [`Host::start`] creates.
 const WARMUP_SETS: usize = 1;
@@ -116,7 +116,7 @@ impl<'a> CpuComparison<'a> {
         }
     }
 
-    /// Measures rounds in which `owners` sets are created concurrently. Returns the host's CPU time per member, in µs.
+    /// Measures rounds in which each side creates `owners` sets concurrently. Returns the host's CPU time per member, in µs.
     async fn measure(
         &self,
         owners: usize,

@@ -50,7 +50,7 @@ struct ScriptedEntry {
     config: Option<(String, String)>,
     #[serde(default)]
     depends_on: Vec<String>,
-    /// `exists`, `observed`, `healthy` or an expression.
+    /// The readiness condition: `exists`, `observed`, `healthy` or an expression.
     #[serde(default)]
     ready_when: Option<String>,
     #[serde(default)]

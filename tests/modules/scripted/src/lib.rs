@@ -1,9 +1,10 @@
 //! A handler for host tests that runs a script from its Configurator's parameters.
 //!
 //! `spec.parameters` has a script for each phase, keyed by phase name. In a machine, a node's parameters may have a script under `script`,
-//! or a list under `scripts` with one script per entry. The last script applies to all later entries. In every string of a script, `{name}`,
-//! `{namespace}`, `{uid}`, `{event}`, `{run}`, `{attempt}`, `{entry}`, `{cause}`, `{results}`, `{last}`, `{outputs}`, `{args}`, `{now}` and
-//! `{seed}` are replaced with the call's input. `{calls}` is replaced with the number of earlier calls that the instance has served.
+//! or a list under `scripts` with one script per entry. The last script applies to all later entries. In every string of a script, the
+//! handler replaces `{name}`, `{namespace}`, `{uid}`, `{event}`, `{run}`, `{attempt}`, `{entry}`, `{cause}`, `{results}`, `{last}`,
+//! `{outputs}`, `{args}`, `{now}` and `{seed}` with the call's input. It replaces `{calls}` with the number of earlier calls
+//! that the instance has served.
 
 mod desired;
 mod misbehavior;
@@ -95,7 +96,7 @@ struct ScriptedRequest {
     timeout_ms: Option<u64>,
     #[serde(default)]
     depends_on: Vec<String>,
-    /// `exists`, `observed`, `healthy` or an expression.
+    /// The readiness condition: `exists`, `observed`, `healthy` or an expression.
     #[serde(default)]
     ready_when: Option<String>,
     /// The namespace whose store partition the request targets.

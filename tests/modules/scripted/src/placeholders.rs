@@ -36,7 +36,7 @@ pub(crate) fn placeholders(input: &Input) -> Result<Vec<(&'static str, String)>,
         ("{attempt}", input.context.attempt.to_string()),
         ("{entry}", input.context.entry.to_string()),
         ("{cause}", cause_of(input)),
-        ("{last}", last_of(input)),
+        ("{last}", previous_outcome_json(input)),
         ("{outputs}", format_documents(&input.outputs)),
         ("{args}", format_documents(&input.pass_through_args)),
         ("{results}", results.to_string()),
@@ -62,7 +62,7 @@ pub(crate) fn cause_of(input: &Input) -> String {
 }
 
 /// Returns the outcome of the previous entry as JSON text.
-fn last_of(input: &Input) -> String {
+fn previous_outcome_json(input: &Input) -> String {
     let last = input.last.as_ref().map(|last| {
         json!({
             "failed": last.failed,

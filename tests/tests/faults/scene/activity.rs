@@ -20,7 +20,7 @@ pub struct Activity {
     pub etcd_requests: usize,
     /// The number of transactions that changed the config store.
     pub transactions: usize,
-    /// The successful changes, with the number of times each was sent.
+    /// The successful changes, with the number of times that the host sent each one.
     pub changes: BTreeMap<String, usize>,
 }
 

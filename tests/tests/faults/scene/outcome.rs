@@ -1,4 +1,4 @@
-//! The end state of a scene, and its comparison with a fault-free baseline.
+//! The end state of a scene (one test's host and Pods), and its comparison with a fault-free baseline.
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -69,7 +69,7 @@ pub async fn baseline() -> Result<&'static Baseline> {
 
 impl Scene {
     /// Ends the fault, waits for the fault-free state, and compares the servers' logs with those of the fault-free scene. `lost` is the
-    /// number of responses that the fault may have lost. Their requests may have been sent again.
+    /// number of responses that the fault may have lost. The host may have resent their requests.
     pub async fn converges(&self, lost: usize) -> Result<()> {
         let baseline = Box::pin(baseline()).await?;
         self.end_fault();
@@ -176,7 +176,7 @@ impl Scene {
         let keys = found
             .kvs()
             .iter()
-            .map(|pair| (self.stored(pair.key()), self.stored(pair.value())))
+            .map(|pair| (self.normalize_stored(pair.key()), self.normalize_stored(pair.value())))
             .filter(|(key, _)| !is_internal_key(key))
             .collect();
         let mut secrets = Vec::new();
@@ -223,7 +223,7 @@ impl Scene {
     }
 
     /// Strips the prefix from a key or value of the config store, and [normalizes](Self::normalize) the rest.
-    fn stored(&self, bytes: &[u8]) -> String {
+    fn normalize_stored(&self, bytes: &[u8]) -> String {
         let text = String::from_utf8_lossy(bytes);
         let prefix = format!("{}/", self.name);
         self.normalize(text.strip_prefix(&prefix).unwrap_or(&text))

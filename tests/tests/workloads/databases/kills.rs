@@ -135,7 +135,7 @@ impl Interceptor for HostLifetime {
     async fn before(&self, writes: &[Write], _: &[Fence]) {
         self.hang_if_killed().await;
         *self.current_write.lock().unwrap() = match writes {
-            // The value differs in each attempt, because the password is generated again. Only the key identifies the write.
+            // The value differs in each attempt, because the host generates the password again. Only the key identifies the write.
             [Write::Put(key, _)] if key.starts_with("members/") => key.clone(),
             _ => format!("{writes:?}"),
         };

@@ -1,5 +1,5 @@
 //! End-to-end tests of the configurators `cluster` and `component`. Each scenario runs in virtual time and on a real control plane with
-//! KWOK, once undisturbed and once with the host killed after every write.
+//! KWOK (Kubernetes WithOut Kubelet), once undisturbed and once with the host killed after every write.
 
 mod kills;
 mod scenarios;

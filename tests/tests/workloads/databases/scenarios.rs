@@ -17,10 +17,10 @@ pub const SCENARIOS: &[(&str, Scenario)] = scenarios![
     shards_share_an_account_and_scale_out_and_in,
     a_rolling_update_fails_halfway_and_is_corrected,
     a_backup_is_restored,
-    do_not_terminate_is_lifted,
+    do_not_terminate_blocks_a_deletion_until_the_policy_changes,
     the_policy_changes_during_a_deletion,
     drift_is_repaired_and_a_competing_controller_is_named,
-    a_definition_appears_late,
+    a_cluster_waits_for_a_missing_definition,
     a_step_that_traps_or_claims_a_foreign_object_changes_nothing,
 ];
 
@@ -216,7 +216,7 @@ async fn a_backup_is_restored(scene: &Scene) -> Result<()> {
     Ok(())
 }
 
-async fn do_not_terminate_is_lifted(scene: &Scene) -> Result<()> {
+async fn do_not_terminate_blocks_a_deletion_until_the_policy_changes(scene: &Scene) -> Result<()> {
     create_minimal_cluster(scene, "DoNotTerminate").await?;
     let foreign =
         json!({"apiVersion": "v1", "metadata": {"labels": {"app.kubernetes.io/instance": "db"}}});
@@ -305,7 +305,7 @@ async fn drift_is_repaired_and_a_competing_controller_is_named(scene: &Scene) ->
     scene.until_phase("Running").await
 }
 
-async fn a_definition_appears_late(scene: &Scene) -> Result<()> {
+async fn a_cluster_waits_for_a_missing_definition(scene: &Scene) -> Result<()> {
     let cluster = |stop: bool| {
         format!(
             "spec: {{terminationPolicy: Delete, componentSpecs: [{{name: late, componentDef: {}, stop: {stop}}}]}}",

@@ -34,7 +34,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// The timeout for one wait, which may span a hundred host restarts in each scenario.
 const TIMEOUT: Duration = Duration::from_secs(400);
 
-/// The compiled modules, which are kept across host restarts.
+/// The compiled modules, which survive host restarts.
 static MODULES: LazyLock<BTreeMap<&str, (ModuleBytes, Arc<Module>)>> = LazyLock::new(|| {
     BTreeMap::from(
         ["cluster.wasm", "component.wasm", "scripted.wasm"].map(|file| {

@@ -1,4 +1,4 @@
-//! Batches.
+//! Handlers that receive a batch of objects.
 
 use configurator_sdk::configstore::Entry;
 use configurator_sdk::{
