@@ -104,7 +104,7 @@ cases:
 - name: An apply in YAML is accepted
   steps: [{APPLY: "{cms}/a?fieldManager=m", raw: "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\ndata:\n  k: |\n    some\n    text\n"}]
 - name: An apply of invalid YAML is refused
-  left_out: both refuse, but word the error differently
+  left_out: both servers refuse the request, but word the error differently
   steps: [{APPLY: "{cms}/a?fieldManager=m", raw: "a: [b"}]
 - name: A duplicate key in an apply causes a refusal or a warning
   left_out: the embedded API always refuses YAML with a duplicate key, as YAML requires. It treats JSON with a duplicate field as a real server does

@@ -186,7 +186,7 @@ cases:
   - POST: /apis/rbac.authorization.k8s.io/v1/namespaces/{ns}/rolebindings
     body: {apiVersion: rbac.authorization.k8s.io/v1, kind: RoleBinding, metadata: {name: a}, roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: a}, subjects: [{kind: ServiceAccount, name: default, namespace: x}, {kind: User, name: jane}]}
 - name: The role of a RoleBinding cannot change
-  left_out: both refuse. The embedded API shows the role with its JSON field names. A real server uses the Go field names
+  left_out: both servers refuse the request. The embedded API shows the role with its JSON field names. A real server uses the Go field names
   steps:
   - POST: /apis/rbac.authorization.k8s.io/v1/namespaces/{ns}/rolebindings
     body: {apiVersion: rbac.authorization.k8s.io/v1, kind: RoleBinding, metadata: {name: a}, roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: view}}
@@ -327,7 +327,7 @@ cases:
 - name: Creating a namespaced object without a namespace in the path is refused
   steps:
   - {POST: /api/v1/configmaps, body: "{cm}"}
-- name: The namespace of a cluster-wide object is ignored
+- name: The namespace of a cluster-scoped object is ignored
   steps:
   - {POST: /api/v1/nodes, body: {apiVersion: v1, kind: Node, metadata: {name: "{id}", namespace: default}}}
 - name: A numeric label in a body is refused

@@ -95,7 +95,7 @@ cases:
   - {POST: "{ws}", body: {kind: Widget, metadata: {name: a}, spec: {size: 1}}}
   - {POST: "{ws}", body: {apiVersion: custom.example.com/v1, metadata: {name: a}, spec: {size: 1}}}
 - name: A custom resource with a mismatched kind or version is refused
-  left_out: both refuse, but the embedded API does not warn about fields that are unknown to a kind without a schema
+  left_out: both servers refuse the request, but the embedded API does not warn about fields that are unknown to a kind without a schema
   steps:
   - {POST: "{ws}", body: "{w}", with: {kind: Other}}
   - {POST: "{ws}", body: "{w}", with: {apiVersion: custom.example.com/v2}}
@@ -104,7 +104,7 @@ cases:
   - {POST: "{ws}", body: {apiVersion: custom.example.com/v1, kind: Widget, metadata: {name: a}}}
   - {POST: "{ws}", body: {apiVersion: custom.example.com/v1, kind: Widget, metadata: {name: a}, spec: {}}}
 - name: Values of wrong types are refused
-  left_out: both refuse, but for a fractional number, the embedded API omits the errors that follow from the wrong type
+  left_out: both servers refuse the request, but for a fractional number, the embedded API omits the errors that follow from the wrong type
   steps:
   - {POST: "{ws}", body: "{w}", with: {spec: {size: big}}}
   - {POST: "{ws}", body: "{w}", with: {spec: {size: 1.5}}}
@@ -174,7 +174,7 @@ cases:
   steps:
   - {POST: "{ws}", body: "{w}", with: {spec: {parts: [{name: a}, {name: b}, {name: c}, {name: d}, {name: e}], steps: [], map: {a: 1, b: 2, c: 3}}}}
 - name: A value must match exactly one alternative of oneOf
-  left_out: both refuse, but the embedded API does not list the errors of each alternative
+  left_out: both servers refuse the request, but the embedded API does not list the errors of each alternative
   steps:
   - {POST: "{ws}", body: "{w}", with: {spec: {choice: {}}}}
   - {POST: "{ws}", body: "{w}", with: {spec: {choice: {a: x, b: z}}}}
@@ -191,7 +191,7 @@ cases:
   - {POST: "{ws}", body: "{w}", as: x}
   - {PUT: "{ws}/a/status", body: "{x}", with: {metadata: {labels: {a: b}, annotations: {c: d}, finalizers: [example.com/f]}, status: {replicas: 1}}}
 - name: An invalid status is refused
-  left_out: both refuse, but the embedded API does not also report that the scale path is unreadable
+  left_out: both servers refuse the request, but the embedded API does not also report that the scale path is unreadable
   steps:
   - {POST: "{ws}", body: "{w}"}
   - {MERGE: "{ws}/a/status", body: {status: {replicas: text}}}

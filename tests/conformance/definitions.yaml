@@ -19,7 +19,7 @@ cases:
 - name: A definition with a mismatched name is refused
   steps: [{POST: "{crds}", body: "{crd}", with: {metadata: {name: other}}}]
 - name: A definition without a group, names or versions is refused
-  left_out: both refuse, but the embedded API reports no error for listKind, because it sets a default for that field
+  left_out: both servers refuse the request, but the embedded API reports no error for listKind, because it sets a default for that field
   steps:
   - {POST: "{crds}", body: {apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: "things.{group}"}, spec: {}}}
 - name: A definition with malformed names is refused
@@ -29,12 +29,12 @@ cases:
 - name: A definition without a schema is refused
   steps: [{POST: "{crds}", body: "{crd}", with: {spec: {versions: [{name: v1, served: true, storage: true}]}}}]
 - name: A definition with zero or two storage versions is refused
-  left_out: both refuse. The embedded API names the versions, and a real server prints them as Go values
+  left_out: both servers refuse the request. The embedded API names the versions, and a real server prints them as Go values
   steps:
   - {POST: "{crds}", body: "{crd}", with: {spec: {versions: [{name: v1, served: true, storage: false, schema: {openAPIV3Schema: "{object}"}}]}}}
   - {POST: "{crds}", body: "{crd}", with: {spec: {versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: "{object}"}}, {name: v2, served: true, storage: true, schema: {openAPIV3Schema: "{object}"}}]}}}
 - name: A definition with a duplicate version is refused
-  left_out: both refuse, but with different messages
+  left_out: both servers refuse the request, but with different messages
   steps:
   - {POST: "{crds}", body: "{crd}", with: {spec: {versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: "{object}"}}, {name: v1, served: true, storage: false, schema: {openAPIV3Schema: "{object}"}}]}}}
 - name: A version with a malformed name is refused
@@ -84,10 +84,10 @@ cases:
 - name: An unknown map type is refused
   steps: [{POST: "{crds}", body: "{crd}", with: {spec: {versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, properties: {spec: {type: object, x-kubernetes-map-type: bag}}}}}]}}}]
 - name: A pattern that does not compile is refused
-  left_out: both refuse, but word the error in the pattern differently
+  left_out: both servers refuse the request, but word the error in the pattern differently
   steps: [{POST: "{crds}", body: "{crd}", with: {spec: {versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, properties: {spec: {type: string, pattern: "("}}}}}]}}}]
 - name: A rule that does not compile is refused
-  left_out: both refuse, but word the error in the rule differently
+  left_out: both servers refuse the request, but word the error in the rule differently
   steps: [{POST: "{crds}", body: "{crd}", with: {spec: {versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, properties: {spec: {type: object, x-kubernetes-validations: [{rule: "self.nothing > 0"}]}}}}}]}}}]
 - name: A rule that is empty or does not return a boolean is refused
   left_out: the embedded API checks the type of a rule when it evaluates the rule, and then refuses the object

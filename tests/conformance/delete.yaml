@@ -138,7 +138,7 @@ cases:
   - {POST: "{cms}", body: "{cm}"}
   - {DELETE: "{cms}/a", body: {orphanDependents: true}}
 - name: A deletion with a malformed body is refused
-  left_out: both refuse, but describe the wrong type differently
+  left_out: both servers refuse the request, but describe the wrong type differently
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {DELETE: "{cms}/a", raw: "{nonsense"}

@@ -93,7 +93,7 @@ cases:
   - {GET: "{secrets}/b", until: {metadata: {deletionGracePeriodSeconds: 0}}, show: [/metadata/finalizers]}
   - {MERGE: "{secrets}/b", body: {metadata: {finalizers: []}}, show: [/kind]}
   - {GET: "{secrets}/b", until: gone}
-- name: A namespaced dependent is deleted with its cluster-wide owner
+- name: A namespaced dependent is deleted with its cluster-scoped owner
   steps:
   - {POST: "/apis/rbac.authorization.k8s.io/v1/clusterroles", body: {metadata: {name: "{id}"}}, as: r}
   - {POST: "{secrets}", body: {metadata: {name: b, ownerReferences: [{apiVersion: rbac.authorization.k8s.io/v1, kind: ClusterRole, name: "{id}", uid: "{r.metadata.uid}"}]}}}

@@ -39,7 +39,7 @@ cases:
   - {POST: "{cms}", body: "{cm}", with: {metadata: {ownerReferences: [{}]}}}
   - {POST: "{cms}", body: "{cm}", with: {metadata: {ownerReferences: [{apiVersion: v1, kind: ConfigMap, name: x}]}}}
 - name: Only one owner may be the controller
-  left_out: both refuse, but list the fields of owners in a different order
+  left_out: both servers refuse the request, but list the fields of owners in a different order
   steps:
   - {POST: "{cms}", body: "{cm}", with: {metadata: {ownerReferences: [{apiVersion: v1, kind: ConfigMap, name: x, uid: 00000000-0000-0000-0000-000000000001, controller: true}, {apiVersion: v1, kind: ConfigMap, name: z, uid: 00000000-0000-0000-0000-000000000002, controller: true}]}}}
 - name: An Event cannot be an owner

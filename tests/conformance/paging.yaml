@@ -50,7 +50,7 @@ cases:
 - name: A continue token with invalid JSON is refused
   steps:
   - {GET: "{list}?limit=2&continue=nonsense"}
-  left_out: both refuse, but describe the invalid bytes differently
+  left_out: both servers refuse the request, but describe the invalid bytes differently
 - name: A continue token of an unknown version is refused
   steps:
   - {GET: "{list}?limit=2&continue=e30"}

@@ -19,12 +19,12 @@ cases:
 - name: An unknown restart policy or pull policy is refused
   steps: [{POST: "{pods}", body: "{pod}", with: {spec: {restartPolicy: Sometimes, dnsPolicy: Odd, containers: [{name: a, image: x, imagePullPolicy: Maybe}]}}}]
 - name: A port out of range is refused
-  left_out: both refuse. The embedded API reports port 0 as out of range. A real server reports it as missing. The embedded API does not check port names
+  left_out: both servers refuse the request. The embedded API reports port 0 as out of range. A real server reports it as missing. The embedded API does not check port names
   steps: [{POST: "{pods}", body: "{pod}", with: {spec: {containers: [{name: a, image: x, ports: [{containerPort: 70000}, {containerPort: 0, protocol: ODD, name: Bad_Name}]}]}}}]
 - name: A mount without its volume is refused
   steps: [{POST: "{pods}", body: "{pod}", with: {spec: {containers: [{name: a, image: x, volumeMounts: [{name: none, mountPath: /x}]}]}}}]
 - name: A volume with two sources is refused
-  left_out: both refuse, but the embedded API reports the volume instead of its second source, and also reports the duplicate
+  left_out: both servers refuse the request, but the embedded API reports the volume instead of its second source, and also reports the duplicate
   steps: [{POST: "{pods}", body: "{pod}", with: {spec: {volumes: [{name: v, emptyDir: {}, configMap: {name: x}}, {name: v, emptyDir: {}}]}}}]
 - name: A resource request above its limit is refused
   steps: [{POST: "{pods}", body: "{pod}", with: {spec: {containers: [{name: a, image: x, resources: {requests: {cpu: "2"}, limits: {cpu: "1"}}}]}}}]
@@ -49,7 +49,7 @@ cases:
 - name: A Deployment whose selector does not match its template is refused
   steps: [{POST: "{deps}", body: "{dep}", with: {spec: {selector: {matchLabels: {app: b}}}}}]
 - name: A Deployment with a malformed selector is refused
-  left_out: both refuse. The embedded API reports that the selector does not match. A real server reports that the whole selector is invalid
+  left_out: both servers refuse the request. The embedded API reports that the selector does not match. A real server reports that the whole selector is invalid
   steps: [{POST: "{deps}", body: "{dep}", with: {spec: {selector: {matchLabels: {"a b": c}, matchExpressions: [{key: x, operator: In}, {key: z, operator: Odd, values: [a]}]}}}}]
 - name: A Deployment with negative numbers is refused
   steps: [{POST: "{deps}", body: "{dep}", with: {spec: {replicas: -1, minReadySeconds: -1, revisionHistoryLimit: -1, progressDeadlineSeconds: -1}}}]
@@ -70,7 +70,7 @@ cases:
   steps:
   - {POST: "{svcs}", body: {metadata: {name: a}, spec: {}}}
 - name: A Service with malformed ports is refused
-  left_out: both refuse. The embedded API shows the port with its JSON field names. A real server uses the Go field names
+  left_out: both servers refuse the request. The embedded API shows the port with its JSON field names. A real server uses the Go field names
   steps:
   - {POST: "{svcs}", body: {metadata: {name: a}, spec: {clusterIP: None, ports: [{port: 0}, {port: 70000, protocol: ODD}]}}}
   - {POST: "{svcs}", body: {metadata: {name: a}, spec: {clusterIP: None, ports: [{port: 80, name: a}, {port: 80, name: b}, {port: 81, name: a}]}}}
@@ -97,7 +97,7 @@ cases:
 - name: A PersistentVolumeClaim without access modes or size is refused
   steps: [{POST: "/api/v1/namespaces/{ns}/persistentvolumeclaims", body: {metadata: {name: a}, spec: {}}}]
 - name: A PodDisruptionBudget with both minAvailable and maxUnavailable is refused
-  left_out: both refuse. The embedded API shows the budget with its JSON field names. A real server uses the Go field names
+  left_out: both servers refuse the request. The embedded API shows the budget with its JSON field names. A real server uses the Go field names
   steps: [{POST: "/apis/policy/v1/namespaces/{ns}/poddisruptionbudgets", body: {metadata: {name: a}, spec: {minAvailable: 1, maxUnavailable: 1, selector: {matchLabels: {app: a}}}}}]
 - name: A HorizontalPodAutoscaler with invalid numbers is refused
   left_out: the embedded API does not refuse a target without a group

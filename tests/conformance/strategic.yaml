@@ -102,7 +102,7 @@ cases:
   - {POST: "{deps}", body: "{dep}"}
   - {STRATEGIC: "{deps}/a", body: {spec: {$patch: invent}}}
 - name: A strategic patch with a value of the wrong type is refused
-  left_out: both refuse, but describe the wrong type differently
+  left_out: both servers refuse the request, but describe the wrong type differently
   steps:
   - {POST: "{deps}", body: "{dep}"}
   - {STRATEGIC: "{deps}/a", body: {spec: {replicas: text}}}

@@ -141,7 +141,7 @@ cases:
   - {POST: "{pods}/a/eviction", body: {apiVersion: policy/v1, kind: Eviction, metadata: {name: a}}}
   - {GET: "{pods}/a"}
 - name: The image of a Pod can change, but its restart policy cannot
-  left_out: both refuse, but the embedded API does not show a line-by-line diff
+  left_out: both servers refuse the request, but the embedded API does not show a line-by-line diff
   steps:
   - {POST: "{pods}", body: "{pod}"}
   - {STRATEGIC: "{pods}/a", body: {spec: {containers: [{name: main, image: "nginx:2"}]}}, show: [/spec/containers/0/image]}

@@ -25,16 +25,16 @@ pub struct PlanArgs {
     configurator: Option<String>,
     /// Watched objects: NAMESPACE/NAME or NAME. Default: those in the files, or else all.
     owners: Vec<String>,
-    /// Assume that these manifests are applied: the Configurator, watched objects, or both. Repeatable.
+    /// Plan as if you had applied these manifests: the Configurator, watched objects, or both. Repeatable.
     #[arg(short = 'f', long = "filename", value_name = "FILE")]
     files: Vec<PathBuf>,
     /// Plan with this module instead of spec.module.
     #[arg(long, value_name = "FILE")]
     module: Option<PathBuf>,
-    /// Assume that the named objects are deleted.
+    /// Plan as if you had deleted the named objects.
     #[arg(long, requires = "owners")]
     delete: bool,
-    /// Maximum number of objects to plan when no objects are named.
+    /// Maximum number of objects to plan if you name no objects.
     #[arg(long, value_name = "NUMBER", default_value_t = DEFAULT_LIMIT)]
     limit: usize,
     #[command(flatten)]
@@ -54,7 +54,7 @@ pub struct UndoArgs {
     /// End the undo, so that the handlers control the set again.
     #[arg(long, conflicts_with = "to")]
     release: bool,
-    /// Execute the plan. Without this flag, the plan is only shown.
+    /// Execute the plan. Without this flag, the command only shows the plan.
     #[arg(long)]
     yes: bool,
     #[command(flatten)]

@@ -40,7 +40,7 @@ pub struct PushArgs {
     module: PathBuf,
     /// Reference in the registry, such as ghcr.io/team/greeter:1.2.
     reference: Reference,
-    /// Sign with this private key, created by `cosign generate-key-pair`. The password is read from COSIGN_PASSWORD.
+    /// Sign with this private key, created by `cosign generate-key-pair`. The command reads the password from COSIGN_PASSWORD.
     #[arg(long, value_name = "FILE")]
     sign_key: Option<PathBuf>,
     #[command(flatten)]

@@ -22,7 +22,7 @@ pub struct SimulateArgs {
     /// Scenario files, or folders with scenarios.
     #[arg(required = true, value_name = "DIR")]
     paths: Vec<PathBuf>,
-    /// Update the golden files.
+    /// Update the golden files, which hold the expected outcomes.
     #[arg(long)]
     update: bool,
     /// Only scenarios whose name contains this text.
@@ -46,7 +46,7 @@ pub struct SimulateArgs {
     /// Maximum number of handler calls for each scenario.
     #[arg(long, value_name = "N", default_value_t = Exploration::default().max_calls, requires = "explore")]
     calls: usize,
-    /// Seed for choosing pairs of faults. Default: random, and printed so that a run can be repeated.
+    /// Seed for choosing pairs of faults. Default: a random seed, which the command prints so that you can repeat the run.
     #[arg(long, value_name = "N", requires = "explore")]
     seed: Option<u64>,
 }

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// Rules that grant permissions to requests. Requests that no rule grants are refused.
+/// Rules that grant permissions to requests. The host refuses requests that no rule allows.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq, Default)]
 #[serde(rename_all = "camelCase")]
 pub struct CapabilitiesSpec {
@@ -43,7 +43,8 @@ pub struct KubernetesRuleSpec {
     /// Names of objects. Defaults to all.
     #[serde(default = "every_name", skip_serializing_if = "is_every_name")]
     pub names: Vec<String>,
-    /// The allowed verbs. The verb `watch` is required for related kinds, members of sets, and objects that a machine waits for.
+    /// The allowed verbs. You need `watch` for the kinds in `spec.watch.related`, for the objects of desired sets, and for objects that a
+    /// machine waits for.
     pub verbs: Vec<KubernetesVerbSpec>,
 }
 
@@ -66,8 +67,9 @@ pub enum KubernetesVerbSpec {
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq, Default)]
 #[serde(rename_all = "camelCase")]
 pub struct ConfigstoreRuleSpec {
-    /// The namespaces whose partitions the rule applies to. Defaults to the Configurator's own partition. A ClusterConfigurator must use
-    /// exact names. In a policy, `*` matches any number of characters. A namespaced Configurator can name only its own namespace.
+    /// The namespaces whose partitions the rule applies to. A partition is the part of the store that belongs to one namespace. Defaults to
+    /// the Configurator's own partition. A ClusterConfigurator must use exact names. In a policy, `*` matches any number of characters. A
+    /// namespaced Configurator can name only its own namespace.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub namespaces: Vec<String>,
     /// Key prefixes, such as `resources/pod/`.
@@ -91,8 +93,9 @@ pub enum ConfigVerbSpec {
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq, Default)]
 #[serde(rename_all = "camelCase")]
 pub struct SecretstoreRuleSpec {
-    /// The namespaces whose partitions the rule applies to. Defaults to the Configurator's own partition. A ClusterConfigurator must use
-    /// exact names. In a policy, `*` matches any number of characters. A namespaced Configurator can name only its own namespace.
+    /// The namespaces whose partitions the rule applies to. A partition is the part of the store that belongs to one namespace. Defaults to
+    /// the Configurator's own partition. A ClusterConfigurator must use exact names. In a policy, `*` matches any number of characters. A
+    /// namespaced Configurator can name only its own namespace.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub namespaces: Vec<String>,
     /// Names of secrets. `*` matches any number of characters.
@@ -122,16 +125,16 @@ pub struct HttpRuleSpec {
     pub methods: Vec<String>,
 }
 
-/// Grants verbs on the targets of extensions. Extensions are added by the program that embeds the host. In each list, `*` matches any number
-/// of characters.
+/// Grants verbs on the targets of extensions. An extension sends requests to another kind of server. The program that embeds the host adds
+/// the extensions. In each list, `*` matches any number of characters.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq, Default)]
 #[serde(rename_all = "camelCase")]
 pub struct ExtensionRuleSpec {
     /// Names of extensions.
     pub extensions: Vec<String>,
-    /// Targets: addresses within the extension.
+    /// The allowed targets. A target is an address within the extension.
     pub targets: Vec<String>,
-    /// Verbs of the extension.
+    /// The allowed verbs of the extension.
     pub verbs: Vec<String>,
 }
 
@@ -139,8 +142,8 @@ fn every_name() -> Vec<String> {
     vec!["*".to_owned()]
 }
 
-/// Returns whether `names` has the default value, which is not serialized. A default inside a list item would make `kubectl apply` see a
-/// change every time.
+/// Returns whether `names` has the default value. Serde skips the default, because a default inside a list item would make
+/// `kubectl apply` see a change every time.
 fn is_every_name(names: &Vec<String>) -> bool {
     *names == every_name()
 }

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::PipelineStepSpec;
 
-/// A sequence of phases that each run passes through. Nothing is persisted between runs.
+/// A sequence of phases that each run passes through. The host stores no progress between runs.
 #[derive(KubeSchema, Serialize, Deserialize, Clone, Debug, PartialEq, Eq, Default)]
 #[serde(rename_all = "camelCase")]
 #[x_kube(
@@ -16,7 +16,7 @@ use super::PipelineStepSpec;
         .field_path(".phases")
 )]
 pub struct ChainSpec {
-    /// The phases, in order. The first phase is the root phase.
+    /// The phases, in order. The first phase, called the root phase, receives only the object.
     #[schemars(length(min = 1, max = 64))]
     pub phases: Vec<ChainPhaseSpec>,
     /// If set, handlers receive a batch (a list of objects) instead of a single object.
@@ -34,7 +34,8 @@ pub struct ChainPhaseSpec {
     /// The handler of the phase. Defaults to the name of the phase.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub handler: Option<String>,
-    /// A sequence of handlers that edit one shared plan, as an alternative to `handler`. The host executes the plan after the last step.
+    /// A sequence of handlers to use instead of `handler`. They edit one shared plan, which holds the requests and the desired objects. The
+    /// host executes the plan after the last handler.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 64))]
     pub pipeline: Option<Vec<PipelineStepSpec>>,

@@ -6,8 +6,8 @@ use serde::{Deserialize, Serialize};
 
 use super::machine::RecoverFromSpec;
 
-/// Controls the machine of one object. Create the Command in the object's namespace, or in `default` for a cluster-scoped object. A Command
-/// acts once and cannot be changed.
+/// Controls the state machine of one object. Create the Command in the object's namespace, or in `default` for a cluster-scoped object. A
+/// Command is immutable, and takes effect only once.
 #[derive(CustomResource, KubeSchema, Serialize, Deserialize, Clone, Debug, PartialEq)]
 #[kube(
     group = "configurator.dev",
@@ -16,7 +16,7 @@ use super::machine::RecoverFromSpec;
     plural = "commands",
     shortname = "cfgrcmd",
     category = "cfgrs",
-    doc = "Controls the machine of one object. A Command acts once and cannot be changed.",
+    doc = "Controls the state machine of one object. A Command is immutable, and takes effect only once.",
     namespaced,
     status = "CommandStatus",
     printcolumn = r#"{"name":"Configurator","type":"string","jsonPath":".spec.configurator.name"}"#,
@@ -41,7 +41,7 @@ pub struct CommandSpec {
     /// The action to take.
     pub verb: CommandVerb,
     /// The user who makes the request. The admission policy `configurator-commands` checks that this is the user who creates the Command,
-    /// and that the user may use the verb. Without that policy, the user is shown as unverified.
+    /// and that the user may use the verb. Without that policy, the host shows the user as unverified.
     #[schemars(length(min = 1, max = 253))]
     pub requested_by: String,
     /// The step at which a flow continues, for the verb Resume. Defaults to the flow's `recoverFrom`.
@@ -53,8 +53,8 @@ pub struct CommandSpec {
     /// The node to skip, for the verb Skip.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub skip: Option<CommandSkip>,
-    /// The number of seconds after which the finished Command is deleted. Defaults to the host setting `command_ttl_seconds`, which is also
-    /// the maximum.
+    /// The number of seconds after which the host deletes the finished Command. Defaults to the host setting `command_ttl_seconds`, which
+    /// is also the maximum.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ttl_seconds_after_finished: Option<u32>,
 }
@@ -95,8 +95,8 @@ pub struct CommandTarget {
     /// The name of the object.
     #[schemars(length(min = 1))]
     pub name: String,
-    /// The uid of the object. It ensures that a later object with the same name is not affected. If omitted, the host looks up the uid when
-    /// it sees the Command and stores it in `status.targetUid`.
+    /// The uid of the object. It ensures that the Command does not affect a later object with the same name. If omitted, the host looks up
+    /// the uid when it sees the Command and stores it in `status.targetUid`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1))]
     pub uid: Option<String>,
@@ -105,21 +105,21 @@ pub struct CommandTarget {
 /// The action to take.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CommandVerb {
-    /// Send the signal `approved` to the steps that wait for it. Refused if no step waits for it.
+    /// Send the signal `approved` to the steps that wait for it. The host refuses the Command if no step waits for the signal.
     Approve,
-    /// Cancel the work in progress. It can be resumed.
+    /// Cancel the work in progress. You can resume it later.
     Cancel,
     /// Continue work that was canceled or has failed.
     Resume,
     /// Restart the current phase. In a terminal phase, restart from the initial phase.
     Restart,
-    /// Send a signal to the steps that wait for it. If no step waits for it yet, the signal is kept for later.
+    /// Send a signal to the steps that wait for it. If no step waits for it yet, the host keeps the signal.
     Signal,
     /// Mark a node as done.
     Skip,
 }
 
-/// A signal.
+/// A signal, which delivers data to a waiting step.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq)]
 #[serde(rename_all = "camelCase")]
 pub struct CommandSignal {
@@ -132,7 +132,7 @@ pub struct CommandSignal {
     pub data: Option<serde_json::Value>,
 }
 
-/// A node to mark as done.
+/// A node to mark as done. A node is a handler or a group of handlers in a phase.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq)]
 #[serde(rename_all = "camelCase")]
 pub struct CommandSkip {
@@ -151,7 +151,7 @@ pub struct CommandStatus {
     /// The phase of the Command: Pending, Done or Refused. Absent until a host has seen the Command.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub phase: Option<CommandPhase>,
-    /// The reason why the Command was refused or is still pending.
+    /// The reason why the host refused the Command, or why the Command is still pending.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub message: String,
     /// The time at which the Command reached its phase.
@@ -179,9 +179,9 @@ pub enum RequesterStatus {
 pub enum CommandPhase {
     /// The Command waits until the Configurator selects its object.
     Pending,
-    /// The Command was executed.
+    /// The host executed the Command.
     Done,
-    /// The Command was refused.
+    /// The host refused the Command.
     Refused,
 }
 

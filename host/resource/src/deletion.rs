@@ -13,14 +13,16 @@ pub struct DeletionSpec {
     /// The method that the host uses to detect deletions.
     #[serde(default)]
     pub by: DeletionBySpec,
-    /// The chain of phases to run for a deleted object. If empty, deletions are not handled.
+    /// The chain of phases to run for a deleted object. If the list is empty, the host runs no deletion phases.
     #[serde(default)]
     #[schemars(length(max = 64))]
     pub phases: Vec<ChainPhaseSpec>,
-    /// The maximum time that a finalizer delays the deletion of an object. Does not apply while the object's set has members.
+    /// The maximum time that a finalizer delays the deletion of an object. The timeout does not apply while the object's desired set has
+    /// members.
     #[serde(default = "default_deletion_timeout")]
     pub timeout: Duration,
-    /// The action to take on the sets when the Configurator itself is deleted.
+    /// The action to take on the desired sets when you delete the Configurator itself. A desired set consists of the members (objects, keys
+    /// and secrets) that the host maintains for one watched object, its owner.
     #[serde(default)]
     pub sets: SetsDeletionSpec,
 }
@@ -31,9 +33,9 @@ pub enum SetsDeletionSpec {
     /// The host reconciles the sets until their owners are deleted.
     #[default]
     Block,
-    /// The host deletes the members of each set in reverse order, as if the set's owner were deleted. The owners are kept.
+    /// The host deletes the members of each set in reverse order, as if the set's owner were deleted. The owners remain.
     Delete,
-    /// The host removes the set marks from the members and deletes only the inventories.
+    /// The host removes the set's labels and annotations from the members. It deletes only the ObjectSets that list the members.
     Orphan,
 }
 

@@ -95,18 +95,18 @@ pub struct ConfiguratorSpec {
     pub watch: WatchSpec,
     /// The WebAssembly component with the handlers.
     pub module: ModuleSpec,
-    /// Additional modules for pipeline steps, by name. At most 16. They share the Configurator's capabilities and limits, and cannot have a
-    /// canary.
+    /// Additional modules for pipeline steps, by name. You can name at most 16 modules. They share the Configurator's capabilities and
+    /// limits, and cannot have a canary.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("maxProperties" = 16))]
     pub modules: BTreeMap<String, ModuleSpec>,
     /// The lifetime of a module instance: one call (`Fresh`), or `limits.instanceCalls` calls (`Reuse`).
     #[serde(default)]
     pub instance_policy: InstancePolicySpec,
-    /// If true, runs are recorded for replay. Defaults to the host's setting.
+    /// If true, the host records runs for `configurator replay`. Defaults to the host's setting.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub record: Option<bool>,
-    /// Parameters that are passed to each handler call.
+    /// Parameters that the host passes to each handler call.
     #[serde(default)]
     #[schemars(schema_with = "any_object")]
     pub parameters: BTreeMap<String, serde_json::Value>,
@@ -117,22 +117,23 @@ pub struct ConfiguratorSpec {
     /// A sequence of phases that each run passes through. Set either this or `machine`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub chain: Option<ChainSpec>,
-    /// A state machine. Each object is in one of its phases, and the object's progress is persisted. Set either this or `chain`.
+    /// A state machine. Each object is in one of its phases, and the host stores the object's progress. Set either this or `chain`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub machine: Option<Box<MachineSpec>>,
     /// Settings for handling the deletion of objects.
     #[serde(default)]
     pub deletion: DeletionSpec,
-    /// Lets handlers return a desired set: the objects that should exist for the watched object. Not valid with batches. Requires a watched
-    /// kind that may carry a finalizer.
+    /// Lets handlers return a desired set: the objects that should exist for the watched object. You cannot use sets with batches. Pods,
+    /// Nodes and Namespaces cannot own a set, because the host adds no finalizers to them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sets: Option<SetsSpec>,
-    /// Rules that grant permissions to the requests of handlers, within the limits of the host's policy. Requests that no rule grants are
-    /// refused.
+    /// Rules that grant permissions to the requests of handlers, within the limits of the host's policy. The host refuses requests that no
+    /// rule allows.
     #[serde(default)]
     pub capabilities: CapabilitiesSpec,
-    /// The ServiceAccount, in the Configurator's namespace, that is used to read and write objects. Defaults to the ServiceAccount that a
-    /// ConfiguratorPolicy names, or else to `default`. Not valid in a ClusterConfigurator, which acts as the host.
+    /// The ServiceAccount that the host impersonates to read and write objects. It must be in the Configurator's namespace. Defaults to the
+    /// ServiceAccount that a ConfiguratorPolicy names, or else to `default`. You cannot set this field in a ClusterConfigurator, which acts
+    /// as the host.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253))]
     pub service_account_name: Option<String>,

@@ -1,4 +1,4 @@
-//! A state machine: its phases, trees of handlers, flows, error codes, and where its state is stored.
+//! A state machine: its phases, trees of handlers, flows, error codes, and the storage of its state.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ use serde_json::Value;
 
 use super::PipelineStepSpec;
 
-/// A state machine. Each object is in one of the phases, and its progress is persisted until it reaches a terminal phase.
+/// A state machine. Each object is in one of the phases. The host stores the object's progress until the object reaches a terminal phase.
 #[derive(KubeSchema, Serialize, Deserialize, Clone, Debug, PartialEq, Default)]
 #[serde(rename_all = "camelCase")]
 #[x_kube(
@@ -31,22 +31,22 @@ pub struct MachineSpec {
     /// The policies for handler errors, by error code.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub error_codes: BTreeMap<String, ErrorCodeSpec>,
-    /// The delay before a non-fatal failure is retried. Defaults to 1m.
+    /// The delay before the host retries a non-fatal failure. Defaults to 1m.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub requeue_after: Option<Duration>,
-    /// The storage settings for an object's state. By default, the state is stored in the object's status.
+    /// The storage settings for an object's state. By default, the host stores the state in the object's status.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub state: Option<StateSpec>,
-    /// The module that continues a phase in progress when a new module is rolled out. Defaults to the new module.
+    /// The module that continues a phase in progress when you roll out a new module. Defaults to the new module.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub module_upgrade: Option<ModuleUpgradeSpec>,
-    /// The maximum time that the state may remain unsaved while handlers run back to back. After a crash, the host repeats the handler
-    /// invocations whose results were not saved. Defaults to 0s.
+    /// The maximum time that the host may delay storing the state while handlers run one after another. After a crash, the host repeats the
+    /// handler invocations whose results it had not stored. Defaults to 0s.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub checkpoint_interval: Option<Duration>,
 }
 
-/// The module that continues a phase in progress when a new module is rolled out.
+/// The module that continues a phase in progress when you roll out a new module.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub enum ModuleUpgradeSpec {
     /// The next handler invocation uses the new module.
@@ -64,13 +64,14 @@ pub struct StateSpec {
     /// and `mementoPath`.
     #[serde(default, rename = "in")]
     pub place: StatePlaceSpec,
-    /// With `in: Status`, the field that holds the name of the phase.
+    /// The field that holds the name of the phase. Applies only with `in: Status`.
     #[serde(default = "default_phase_path")]
     pub phase_path: String,
-    /// With `in: Status`, the field that holds the progress of the nodes.
+    /// The field that holds the progress of the nodes. Applies only with `in: Status`.
     #[serde(default = "default_state_path")]
     pub state_path: String,
-    /// With `in: Status`, the field that holds the sealed state, which only the host reads.
+    /// The field that holds the memento, which only the host reads. The memento is the stored state with a keyed checksum. Applies only
+    /// with `in: Status`.
     #[serde(default = "default_memento_path")]
     pub memento_path: String,
 }
@@ -78,12 +79,12 @@ pub struct StateSpec {
 /// The storage location of an object's state.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub enum StatePlaceSpec {
-    /// In the object's status.
+    /// The object's status.
     #[default]
     Status,
-    /// In a ConfigMap in the object's namespace. The ConfigMap is deleted with the object.
+    /// A ConfigMap in the object's namespace. Deleting the object also deletes the ConfigMap.
     ConfigMap,
-    /// In the config store.
+    /// The config store.
     ConfigStore,
 }
 
@@ -94,26 +95,27 @@ pub struct PhaseSpec {
     /// The name of the phase. Must be unique in the machine.
     #[schemars(length(min = 1, max = 253))]
     pub name: String,
-    /// The handler.
+    /// The name of the handler to call.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub handler: Option<String>,
-    /// A sequence of handlers that edit one shared plan, as an alternative to `handler`. The host executes the plan after the last step.
+    /// A sequence of handlers to use instead of `handler`. They edit one shared plan, which holds the requests and the desired objects. The
+    /// host executes the plan after the last handler.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 64))]
     pub pipeline: Option<Vec<PipelineStepSpec>>,
     /// Nodes that run one after another.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(schema_with = "nodes")]
+    #[schemars(schema_with = "nodes_schema")]
     pub serial: Option<Vec<Value>>,
     /// Nodes that run concurrently.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(schema_with = "nodes")]
+    #[schemars(schema_with = "nodes_schema")]
     pub parallel: Option<Vec<Value>>,
     /// The name of a flow in `spec.machine.flows`, or of a Flow resource.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub flow: Option<String>,
-    /// If true, the requests of the handler or pipeline are never sent twice. If their outcome is unknown, a person must decide how to
-    /// continue.
+    /// If true, the host never sends the requests of the handler or pipeline twice. If their outcome is unknown, you must decide how
+    /// to continue.
     #[serde(default, skip_serializing_if = "is_default")]
     pub once: bool,
     /// The next phase when the work is done. If unset, the object stays in this phase.
@@ -122,7 +124,8 @@ pub struct PhaseSpec {
     /// The next phase when the work fails permanently or is canceled. If unset, the object stays in this phase.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub on_error: Option<String>,
-    /// Phases that the handlers of this phase may choose as `next`. A phase that is not reachable in any other way must be listed here.
+    /// Phases that the handlers of this phase may choose as `next`. You must list a phase here if an object cannot reach it in any other
+    /// way.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub next: Vec<String>,
     /// If true, the object waits in this phase until one of the `events` occurs.
@@ -131,11 +134,12 @@ pub struct PhaseSpec {
     /// If true, the object leaves this phase only by a Restart Command.
     #[serde(default, skip_serializing_if = "is_default")]
     pub terminal: bool,
-    /// For a stable phase: the events that end the phase. The first matching event in the list determines the next phase.
+    /// The events that end a stable phase. The first matching event in the list determines the next phase.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub events: Vec<CheckSpec>,
-    /// For a stable or terminal phase: the handler that returns the object's desired set, which keeps the members in their desired state. If
-    /// unset, changes by others are reported but not corrected. Requires `spec.sets`.
+    /// The handler that returns the object's desired set (the objects that should exist for it) in a stable or terminal phase. The host
+    /// keeps these objects in their desired state. If unset, the host reports changes by other clients, but does not repair them. Requires
+    /// `spec.sets`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub upkeep: Option<String>,
     /// A pipeline to use instead of `upkeep`.
@@ -168,10 +172,11 @@ pub struct NodeSpec {
     /// The name of the node, unique among its siblings. Defaults to the name of the handler or flow.
     #[serde(default, alias = "stepName", skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
-    /// The handler.
+    /// The name of the handler to call.
     #[serde(default, alias = "className", skip_serializing_if = "Option::is_none")]
     pub handler: Option<String>,
-    /// A sequence of handlers that edit one shared plan, as an alternative to `handler`. The host executes the plan after the last step.
+    /// A sequence of handlers to use instead of `handler`. They edit one shared plan, which holds the requests and the desired objects. The
+    /// host executes the plan after the last handler.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 64))]
     pub pipeline: Option<Vec<PipelineStepSpec>>,
@@ -186,8 +191,8 @@ pub struct NodeSpec {
     /// The name of a flow in `spec.machine.flows`, or of a Flow resource.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub flow: Option<String>,
-    /// If true, the requests of the handler or pipeline are never sent twice. If their outcome is unknown, a person must decide how to
-    /// continue.
+    /// If true, the host never sends the requests of the handler or pipeline twice. If their outcome is unknown, you must decide how
+    /// to continue.
     #[serde(default, skip_serializing_if = "is_default")]
     pub once: bool,
     /// A human-readable description.
@@ -226,7 +231,7 @@ pub struct CheckSpec {
 /// The display style of a node.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub enum ViewSpec {
-    /// The node is not displayed separately.
+    /// The node has no display of its own.
     #[default]
     None,
     /// A list of checks.
@@ -240,7 +245,7 @@ pub enum ViewSpec {
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(transform = allow_unknown_fields)]
 pub struct NodeRetrySpec {
-    /// After this number of consecutive failures, the failure is fatal. Defaults to the value of the parent node. If no node sets a
+    /// The number of consecutive failures after which the failure is fatal. Defaults to the value of the parent node. If no node sets a
     /// threshold, retries are unlimited.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1))]
@@ -257,10 +262,10 @@ pub struct FlowSpec {
     /// The name of the flow. Defaults to the key in `spec.machine.flows` or the name of the resource.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub flow_name: Option<String>,
-    /// The step where the flow continues when it is resumed.
+    /// The step at which an interrupted flow resumes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub recover_from: Option<RecoverFromSpec>,
-    /// True means `recoverFrom: FirstStep`, false means `recoverFrom: FailedStep`.
+    /// An alternative to `recoverFrom`. True means `FirstStep`, and false means `FailedStep`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub recover_from_first_step: Option<bool>,
     /// The action to take when the flow is about to start while another flow is unfinished. Defaults to Finish.
@@ -268,15 +273,15 @@ pub struct FlowSpec {
     pub when_unfinished: WhenUnfinishedSpec,
     /// The steps. Set either this or `steps`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(schema_with = "nodes")]
+    #[schemars(schema_with = "nodes_schema")]
     pub serial: Option<Vec<Value>>,
     /// The steps. Each step has a `stepName`, and names its handler in `className`, which defaults to `stepName`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(schema_with = "steps")]
+    #[schemars(schema_with = "steps_schema")]
     pub steps: Option<Vec<Value>>,
 }
 
-/// The step where a flow continues when it is resumed.
+/// The step at which an interrupted flow resumes.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub enum RecoverFromSpec {
     /// The step that failed.
@@ -289,10 +294,10 @@ pub enum RecoverFromSpec {
 /// The action to take when a flow is about to start on an object that has an unfinished flow.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub enum WhenUnfinishedSpec {
-    /// The unfinished flow is resumed. The new flow starts afterward.
+    /// The host resumes the unfinished flow. The new flow starts afterward.
     #[default]
     Finish,
-    /// The unfinished flow is canceled.
+    /// The host cancels the unfinished flow.
     Cancel,
     /// The new flow does not start.
     Refuse,
@@ -302,17 +307,18 @@ pub enum WhenUnfinishedSpec {
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq, Default)]
 #[serde(rename_all = "camelCase")]
 pub struct ErrorCodeSpec {
-    /// Guidance on how to resolve the error, in Markdown. It is shown in the status, in Events and by the `configurator` CLI.
+    /// Guidance on how to resolve the error, in Markdown. It appears in the status, in Events and in the output of the `configurator`
+    /// program.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub guidance: String,
     /// The action that resolves the error. Defaults to Manual.
     #[serde(default, skip_serializing_if = "is_default")]
     pub action: ErrorActionSpec,
-    /// For Remediate: the handler that runs before the failed handler is retried.
+    /// The remediation handler for the action Remediate. It runs before the host retries the failed handler.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub handler: Option<String>,
-    /// For Remediate: the maximum number of times that the remediation handler runs for one failing handler or pipeline. After that, a
-    /// person must intervene.
+    /// The maximum number of times that the remediation handler runs for one failing handler or pipeline. After that, you
+    /// must resolve the error yourself.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 1000))]
     pub attempts: Option<u32>,
@@ -321,7 +327,7 @@ pub struct ErrorCodeSpec {
 /// The action that resolves an error.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub enum ErrorActionSpec {
-    /// A person must intervene. The failure is permanent.
+    /// You must resolve the error yourself. The failure is permanent.
     #[default]
     Manual,
     /// A handler remediates the error.
@@ -330,11 +336,11 @@ pub enum ErrorActionSpec {
 
 /// Returns the schema of a list of nodes. CRD schemas cannot be recursive, so the schema describes only the first level, and the host
 /// validates nested nodes.
-fn nodes(generator: &mut SchemaGenerator) -> Schema {
+fn nodes_schema(generator: &mut SchemaGenerator) -> Schema {
     json_schema!({"type": "array", "nullable": true, "items": NodeSpec::json_schema(generator)})
 }
 
-fn steps(generator: &mut SchemaGenerator) -> Schema {
+fn steps_schema(generator: &mut SchemaGenerator) -> Schema {
     let mut node = NodeSpec::json_schema(generator);
     let name =
         json_schema!({"type": "string", "nullable": true, "description": "The same as `name`."});
@@ -363,8 +369,8 @@ pub(super) fn allow_unknown_fields(schema: &mut Schema) {
     schema.remove("additionalProperties");
 }
 
-/// Returns whether a value is the default, which is not serialized. A default inside a list item would make `kubectl apply` see a change
-/// every time.
+/// Returns whether a value is the default. Serde skips the default, because a default inside a list item would make `kubectl apply`
+/// see a change every time.
 fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }

@@ -19,7 +19,7 @@ pub struct ModuleSpec {
     /// A file in one of the host's module folders.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub file: Option<String>,
-    /// A key of a ConfigMap.
+    /// A key of a ConfigMap that holds the module.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub config_map: Option<ConfigMapSpec>,
     /// An artifact in an OCI registry.
@@ -112,7 +112,8 @@ pub struct OciSpec {
     /// The reference of the artifact, such as `ghcr.io/team/greeter:1.2`, or `ghcr.io/team/greeter@sha256:…` to pin it.
     #[schemars(length(min = 1))]
     pub reference: String,
-    /// The interval at which the host checks whether the tag has moved. At least 1s. A pinned reference is not checked.
+    /// The interval at which the host checks whether the tag has moved. The minimum is `1s`. The host does not check a reference that
+    /// contains a digest.
     #[serde(default = "default_oci_interval")]
     interval: Duration,
     /// A Secret of type `kubernetes.io/dockerconfigjson` with the credentials for the registry.
@@ -121,7 +122,7 @@ pub struct OciSpec {
 }
 
 impl OciSpec {
-    /// Returns the interval at which a tag is resolved again.
+    /// Returns the interval at which the host resolves a tag again.
     #[must_use]
     pub fn interval(&self) -> std::time::Duration {
         self.interval.into()
@@ -157,22 +158,24 @@ impl RolloutSpec {
     }
 }
 
-/// A canary: the new module handles some of the objects, and is then promoted to all objects or rolled back.
+/// The settings of a canary, which is a new module that handles only some of the objects. The host later promotes the canary to all
+/// objects, or rolls it back.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq)]
 #[serde(rename_all = "camelCase")]
 pub struct CanarySpec {
-    /// The percentage of objects that the canary handles. Objects are selected by a hash of their uids.
+    /// The percentage of objects that the canary handles. The host selects the objects by a hash of their uids.
     #[serde(default = "default_canary_percent")]
     #[schemars(range(min = 1, max = 99))]
     pub percent: u8,
-    /// The minimum time before the canary is promoted.
+    /// The minimum time before the host promotes the canary.
     #[serde(default = "default_canary_duration")]
     pub duration: Duration,
-    /// The minimum number of finished runs before the canary is promoted. In a machine, handler invocations are counted instead. If the
-    /// canary handles fewer objects than this, one run per object is enough.
+    /// The minimum number of finished runs before the host promotes the canary. In a machine, the host counts entries (invocations of
+    /// handlers) instead. If the canary handles fewer objects than this, one run per object is enough.
     #[serde(default = "default_canary_runs")]
     pub min_runs: u32,
-    /// The maximum percentage of faulty runs. The canary is rolled back if it exceeds this value.
+    /// The maximum percentage of faulty runs, such as runs whose handler returns an error. The host rolls back a canary that exceeds this
+    /// value.
     #[serde(default = "default_canary_faults")]
     #[schemars(range(max = 100))]
     pub max_faults: u8,

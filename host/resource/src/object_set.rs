@@ -1,4 +1,5 @@
-//! The ObjectSet resource: the inventory of one desired set.
+//! The ObjectSet resource: the inventory of one desired set. A desired set describes the objects, keys and secrets (its members) that
+//! should exist for one watched object (its owner). Each entry of the set describes one member.
 
 use std::fmt;
 
@@ -10,8 +11,8 @@ use serde::{Deserialize, Serialize};
 /// The maximum number of members that the status of an `ObjectSet` lists.
 pub const MAX_LISTED_MEMBERS: usize = 100;
 
-/// The inventory of one desired set: the members that a Configurator has created for one owner. The host writes it; do not edit it. It is
-/// the parent of an ApplySet, so `kubectl apply --prune` does not delete its members.
+/// The inventory of one desired set: the members that a Configurator has created for one owner. Only the host may edit the inventory. The
+/// inventory is the parent of an ApplySet, so `kubectl apply --prune` does not delete its members.
 #[derive(CustomResource, KubeSchema, Serialize, Deserialize, Clone, Debug, PartialEq, Hash)]
 #[kube(
     group = "configurator.dev",
@@ -37,19 +38,21 @@ pub struct ObjectSetSpec {
     pub owner: SetOwner,
     /// The Configurator whose handler returned the set.
     pub configurator: SetConfigurator,
-    /// The policy for the members when the owner is deleted: a policy name, or a JSONPath into the owner that starts with `$` or `.`.
+    /// The policy that determines what the deletion of the owner does to the members. The value is a policy name, or a JSONPath into the
+    /// owner that starts with `$` or `.`.
     pub termination_policy: String,
     /// The version of the set. It increases when the entries change.
     pub version: u64,
-    /// The number of pages in the inventory. A large inventory is split across several ObjectSets, called pages, which are named `<name>`,
-    /// `<name>-1`, and so on. Only the first page records the number. On the other pages, this field is 0.
+    /// The number of pages in the inventory. The host splits a large inventory across several ObjectSets, called pages. Their names are
+    /// `<name>`, `<name>-1`, and so on. Only the first page records the number. On the other pages, this field is 0.
     #[serde(default)]
     pub pages: u32,
     /// The members, including those whose creation or deletion is pending.
     #[serde(default)]
     #[schemars(length(max = 500))]
     pub members: Vec<MemberSpec>,
-    /// The encrypted requests to send when the owner is being deleted, before any member is deleted. Empty if the set has no such requests.
+    /// The encrypted requests that the host sends during the deletion of the owner, before it deletes any member. Empty if the set has no
+    /// such requests.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub pre_terminate: String,
     /// The `preTerminate` requests that have succeeded.
@@ -118,21 +121,21 @@ pub struct MemberSpec {
     /// The kind. Empty for a member of a store.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub kind: String,
-    /// The namespace. Empty for a cluster-scoped object. For a member of a store, this is the namespace of its partition, or empty for the
-    /// partition of the ClusterConfigurators.
+    /// The namespace. Empty for a cluster-scoped object. For a member of a store, this is the namespace that owns the member's partition
+    /// (its part of the store). The partition of the ClusterConfigurators has no namespace.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub namespace: String,
     /// The name, or the key in the config store.
     pub name: String,
     /// The name of the entry that last described the member.
     pub entry: String,
-    /// The member's deletion wave. The host deletes one wave at a time, starting at 0. Members without a wave are deleted last.
+    /// The member's deletion wave. The host deletes one wave at a time, starting at 0. It deletes members without a wave last.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub wave: Option<u32>,
-    /// The action to take on the member when its owner is deleted or its entry is removed.
+    /// The action to take on the member when you delete its owner, or when the set no longer has its entry.
     #[serde(default, skip_serializing_if = "is_default")]
     pub on_delete: OnDeleteSpec,
-    /// The version of the set in which the member's entry was removed.
+    /// The first version of the set that no longer had the member's entry.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub removed_in: Option<u64>,
     /// A token that proves that the member belongs to this set. A Kubernetes object carries it in the annotation `configurator.dev/nonce`.
@@ -155,7 +158,7 @@ pub enum StoreSpec {
     Secret,
 }
 
-/// A request that was sent because the owner is being deleted, and that succeeded.
+/// A successful request that the host sent during the deletion of the owner.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq, Hash)]
 #[serde(rename_all = "camelCase")]
 pub struct SentRequest {
@@ -168,13 +171,13 @@ pub struct SentRequest {
     pub ready: bool,
 }
 
-/// The action to take on a member when its owner is deleted or its entry is removed.
+/// The action to take on a member when you delete its owner, or when the set no longer has its entry.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum OnDeleteSpec {
     /// The host deletes the member.
     #[default]
     WithOwner,
-    /// The member is kept and no longer belongs to a set.
+    /// The host keeps the member, which then belongs to no set.
     Retain,
     /// The host deletes the member if the termination policy is `WipeOut`, and keeps it otherwise.
     OnlyUnderWipeOut,
@@ -218,11 +221,11 @@ pub struct ObjectSetStatus {
     /// The owner, as `Kind namespace/name`.
     #[serde(default)]
     pub owner: String,
-    /// The generation of the owner that the set was computed for.
+    /// The generation of the owner for which the handlers computed the set.
     // Not named `observedGeneration`, because `kubectl wait` would compare that field with the generation of the ObjectSet.
     #[serde(default)]
     pub owner_generation: i64,
-    /// The latest revision of the set. Only set with `spec.sets.undo`.
+    /// The latest revision of the set. Absent unless the Configurator has `spec.sets.undo`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub revision: Option<u64>,
     /// The number of members.
@@ -234,7 +237,7 @@ pub struct ObjectSetStatus {
     /// The first item that the set waits for, or the first failure. Empty if nothing is pending or has failed.
     #[serde(default)]
     pub waiting_for: String,
-    /// Entries that are not ready, and members that are pending deletion. At most 100 are listed, with failures first.
+    /// Entries that are not ready, and members that are pending deletion. The host lists at most 100, with failures first.
     #[serde(default)]
     pub members: Vec<MemberStatus>,
     /// The conditions: `Ready`, and `Held` while an undo is in effect.
@@ -253,7 +256,7 @@ pub struct MemberStatus {
     /// The state of the member: Unknown, Blocked, Writing, Waiting or Failed. A member without an entry is Held, Deleting, Blocked or
     /// Failed.
     pub state: String,
-    /// The entry that must be ready first, or the member that must be deleted first. Empty if this member waits for neither.
+    /// The entry that must be ready first, or the member that the host must delete first. Empty if this member waits for neither.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub waits_for: String,
     /// The reason for the state.
@@ -265,14 +268,14 @@ pub struct MemberStatus {
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq)]
 #[serde(rename_all = "camelCase")]
 pub struct SetCondition {
-    /// `Ready` or `Held`.
+    /// The type of the condition: `Ready` or `Held`.
     #[serde(rename = "type")]
     pub type_: String,
-    /// `True` or `False`.
+    /// The status of the condition: `True` or `False`.
     pub status: String,
-    /// For `Ready`, the state of the set. For `Held`, the value `Undone`.
+    /// The reason for the status. For `Ready`, it is the state of the set. For `Held`, it is `Undone`.
     pub reason: String,
-    /// The message.
+    /// A human-readable explanation.
     #[serde(default)]
     pub message: String,
     /// The time at which the status last changed.

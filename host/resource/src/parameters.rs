@@ -12,10 +12,10 @@ use serde::{Deserialize, Serialize};
         .message("must have either a configMap or a secret")
 )]
 pub struct ParametersSourceSpec {
-    /// A ConfigMap.
+    /// A ConfigMap with parameters.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub config_map: Option<ParametersReference>,
-    /// A Secret. Its values are kept out of logs, Events, statuses and recordings.
+    /// A Secret with parameters. The host keeps its values out of logs, Events, statuses and recordings.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub secret: Option<ParametersReference>,
 }

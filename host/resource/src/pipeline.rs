@@ -1,4 +1,4 @@
-//! A pipeline: a sequence of handlers that edit one shared plan.
+//! A pipeline: a sequence of handlers that edit one shared plan. The plan holds the requests and the desired objects.
 
 use std::collections::BTreeMap;
 

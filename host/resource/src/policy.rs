@@ -8,8 +8,8 @@ use serde::{Deserialize, Serialize};
 
 use super::CapabilitiesSpec;
 
-/// Limits what the Configurators in the selected namespaces may do. If several policies select a namespace, an action is allowed only if all
-/// of them allow it. A Configurator in a namespace that no policy selects does not run.
+/// Limits what the Configurators in the selected namespaces may do. If several policies select a namespace, all of them must allow an
+/// action. A Configurator in a namespace that no policy selects does not run.
 #[derive(CustomResource, Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Default)]
 #[kube(
     group = "configurator.dev",
@@ -23,7 +23,7 @@ use super::CapabilitiesSpec;
 )]
 #[serde(rename_all = "camelCase")]
 pub struct ConfiguratorPolicySpec {
-    /// Selects namespaces by their labels. Empty selects all namespaces.
+    /// Selects namespaces by their labels. An empty selector selects all namespaces.
     #[serde(default)]
     pub namespace_selector: LabelSelector,
     /// The ServiceAccount for Configurators that do not specify one. Defaults to `default`. If several policies set this field, the policy
@@ -45,8 +45,8 @@ pub struct ConfiguratorPolicySpec {
     /// module.
     #[serde(default)]
     pub modules: ModulePolicySpec,
-    /// The namespace's share of module CPU time, relative to other namespaces that are waiting for it. Defaults to 1. If several policies
-    /// apply, the lowest weight wins.
+    /// The namespace's share of module CPU time, relative to other namespaces that are waiting for CPU time. Defaults to 1. If several
+    /// policies apply, the lowest weight wins.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 1000))]
     pub weight: Option<u32>,
@@ -76,12 +76,12 @@ pub struct PolicyLimitsSpec {
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq, Default)]
 #[serde(rename_all = "camelCase")]
 pub struct ModulePolicySpec {
-    /// Repositories that modules may be pulled from, such as `ghcr.io/our-team/greeter`, or all repositories below a path, such as
+    /// Repositories from which the host may pull modules, such as `ghcr.io/our-team/greeter`, or all repositories below a path, such as
     /// `ghcr.io/our-team/*`. Defaults to all. An empty list allows none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub registries: Option<Vec<String>>,
-    /// Public keys in PEM. If set, a module must be signed by one of these keys. Modules in ConfigMaps have no signature, so the host then
-    /// refuses them.
+    /// Public keys in PEM. If set, a module needs a signature from one of these keys. Modules in ConfigMaps have no signature, so the host
+    /// then refuses them.
     #[serde(default)]
     pub signers: Vec<String>,
 }

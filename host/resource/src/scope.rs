@@ -72,7 +72,7 @@ pub fn segment_of(key: &ObjectRef) -> String {
 /// Fetches a Configurator. Returns `None` if it does not exist.
 ///
 /// # Errors
-/// Fails if the API request fails or the object cannot be parsed.
+/// Fails if the API request fails or returns a malformed object.
 pub async fn get(client: &Client, key: &ObjectRef) -> Result<Option<Configurator>, kube::Error> {
     match key.namespace.as_str() {
         "" => {

@@ -1,4 +1,5 @@
-//! The limits of desired sets.
+//! The limits of desired sets. A desired set describes the objects, keys and secrets (its members) that should exist for one watched object
+//! (its owner). Each entry of the set describes one member.
 
 use kube::core::Duration;
 use schemars::JsonSchema;
@@ -8,20 +9,20 @@ use serde::{Deserialize, Serialize};
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq)]
 #[serde(rename_all = "camelCase")]
 pub struct SetsSpec {
-    /// The maximum percentage of members that one change to a set may delete. A change that deletes more is refused entirely.
+    /// The maximum percentage of members that one change to a set may delete. If a change deletes more, the host refuses the whole change.
     #[serde(default = "default_max_prune")]
     #[schemars(range(min = 0, max = 100))]
     pub max_prune_percent: u32,
-    /// The minimum number of members that a change must delete before `maxPrunePercent` applies. A change that deletes fewer members is
-    /// allowed regardless of the percentage.
+    /// The minimum number of members that a change must delete before `maxPrunePercent` applies. The host allows a change that deletes
+    /// fewer members, regardless of the percentage.
     #[serde(default = "default_prune_from")]
     pub prune_from: u32,
-    /// The maximum number of entries in a set. A larger set is refused entirely.
+    /// The maximum number of entries in a set. The host refuses a larger set entirely.
     #[serde(default = "default_max_entries")]
     #[schemars(range(min = 1, max = 20000))]
     pub max_entries: u32,
     /// The poll interval for members that no watch covers: members in the config store or the secret store, and objects that the host does
-    /// not watch. Store members that are not ready are polled every 5 seconds. At least `1s`.
+    /// not watch. The minimum is `1s`. While a member in a store is not ready, the host polls it every 5 seconds.
     #[serde(default = "default_poll_interval")]
     pub poll_interval: Duration,
     /// The maximum number of watches for members. A watch covers one kind in one namespace. A ClusterConfigurator with members of a kind in
@@ -30,13 +31,14 @@ pub struct SetsSpec {
     #[serde(default = "default_max_watches")]
     #[schemars(range(min = 1))]
     pub max_watches: u32,
-    /// The idle timeout of a complete set. After this time without events, the host keeps only a summary of the set in memory. A later
-    /// change to a member costs one extra read of the inventory. At least `1s`.
+    /// The idle timeout of a complete set, which has only ready entries and no members left to delete. After this time without events, the
+    /// host keeps only a summary of the set in memory. A later change to a member costs one extra read of the set's ObjectSet. The minimum
+    /// is `1s`.
     #[serde(default = "default_idle_after")]
     pub idle_after: Duration,
-    /// The field managers whose fields are taken over when an object becomes a member through `on-existing: adopt`. `*` matches any number
-    /// of characters. The host removes fields that these managers have set and that the entry does not mention. Other managers keep their
-    /// fields. Defaults to the managers of kubectl, Helm, and sets that have released the object.
+    /// The field managers whose fields the set takes over when an object becomes a member through `on-existing: adopt`. `*` matches any
+    /// number of characters. The host removes fields that these managers have set and that the entry does not mention. Other managers keep
+    /// their fields. Defaults to the managers of kubectl, Helm, and sets that have released the object.
     #[serde(default = "default_adopted_managers")]
     #[schemars(length(max = 64))]
     pub adopted_managers: Vec<String>,
@@ -57,7 +59,7 @@ pub struct UndoSpec {
     #[serde(default = "default_keep")]
     #[schemars(range(min = 1, max = 100))]
     pub keep: u32,
-    /// The maximum total size of all revisions of one set, in bytes. A revision larger than half this size cannot be restored.
+    /// The maximum total size of all revisions of one set, in bytes. You cannot restore a revision that is larger than half this size.
     #[serde(default = "default_max_bytes")]
     #[schemars(range(min = 1024, max = 524_288))]
     pub max_bytes: u32,

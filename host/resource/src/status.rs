@@ -17,7 +17,7 @@ pub struct ConfiguratorStatus {
     /// The first 12 digits of `moduleDigest`, for `kubectl get`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub module: Option<String>,
-    /// The digest of the running module. During a canary, the digest of the stable module.
+    /// The digest of the running module. During a canary, this is the digest of the stable module.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub module_digest: Option<String>,
     /// The digest of the previous module.
@@ -26,7 +26,7 @@ pub struct ConfiguratorStatus {
     /// The canary in progress, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub canary: Option<CanaryStatus>,
-    /// The most recently rolled back canary. Its module does not become a canary again.
+    /// The last canary that the host rolled back. Its module does not become a canary again.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rolled_back: Option<RolledBackStatus>,
     /// The conditions Ready, Reconciling, Stalled, ModuleLoaded, Bootstrapped, Degraded and Permitted.
@@ -36,10 +36,11 @@ pub struct ConfiguratorStatus {
     /// The object counts.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub counts: Option<CountsStatus>,
-    /// Objects that failed, newest last. At most 50.
+    /// Objects that failed. The list has at most 50 items, and ends with the newest failure.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub failures: Vec<FailureStatus>,
-    /// Objects that are delayed because a server temporarily refused a request, most recent refusal last. At most 50.
+    /// Objects that are delayed because a server temporarily refused a request. The list has at most 50 items, and ends with the newest
+    /// refusal.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub delayed: Vec<DelayStatus>,
     /// The report of each host, if several hosts share the objects.
@@ -71,7 +72,7 @@ pub struct CanaryStatus {
     pub runs: u32,
     /// The number of faulty canary runs.
     pub faults: u32,
-    /// The condition that must be met before the canary is promoted.
+    /// The condition that the canary must meet before the host promotes it.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub awaits: String,
 }
@@ -86,14 +87,14 @@ pub struct HostCanaryStatus {
     pub runs: u32,
     /// The number of faulty canary runs on this host.
     pub faults: u32,
-    /// The number of objects that the canary handles on this host. Absent until all objects are known.
+    /// The number of objects that the canary handles on this host. Absent until the host knows all its objects.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub objects: Option<u32>,
     /// The number of the canary's objects on this host that have not finished a canary run yet.
     pub awaited: u32,
 }
 
-/// A canary that was rolled back.
+/// A canary that the host rolled back.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, Default, PartialEq)]
 #[serde(rename_all = "camelCase")]
 pub struct RolledBackStatus {
@@ -115,27 +116,28 @@ pub struct HostStatus {
     pub shards: u16,
     /// True if the host has listed its objects.
     pub is_listed: bool,
-    /// True if all objects that existed when the host started have settled.
+    /// True if all objects that existed when the host started have settled, which means that they no longer delay the host's readiness.
     pub is_bootstrapped: bool,
     /// The object counts of this host.
     pub counts: CountsStatus,
     /// The reason why the host is degraded. Absent if it is not degraded.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub degraded: Option<DegradedStatus>,
-    /// The digest of the module that handles this host's objects. During a canary, the digest of the stable module. When one host promotes
-    /// the canary, the others follow.
+    /// The digest of the module that handles this host's objects. During a canary, this is the digest of the stable module. When one host
+    /// promotes the canary, the others follow.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub module_digest: Option<String>,
     /// The progress of the canary on this host.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub canary: Option<HostCanaryStatus>,
-    /// The most recently rolled back canary. The other hosts roll it back as well.
+    /// The last canary that the host rolled back. The other hosts roll it back as well.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rolled_back: Option<RolledBackStatus>,
-    /// This host's objects that failed, newest last. At most 50.
+    /// This host's objects that failed. The list has at most 50 items, and ends with the newest failure.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub failures: Vec<FailureStatus>,
-    /// This host's objects that are delayed because a server temporarily refused a request, most recent refusal last. At most 50.
+    /// This host's objects that are delayed because a server temporarily refused a request. The list has at most 50 items, and ends with
+    /// the newest refusal.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub delayed: Vec<DelayStatus>,
 }
@@ -146,7 +148,7 @@ pub struct HostStatus {
 pub struct DegradedStatus {
     /// The reason, in CamelCase.
     pub reason: String,
-    /// The message.
+    /// A human-readable explanation.
     pub message: String,
 }
 
@@ -158,12 +160,12 @@ pub struct CountsStatus {
     pub objects: u64,
     /// The number of objects that failed.
     pub failed: u64,
-    /// The number of objects that are delayed because a server temporarily refused a request. They are retried without limit.
+    /// The number of objects that are delayed because a server temporarily refused a request. The host retries these objects without limit.
     #[serde(default)]
     pub delayed: u64,
 }
 
-/// An object that failed. It is processed again at its next change or resync.
+/// An object that failed. The host processes it again at its next change or resync.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq)]
 #[serde(rename_all = "camelCase")]
 pub struct FailureStatus {
@@ -179,7 +181,7 @@ pub struct FailureStatus {
     pub request: String,
     /// The kind of fault.
     pub kind: String,
-    /// The message.
+    /// A human-readable explanation.
     pub message: String,
     /// The number of failed attempts.
     pub attempts: u32,
@@ -199,7 +201,7 @@ pub struct DelayStatus {
     pub name: String,
     /// The uid of the object.
     pub uid: String,
-    /// The request that was refused. Empty if the host made the request itself.
+    /// The request that the server refused. Empty if the host made the request itself.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub request: String,
     /// The kind of fault.

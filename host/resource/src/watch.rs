@@ -5,7 +5,7 @@ use kube::core::{Duration, GroupVersion, GroupVersionKind};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// Selects the objects to watch. An object is selected if it matches all fields.
+/// Selects the objects to watch. An object must match all fields.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq)]
 #[serde(rename_all = "camelCase")]
 pub struct WatchSpec {
@@ -15,16 +15,16 @@ pub struct WatchSpec {
     /// The kind, such as `Pod`.
     #[schemars(length(min = 1))]
     pub kind: String,
-    /// Namespaces of the objects. Empty selects all namespaces.
+    /// The namespaces to watch. An empty list selects all namespaces.
     #[serde(default)]
     pub namespaces: Vec<String>,
     /// Namespaces to exclude. `*` matches any number of characters, as in `kube-*`.
     #[serde(default)]
     pub exclude_namespaces: Vec<String>,
-    /// Selects the namespaces of the objects by their labels. Empty selects all namespaces.
+    /// Selects the namespaces of the objects by their labels. An empty selector selects all namespaces.
     #[serde(default)]
     pub namespace_selector: LabelSelector,
-    /// Selects objects by their labels. Empty selects all objects.
+    /// Selects objects by their labels. An empty selector selects all objects.
     #[serde(default)]
     pub label_selector: LabelSelector,
     /// A field selector, in the syntax of `kubectl get --field-selector`.
@@ -36,12 +36,12 @@ pub struct WatchSpec {
     /// The resync interval: the maximum time between two runs of an unchanged object. `0s` disables resyncs.
     #[serde(default = "default_resync")]
     pub resync_period: Duration,
-    /// JSONPaths of the fields that the host keeps for each object. Empty keeps all fields except managedFields. Handlers do not receive
-    /// other fields, and changes to other fields do not start runs.
+    /// JSONPaths of the fields that the host keeps for each object. If the list is empty, the host keeps all fields except managedFields.
+    /// Handlers do not receive other fields, and changes to other fields do not start runs.
     #[serde(default)]
     pub fields: Vec<String>,
-    /// Other kinds whose changes start runs, such as the Pods of a ReplicaSet. Only valid in a chain. Each kind requires a capability with
-    /// the verb `watch`.
+    /// Other kinds whose changes start runs, such as the Pods of a ReplicaSet. Only a chain supports this field. Each kind requires a
+    /// capability with the verb `watch`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 16))]
     pub related: Vec<RelatedSpec>,
@@ -60,7 +60,8 @@ pub struct RelatedSpec {
     /// Selects the watched objects that a change affects.
     #[serde(default)]
     pub relation: RelationSpec,
-    /// The debounce interval. The first change starts runs at once. The host then collects further changes for this long. At least `10ms`.
+    /// The debounce interval. The first change starts runs at once. The host then collects further changes for this long. The minimum is
+    /// `10ms`.
     #[serde(default = "default_related_interval")]
     pub interval: Duration,
 }
@@ -71,7 +72,7 @@ pub enum RelationSpec {
     /// The objects in the related object's owner references.
     #[default]
     Owned,
-    /// Like `Owned` if the related object has a controller, otherwise like `Any`.
+    /// Behaves like `Owned` if the related object has a controller, and like `Any` otherwise.
     Adoptable,
     /// The object with the same name. If the related kind is the watched kind, every write starts a run, even a write by the handler.
     SameName,

@@ -7,9 +7,9 @@ const HEAD: &str = "\
 
 This page is generated from the cases in `tests/conformance/`. Each case runs against the embedded API and against a real kube-apiserver.
 It passes if the status codes, warnings and bodies match. That includes the reasons, messages and details of errors, every field of an
-object, and the order of events. If a step selects parts of a response, only those parts are compared.
+object, and the order of events. If a step selects parts of a response, the test compares only those parts.
 
-Times, ages, uids, resource versions, `continue` tokens and the random suffixes of generated names are masked. Equal values get the same
+The test masks times, ages, uids, resource versions, `continue` tokens and the random suffixes of generated names. Equal values get the same
 mask. The comparison ignores the order of two lists, which varies on a real server: the causes of an error, and managed fields that
 were written within the same second.
 `cargo test -p configurator-tests --test api_conformance` runs the cases. `UPDATE_EXPECT=1` rewrites this page.
@@ -22,7 +22,7 @@ pub fn page(topics: &[Topic]) -> String {
     let left_out = cases().filter(|case| case.left_out.is_some()).count();
     let agree = cases().count() - left_out;
     let mut text = format!(
-        "{HEAD}{agree} cases agree. {left_out} are known to differ. These also run, and fail if they start to agree.\n\n\
+        "{HEAD}{agree} cases agree. {left_out} are known to differ. These cases also run, and fail if they start to agree.\n\n\
          | topic | agree | differ |\n|---|---|---|\n"
     );
     for topic in topics {

@@ -91,7 +91,7 @@ enum FlowCommand {
         #[command(flatten)]
         requester: RequesterArgs,
     },
-    /// Cancel the running work. It can be resumed.
+    /// Cancel the running work. You can resume it later.
     Cancel {
         #[command(flatten)]
         object: Object,
@@ -108,7 +108,7 @@ enum FlowCommand {
         #[command(flatten)]
         requester: RequesterArgs,
     },
-    /// Restart the phase. In a terminal phase, or if the state is not trusted, restart from the initial phase.
+    /// Restart the phase. In a terminal phase, or if the host does not trust the stored state, restart from the initial phase.
     Restart {
         #[command(flatten)]
         object: Object,

@@ -29,7 +29,7 @@ pub struct RunArgs {
     #[arg(long)]
     #[serde(skip)]
     pub(super) until_settled: bool,
-    /// Folder for the files of the embedded API and stores. Default: everything is kept in memory.
+    /// Folder for the files of the embedded API and stores. Default: keep everything in memory.
     #[arg(long, value_name = "DIR")]
     #[serde(skip_serializing_if = "Option::is_none")]
     data_dir: Option<PathBuf>,
@@ -84,7 +84,7 @@ pub struct RunArgs {
     #[arg(long, value_name = "LABELS")]
     #[serde(skip_serializing_if = "Option::is_none")]
     selector: Option<String>,
-    /// File with the key of the embedded secret store. Created if it does not exist.
+    /// File with the key of the embedded secret store. The host creates the file if it does not exist.
     #[arg(long, value_name = "FILE")]
     #[serde(skip_serializing_if = "Option::is_none")]
     secret_key_file: Option<PathBuf>,

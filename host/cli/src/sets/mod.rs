@@ -36,7 +36,7 @@ enum View {
         #[command(flatten)]
         output: OutputArgs,
     },
-    /// Show the members of a set in the order in which they are created, with the state of each.
+    /// Show the members of a set in creation order, with the state of each.
     Tree(Owner),
     /// Show what a set waits for: each member that blocks others, with the reason.
     Why {

@@ -35,7 +35,7 @@ pub struct ConvertArgs {
     /// Folders with chainsaw-test.yaml files or kuttl steps, at any depth.
     #[arg(required = true, value_name = "DIR")]
     sources: Vec<PathBuf>,
-    /// Output folder for the IntegrationTests. Existing files with the same names are replaced.
+    /// Output folder for the IntegrationTests. The command replaces existing files with the same names.
     #[arg(short, long, value_name = "DIR")]
     output: PathBuf,
     /// Chainsaw configuration file, used for its namespace template and timeouts.

@@ -38,7 +38,7 @@ const USAGE: u8 = 2;
 pub struct TestArgs {
     #[command(subcommand)]
     command: Option<Command>,
-    /// Files or folders with tests. All other objects in them are applied before the tests.
+    /// Files or folders with tests. The command applies all other objects in these files before it runs the tests.
     #[arg(required = true, value_name = "PATH")]
     paths: Vec<PathBuf>,
     #[command(flatten)]

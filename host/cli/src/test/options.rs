@@ -76,7 +76,8 @@ pub struct Options {
     /// Put the text of a file into the secret store of each embedded host. Repeatable.
     #[arg(long, value_name = "NAME=FILE", value_parser = pair)]
     pub secret: Vec<(String, String)>,
-    /// Seed for uids and the order of simultaneous requests in virtual time. Default: random, and printed with each failure.
+    /// Seed for uids and the order of simultaneous requests in virtual time. Default: a random seed, which the command prints with each
+    /// failure.
     #[arg(long, value_name = "N")]
     pub seed: Option<u64>,
     /// Host with a non-public address that tests may reach, such as 127.0.0.1:9090. Repeatable.
