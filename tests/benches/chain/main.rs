@@ -92,18 +92,18 @@ fn main() -> Result<()> {
     // This part runs first, because memory left over from other parts would count as resident.
     if is_selected("chain") {
         let chain = runtime.block_on(chain(false))?;
-        print_row(
+        row(
             "Pods through both phases, durable",
             &format!(
                 "{:.0} runs/s, {:.0} CPU-µs per run in total",
                 chain.rate, chain.cpu_us
             ),
         );
-        print_row(
+        row(
             "resident memory with all Pods",
             &format!("{:.0} MiB", chain.resident_mib),
         );
-        print_row(
+        row(
             "each further idle Configurator",
             &format!(
                 "{:.1} KiB of heap; {:.0} KiB resident, including memory that the allocator retains",
@@ -129,7 +129,7 @@ fn main() -> Result<()> {
     }
     if is_selected("host") {
         let host = runtime.block_on(chain(true))?;
-        print_row(
+        row(
             "the same in memory, with sinks that respond immediately",
             &format!(
                 "{:.0} runs/s, {:.0} CPU-µs per run, of which {:.0} in the handlers",
@@ -210,12 +210,12 @@ fn measure_calls(figures: &mut Vec<(String, f64)>) -> Result<()> {
         guests::workspace().join("configurators/pod-config/testdata/pod.json"),
     )?;
     let root = median_call_us(&pod, "pod_config.wasm", "root")?;
-    print_row(
+    row(
         "fresh instance and call, root on a Pod of 4 KiB",
         &format!("{root:.1} µs at the median"),
     );
     let nothing = median_call_us(&pod, "nothing.wasm", "root")?;
-    print_row(
+    row(
         "fresh instance and call, a handler that does nothing",
         &format!("{nothing:.1} µs at the median"),
     );
@@ -227,7 +227,7 @@ fn measure_calls(figures: &mut Vec<(String, f64)>) -> Result<()> {
     Ok(())
 }
 
-fn print_row(description: &str, figure: &str) {
+fn row(description: &str, figure: &str) {
     println!("| {description} | {figure} |");
 }
 
@@ -238,7 +238,7 @@ fn median_call_us(pod: &str, module: &str, handler: &str) -> Result<f64> {
         ..GuestOptions::default()
     })?;
     let module = guest.load_blocking(&std::fs::read(guests::folder()?.join(module))?, module)?;
-    let input = HandlerInput::first("root", ResourceObject::One(watched_object(pod)?));
+    let input = HandlerInput::first("root", ResourceObject::One(watched(pod)?));
     let limits = CallLimits::default();
     let mut durations = Vec::with_capacity(CALLS);
     for _ in 0..CALLS {
@@ -251,7 +251,7 @@ fn median_call_us(pod: &str, module: &str, handler: &str) -> Result<f64> {
     Ok(durations[durations.len() / 2].as_secs_f64() * 1e6)
 }
 
-fn watched_object(object: &str) -> Result<WatchedObject> {
+fn watched(object: &str) -> Result<WatchedObject> {
     Ok(WatchedObject {
         object: Document::parse(object)?,
         event: WatchEvent::Added,

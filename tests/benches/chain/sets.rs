@@ -174,7 +174,7 @@ impl Host {
                 &json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": NAMESPACE}}),
             )
             .await?;
-        host.configure("sets", WATCHED, copies_script()).await?;
+        host.configure("sets", WATCHED, copies()).await?;
         // Warm up the connections and caches.
         host.set("warm", MEMBERS).await?;
         Ok(host)
@@ -244,7 +244,7 @@ fn member(owner: &str, number: impl Display) -> Value {
 }
 
 /// Returns the script of a handler that creates the members from a template, as the bare loop does.
-fn copies_script() -> Value {
+fn copies() -> Value {
     let template = member("{name}", "{number}").to_string();
     json!({"desiredCopies": {"template": template, "countAt": "/data/members"}})
 }
