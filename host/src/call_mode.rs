@@ -1,4 +1,6 @@
 //! The modes in which the host calls handlers.
+//!
+//! A *turn* is the permission to run one call.
 
 use std::fmt;
 use std::sync::Arc;

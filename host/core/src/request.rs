@@ -1,4 +1,7 @@
 //! The requests that a handler sends to the host. The types mirror `wit/requests.wit`, but some names differ.
+//!
+//! A *sink* is the part of the host that executes requests. A *partition* is the part of a store that belongs to the Configurators of one
+//! namespace, or to all ClusterConfigurators.
 
 use std::fmt;
 use std::time::Duration;
@@ -143,7 +146,7 @@ pub enum ExecuteStrategy {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum BatchErrorStrategy {
-    /// The failed result is omitted from the group.
+    /// The host omits the failed result from the group.
     DropError,
     /// The failed result joins the group with its error set.
     #[default]
@@ -198,9 +201,9 @@ pub struct Request {
     pub is_declarative: bool,
     /// The group name. The results of a group arrive together as one array.
     pub group_by: Option<String>,
-    /// True if the host is not ready until this request has settled.
+    /// True if the host is not ready until this request has settled (see `docs/protocol.md`, section 10).
     pub bootstrap_dep: bool,
-    /// The object of a batch that a failure is attributed to.
+    /// The object of a batch to which the host attributes a failure.
     pub of: Option<ObjectRef>,
     /// The error handling. The default is [`OnError::Fail`], or the output's strategy if `group_by` is set.
     pub on_error: Option<OnError>,
@@ -208,7 +211,7 @@ pub struct Request {
     pub depends_on: Vec<String>,
     /// The condition under which dependent requests may proceed.
     pub ready_when: Option<Readiness>,
-    /// True if the request is sent at most once.
+    /// True if the host sends the request at most once.
     pub once: bool,
     /// The time limit for one attempt. The default is the sink's timeout.
     pub timeout: Option<Duration>,
@@ -396,7 +399,7 @@ pub struct SecretRequest {
     pub name: String,
     /// The operation to perform.
     pub verb: SecretVerb,
-    /// The value for `create` and `update`. If it is omitted, the host generates one.
+    /// The value for `create` and `update`. If the request has no value, the host generates one.
     pub value: Option<Document>,
     /// The version that is stored, or 0 if the secret does not exist. Required for `update`.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -1,4 +1,6 @@
 //! The results that sinks return.
+//!
+//! A *sink* is the part of the host that executes requests.
 
 use crate::document::Document;
 use crate::fault::Fault;

@@ -52,9 +52,9 @@ pub struct RetryVerdict {
 /// Decides what to do after a failure, given the earlier `attempts`. `jitter` varies the delay, so that objects that fail together do not
 /// retry together.
 ///
-/// A failure that parks the run counts as a refusal. It consumes no attempt and has its own growing backoff. A delay that the server or the
-/// handler requested replaces the backoff. After a refusal, the requested delay applies only if it is longer than the backoff, because
-/// refusals are retried without limit.
+/// A failure that [parks](Decision::Park) the run counts as a refusal. It consumes no attempt and has its own growing backoff. A delay that
+/// the server or the handler requested replaces the backoff. After a refusal, the requested delay applies only if it is longer than the
+/// backoff, because the host retries refusals without limit.
 #[must_use]
 pub fn decide(
     failure: Failure,
@@ -128,7 +128,7 @@ mod tests {
         max_retry_after: Duration::from_secs(90),
     };
 
-    fn line(failure: Failure, count: u32) -> String {
+    fn format_decision(failure: Failure, count: u32) -> String {
         let kind = failure.fault.kind;
         let attempts = Attempts {
             failures: count,
@@ -149,7 +149,7 @@ mod tests {
     fn check(failures: impl IntoIterator<Item = (Failure, u32)>, expected: Expect) {
         let table: String = failures
             .into_iter()
-            .map(|(failure, failures)| line(failure, failures))
+            .map(|(failure, failures)| format_decision(failure, failures))
             .collect();
         expected.assert_eq(&table);
     }

@@ -1,7 +1,7 @@
-//! Shares objects among several hosts. A fixed number of shards, each guarded by a lease, is spread over the live hosts.
+//! Shares objects among several hosts. The live hosts divide a fixed number of shards among themselves. A lease guards each shard.
 //!
 //! The uid of an object permanently determines its shard. The set of live hosts determines which host should hold a shard ([`assign`] uses
-//! consistent hashing with bounded loads). The shard's lease records which host actually holds it. [`Ring`] implements one host's part: it
+//! consistent hashing with bounded loads). The shard's lease records which host actually holds it. [`Ring`] implements one host's part. It
 //! takes the leases and the time, and returns the writes to perform.
 //!
 //! Hosts never compare their clocks. A host knows when it sent its own renewal. Another host's lease has expired once this host has seen no
@@ -21,7 +21,7 @@ use crate::time::Timestamp;
 
 /// The number of renewals per lease duration.
 const RENEWALS: u32 = 5;
-/// The number of lease durations after which the lease of a dead host is removed.
+/// The number of lease durations after which the ring removes the lease of a dead host.
 const REMOVE_AFTER_DURATIONS: u32 = 10;
 
 /// An action for the host to execute.
@@ -82,7 +82,7 @@ pub struct RingOptions {
 #[derive(Debug)]
 struct KnownLease {
     lease: Lease,
-    /// The time at which this state of the lease was first seen.
+    /// The time at which the ring first saw this state of the lease.
     observed_at: Timestamp,
     /// The sequence number at which the ring learned this state of the Lease.
     learned: u64,
@@ -90,7 +90,7 @@ struct KnownLease {
 
 #[derive(Debug)]
 struct HeldShard {
-    /// The time at which the last successful renewal was sent.
+    /// The time at which this host sent the last successful renewal.
     renewed_at: Timestamp,
     is_draining: bool,
     /// True if the server rolled the shard's Lease back to an older state.
@@ -107,15 +107,15 @@ pub struct Ring {
     options: RingOptions,
     known: BTreeMap<LeaseId, KnownLease>,
     held: BTreeMap<u16, HeldShard>,
-    /// The time at which this host's own lease was last renewed.
+    /// The time at which this host last renewed its own lease.
     host_renewed_at: Option<Timestamp>,
-    /// Leases that are being written.
+    /// The leases with a write in flight.
     writing: BTreeSet<LeaseId>,
     /// The shards in which this host still has work in progress.
     busy: BTreeSet<u16>,
-    /// The earliest time at which each failed write may be retried.
+    /// The earliest time at which this host may retry each failed write.
     retry_at: BTreeMap<LeaseId, Timestamp>,
-    /// Shards that were claimed since the last [`act`](Self::act).
+    /// The shards that this host has claimed since the last [`act`](Self::act).
     newly_claimed: Vec<u16>,
     /// The number of Lease updates that the ring has learned so far.
     learned: u64,
@@ -145,8 +145,8 @@ impl Ring {
         }
     }
 
-    /// Returns a marker for a Lease query that is sent now. The response to that query is newer than everything that the ring knows at this
-    /// point, even if the response has older versions.
+    /// Returns a marker for a Lease query that the host sends now. The response to that query is newer than everything that the ring knows
+    /// at this point, even if the response has older versions.
     #[must_use]
     pub const fn query_marker(&self) -> QueryMarker {
         QueryMarker(self.learned)
@@ -163,7 +163,7 @@ impl Ring {
         self.known
             .retain(|id, known| listed_ids.contains(id) || known.learned > query_marker.0);
         for (id, lease) in leases {
-            // The lease may have been renewed before the server was restored, without the ring seeing the renewal.
+            // The ring may have missed a renewal that happened before the restore of the server.
             if let Some(known) = self.known.get_mut(&id)
                 && matches!(id, LeaseId::Shard(_))
                 && known.lease.version == lease.version
@@ -258,7 +258,7 @@ impl Ring {
                 if let Some(held) = self.held.get_mut(shard) {
                     held.renewed_at = sent;
                 } else if self.busy.contains(shard) {
-                    // The shard was lost during this renewal. It is claimed again when its runs have ended.
+                    // The host lost the shard during this renewal. It claims the shard again when the shard's runs have ended.
                 } else if now < sent.after(self.options.lease) && self.is_own_lease(id) {
                     let is_draining = false;
                     let renewed_at = sent;
@@ -282,7 +282,7 @@ impl Ring {
         }
     }
 
-    /// Records that a write was refused, or that its outcome is unknown.
+    /// Records that the server refused a write, or that the write's outcome is unknown.
     pub fn on_write_failed(&mut self, id: &LeaseId, now: Timestamp) {
         self.writing.remove(id);
         self.retry_at.insert(id.clone(), now.after(self.tick()));
@@ -317,7 +317,7 @@ impl Ring {
         self.options.lease / (2 * RENEWALS)
     }
 
-    /// Returns the time at which this host's lease on a shard expires unless it is renewed.
+    /// Returns the time at which this host's lease on a shard expires unless the host renews it.
     #[must_use]
     pub fn expires_at(&self, shard: u16) -> Option<Timestamp> {
         let held = self.held.get(&shard)?;
@@ -506,7 +506,7 @@ impl Ring {
         }
     }
 
-    /// Returns whether the lease may be written now. If so, marks it as being written.
+    /// Returns whether this host may write the lease now. If so, records that a write is in flight.
     fn may_write(&mut self, id: &LeaseId, now: Timestamp) -> bool {
         if self.retry_at.get(id).is_some_and(|at| now < *at) {
             return false;

@@ -1,4 +1,5 @@
-//! One pass of one object, or of a batch, through the phases of a chain. In a machine, a run is one entry into a leaf of the object's tree.
+//! One pass of one object, or of a batch, through the phases of a chain. In a machine, a run is one entry, which is one invocation of a
+//! leaf's handler. `docs/glossary.md` defines these terms.
 //!
 //! A [`Run`] is a state machine. The caller executes each [`Step`] and passes the result back, until the run finishes. A run persists
 //! nothing.
@@ -75,7 +76,7 @@ pub enum Chain {
 /// The inputs for starting a run.
 #[derive(Debug, Clone)]
 pub struct RunStart {
-    /// The declaration at the start of the run.
+    /// The Configurator at the start of the run.
     pub configurator: Arc<Configurator>,
     /// The upper bound that policies place on the capabilities, at the start of the run.
     pub ceiling: Arc<Ceiling>,
@@ -230,7 +231,7 @@ impl Run {
         &self.module
     }
 
-    /// Returns the declaration that the run follows.
+    /// Returns the Configurator that the run follows.
     #[must_use]
     pub fn configurator(&self) -> &Arc<Configurator> {
         &self.configurator
@@ -335,8 +336,8 @@ impl Run {
         Some(&phase.handler)
     }
 
-    /// Returns the size in bytes of the responses that a paused run keeps: the results in the handler's input, the results that are reused,
-    /// and secrets.
+    /// Returns the size in bytes of the responses that a paused run keeps: the results in the handler's input, the results that the run
+    /// reuses, and secrets.
     #[must_use]
     pub fn size_of_responses(&self) -> u64 {
         let results = self.results.iter().map(|(_, entry)| entry.size());
@@ -350,7 +351,7 @@ impl Run {
             .sum()
     }
 
-    /// Attaches a value to the run, replacing the previous one. The value is dropped with the run.
+    /// Attaches a value to the run, replacing the previous one. Dropping the run drops the value.
     pub fn attach(&mut self, value: Attachment) {
         self.attached = Some(value);
     }

@@ -10,7 +10,7 @@ enum Either<'b> {
 }
 
 impl<'b> Either<'b> {
-    fn of(bytes: &'b [u8]) -> Self {
+    fn from_bytes(bytes: &'b [u8]) -> Self {
         match std::str::from_utf8(bytes) {
             Ok(text) => Self::Text(text.into()),
             Err(_) => Self::Bytes(bytes.into()),
@@ -27,7 +27,7 @@ impl<'b> Either<'b> {
 
 /// Serializes bytes for `#[serde(with)]`.
 pub(crate) fn serialize<S: Serializer>(bytes: &[u8], serializer: S) -> Result<S::Ok, S::Error> {
-    Either::of(bytes).serialize(serializer)
+    Either::from_bytes(bytes).serialize(serializer)
 }
 
 /// Deserializes bytes for `#[serde(with)]`.
@@ -44,7 +44,7 @@ pub(crate) mod optional {
         bytes: &Option<Vec<u8>>,
         serializer: S,
     ) -> Result<S::Ok, S::Error> {
-        bytes.as_deref().map(Either::of).serialize(serializer)
+        bytes.as_deref().map(Either::from_bytes).serialize(serializer)
     }
 
     pub(crate) fn deserialize<'de, D: Deserializer<'de>>(

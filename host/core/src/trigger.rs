@@ -1,10 +1,12 @@
 //! The trigger of a run.
+//!
+//! A *leaf* is a handler node in a machine's phase. An *entry* is one invocation of that handler, including all attempts.
 
 use crate::digest::digest_of;
 use crate::run::{Chain, Run, RunMember};
 use crate::time::Timestamp;
 
-/// The trigger of a run for one of its objects. A run that is repeated after a failure, a restart of the host or a hand-over has
+/// The trigger of a run for one of its objects. A run that a host repeats after a failure, a restart or a shard hand-over has
 /// the same trigger.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Trigger {

@@ -1,4 +1,4 @@
-//! Request batching: queries that arrive while a request is in flight are sent together in the next request.
+//! Batches queries. Queries that arrive while a request is in flight share the next request.
 
 use std::sync::{Arc, Mutex};
 
@@ -17,9 +17,9 @@ pub trait Batchable: Clone {
     fn add_to(&self, load: &mut Self::Load);
 }
 
-/// Batches queries. One caller sends the request for the whole batch. If no request is in flight, a query is sent immediately on its own.
+/// Batches queries. One caller sends the request for the whole batch. If no request is in flight, the caller sends its query immediately.
 /// A query never joins a request that was already sent, so a response is never older than its query. If the next query does not fit into
-/// the pending batch, that batch is sent without waiting. If the sending caller is dropped, another caller in the batch takes over.
+/// the pending batch, a caller sends that batch without waiting. If the sending caller is dropped, another caller in the batch takes over.
 pub struct Batcher<Q: Batchable, A> {
     state: Arc<Mutex<State<Q, A>>>,
 }
@@ -47,7 +47,7 @@ enum Role<Q: Batchable, A> {
     Wait(oneshot::Receiver<Notification<Q, A>>),
 }
 
-/// A guard whose holder must send a batch. Dropping it lets the next batch be sent.
+/// A guard whose holder must send a batch. Dropping it lets another caller send the next batch.
 struct SendGuard<Q: Batchable, A> {
     state: Arc<Mutex<State<Q, A>>>,
     batch: Batch<Q, A>,
@@ -259,7 +259,7 @@ mod tests {
         let server = Server::new(0);
         let mut pending_queries = Box::pin(join_all((0..6).map(|n| server.submit(2 * n))));
         assert!(futures::poll!(&mut pending_queries).is_pending());
-        // The second request is sent although the first is still in flight.
+        // The second request starts although the first is still in flight.
         assert_eq!(lock(&server.batcher.state).in_flight, 2);
         server.semaphore.add_permits(3);
         let (first, second, third) = (vec![0], vec![2, 4, 6], vec![8, 10]);
@@ -281,7 +281,7 @@ mod tests {
         let server = Server::new(0);
         let [first, second, third] = server.submit_all([0, 2, 4]).await;
         drop(first);
-        // The second caller was chosen to send, but is dropped before it does.
+        // The batcher chose the second caller as the sender. Drop that caller before it sends.
         drop(second);
         server.semaphore.add_permits(1);
         assert_eq!(third.await, [4]);

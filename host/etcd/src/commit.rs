@@ -43,9 +43,9 @@ pub struct Load {
 
 /// The outcome of a commit.
 pub struct CommitOutcome {
-    /// True if the commit was applied. False if a precondition no longer holds.
+    /// True if etcd applied the commit. False if a precondition no longer holds.
     pub succeeded: bool,
-    /// The responses to the commit's reads, if it was not applied.
+    /// The responses to the commit's reads, if etcd did not apply the commit.
     pub responses: Vec<TxnOpResponse>,
     /// The revision of the store.
     pub revision: i64,
@@ -63,7 +63,7 @@ pub struct CommitError {
 /// The way to recover from a failed request.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Recovery {
-    /// Retry shortly. The commit may already have been applied.
+    /// Retry shortly. etcd may already have applied the commit.
     RetryLater,
     /// Retry the commit alone. Another commit in the batch may have caused the refusal.
     RetryAlone,
@@ -210,8 +210,8 @@ impl CommitError {
 
 /// Converts these writes to etcd operations.
 ///
-/// etcd refuses a transaction that writes a key and also deletes a range that contains it. Such a range is deleted in parts, between the
-/// written keys.
+/// etcd refuses a transaction that writes a key and also deletes a range that contains it. The operations therefore delete such a range in
+/// parts, between the written keys.
 fn operations(prefix: &str, writes: &[Write]) -> Vec<TxnOp> {
     let full = |key: &str| format!("{prefix}{key}");
     let mut operations = Vec::with_capacity(writes.len());
@@ -249,7 +249,7 @@ fn split_into_parts(operations: Vec<TxnOp>, outer_ops: usize) -> (Vec<TxnOp>, us
     (parts, part)
 }
 
-/// Hashes a key. A collision is harmless: it only keeps two commits in separate requests.
+/// Hashes a key. A collision is harmless, because it only keeps two commits in separate requests.
 fn hash_key(text: &str) -> u64 {
     let mut hasher = DefaultHasher::new();
     text.hash(&mut hasher);

@@ -63,15 +63,16 @@ fn kind_of(code: i32, message: &str) -> FaultKind {
     match code {
         // Code 0 means success. etcd never sends it as an error.
         0 => FaultKind::ResourceGeneric,
-        // Canceled, unknown, deadline exceeded, aborted, internal, unavailable, unauthenticated: these do not imply an invalid request. An
-        // operator can resolve each of etcd's quota errors (resource exhausted).
+        // These codes do not imply an invalid request: canceled, unknown, deadline exceeded, aborted, internal, unavailable,
+        // unauthenticated. An operator can resolve each of etcd's quota errors (resource exhausted).
         1 | 2 | 4 | 10 | 13 | 14 | 16 | RESOURCE_EXHAUSTED => FaultKind::ConfigstoreUnavailable,
         PERMISSION_DENIED => FaultKind::ResourcePermission,
         // etcd responds with "user name is empty" to a client that has not logged in.
         3 if message.contains("user name") => FaultKind::ConfigstoreUnavailable,
-        // Unimplemented: the server does not support etcd's v3 API.
+        // The code "unimplemented" means that the server does not support etcd's v3 API.
         12 => FaultKind::UnsupportedResourceOperation,
-        // Invalid argument, not found, already exists, failed precondition, out of range, data loss: the request itself is at fault.
+        // The request itself causes the other codes: invalid argument, not found, already exists, failed precondition, out of range, data
+        // loss.
         _ => FaultKind::ResourceGeneric,
     }
 }

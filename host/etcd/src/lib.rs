@@ -1,6 +1,6 @@
 //! The config store on etcd.
 //! A transaction reads its keys at one revision, plans its writes, and commits them in one etcd transaction. The commit succeeds only if
-//! the data that the plan depends on is unchanged (see etcd's "API guarantees": transactions are atomic and serializable). Parent keys,
+//! the data that the plan depends on is unchanged. etcd's transactions are atomic and serializable (see its "API guarantees"). Parent keys,
 //! cascading deletions and uid checks therefore behave as in the embedded store, and partial changes are never visible. Concurrent reads
 //! share one request, and so do concurrent writes.
 
@@ -34,7 +34,7 @@ use crate::batcher::{Batchable, Batcher};
 
 /// The maximum number of attempts for a transaction that conflicts with other writers.
 const MAX_CONFLICTS: u32 = 16;
-/// The initial backoff before a request is retried.
+/// The initial backoff before the store retries a request.
 const INITIAL_BACKOFF: Duration = Duration::from_millis(50);
 /// The maximum backoff.
 const MAX_BACKOFF: Duration = Duration::from_secs(1);
@@ -175,7 +175,8 @@ impl EtcdConfigStore {
         outcome.ok_or(error)
     }
 
-    /// Commits if the conditions and fences hold. Returns `false` if a condition does not hold.
+    /// Commits if the conditions and fences hold. A fence is a key that names the host that may write. Returns `false` if a condition does
+    /// not hold.
     async fn commit_if(
         &self,
         writes: &[Write],
@@ -237,7 +238,7 @@ impl ConfigStore for EtcdConfigStore {
         let mut snapshot = self.read_batched(&reads).await?;
         let mut conflicts = 0;
         let mut retry = Retry::new(self.timeout);
-        // An earlier attempt may have been applied although its response was lost.
+        // etcd may have applied an earlier attempt although its response was lost.
         let mut may_be_written = false;
         loop {
             let plan = transaction.plan(&snapshot.stored)?;

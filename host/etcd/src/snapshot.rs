@@ -11,7 +11,7 @@ use etcd_client::{
 use crate::commit::CommitOutcome;
 use crate::{StoredValues, text};
 
-/// The values of the keys that were read, at one revision.
+/// The values of the keys that a transaction read, at one revision.
 pub struct Snapshot {
     /// Values by key, without the prefix.
     pub stored: StoredValues,
@@ -97,7 +97,7 @@ impl Snapshot {
     /// Returns the conditions that must still hold for these writes to be valid.
     ///
     /// For a layer (a key prefix), the writes depend only on whether the layer is empty. If the layer has a key that the writes do not
-    /// delete, the condition is that this key still exists. Otherwise, the condition is that no key has been added.
+    /// delete, the condition is that this key still exists. Otherwise, the condition is that the layer has no new key.
     pub fn conditions(&self, prefix: &str, writes: &[Write]) -> Vec<Compare> {
         self.reads
             .iter()

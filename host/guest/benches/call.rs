@@ -1,6 +1,6 @@
 //! Measures the cost of a fresh instance and a call.
 //!
-//! `cargo bench -p configurator-guest --bench call [-- MODULE.wasm HANDLER OBJECT.json]`; without arguments it measures
+//! Run `cargo bench -p configurator-guest --bench call [-- MODULE.wasm HANDLER OBJECT.json]`. Without arguments, it measures
 //! a handler that does nothing.
 #![allow(
     clippy::unwrap_used,

@@ -6,7 +6,8 @@ use std::sync::Arc;
 
 use crate::digest::Digest;
 
-/// The bytes of a component, with their digest. The digest is computed once and always matches the bytes. Clones share the bytes.
+/// The bytes of a component, with their digest. The constructor computes the digest once, so it always matches the bytes. Clones share the
+/// bytes.
 #[derive(Clone, PartialEq, Eq)]
 pub struct ModuleBytes {
     digest: Digest,

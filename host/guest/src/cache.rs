@@ -1,9 +1,9 @@
 //! Precompiled modules in a folder.
 //!
 //! A precompiled module is machine code that the host runs unchecked, so trust is based on ownership. The folder and each file must belong
-//! to the host's user, and must not be writable by other users. All checks use open descriptors, and files are opened through the folder's
-//! descriptor, so nothing can be swapped after a check. A checksum detects damaged files, and each file records the digest of its module.
-//! The host never runs a file that fails a check, and compiles the module again instead.
+//! to the host's user, and must not be writable by other users. All checks use open descriptors, and the host opens files through the
+//! folder's descriptor, so an attacker cannot swap a file after a check. A checksum detects damaged files, and each file records the digest
+//! of its module. The host never runs a file that fails a check, and compiles the module again instead.
 
 use std::fs::File;
 use std::hash::{Hash, Hasher};
@@ -38,13 +38,13 @@ const EXTENSION: &str = ".cwasm";
 const PART_SIZE: usize = 1 << 20;
 /// The size of one read within a part, in bytes.
 const READ_SIZE: usize = 1 << 16;
-/// The maximum number of parts that are checksummed without an extra thread.
+/// The maximum number of parts that the host checksums without an extra thread.
 const MAX_SINGLE_THREAD_PARTS: u64 = 4;
 
-/// The folder cannot be used.
+/// The reason why the host cannot use the cache folder.
 #[derive(Debug, thiserror::Error)]
 pub enum CacheError {
-    /// The folder cannot be created or opened.
+    /// The host cannot create or open the folder.
     #[error("the module cache {} cannot be used: {reason}", path.display())]
     Unusable {
         /// The folder.
@@ -87,7 +87,7 @@ pub enum TrustViolation {
     NotRegularFile,
 }
 
-/// The reason why a cache entry was rejected.
+/// The reason why the host rejected a cache entry.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum EntryError {
     #[error(transparent)]
@@ -156,7 +156,7 @@ impl ModuleCache {
         }
     }
 
-    /// Stores a precompiled module. A failure only costs time, so it is logged as a warning.
+    /// Stores a precompiled module. Logs a failure as a warning, because it only costs time.
     pub(crate) fn put(&self, source: &Digest, component: &Component) {
         let name = self.name(source);
         let stored = component
@@ -463,11 +463,11 @@ fn checksum(parts: impl IntoIterator<Item = u128>) -> [u8; 16] {
     reason = "machine code cannot be validated; this module checks its origin instead"
 )]
 fn deserialize(engine: &Engine, file: &File) -> Result<Component, EntryError> {
-    // Use the descriptor instead of the name, so that the mapped file is the one that was checked.
+    // Use the descriptor instead of the name, so that the mapped file is the one that passed the checks.
     let path = format!("/proc/self/fd/{}", file.as_raw_fd());
     // SAFETY: this module's `write` created the file. The file and its folder belong to this process's user, who could also modify the
     // process itself, and no other user can write to them. The checksum matches, and the name contains the engine's compatibility hash.
-    // Files are never written in place, so the mapping does not change.
+    // The host never writes files in place, so the mapping does not change.
     unsafe { Component::deserialize_file(engine, path) }
         .map_err(|error| EntryError::Refused(format!("{error:#}")))
 }
@@ -516,7 +516,7 @@ mod tests {
         cache.evict_for(6).unwrap();
         assert_eq!(cache.files().unwrap()[0].name, format!("new{EXTENSION}"));
         assert_eq!(file_count(), 1);
-        // A file that exceeds the limit on its own is kept as the only file. Otherwise it would be compiled every time.
+        // If one file alone exceeds the limit, the cache keeps only that file. Otherwise the host would compile its module every time.
         cache.evict_for(100).unwrap();
         assert_eq!(file_count(), 0);
     }

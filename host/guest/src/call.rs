@@ -1,8 +1,10 @@
 //! Runs one call of a guest under its limits. The call uses a fresh instance, or an instance that has served calls before.
 //!
 //! A call starts with as much memory as earlier calls of its module have used, and takes more from the process's budget as it grows. If the
-//! budget is exhausted, the call is aborted. It releases all its memory, waits for as much memory as its limit allows, and runs again. A
-//! call therefore holds no memory while it waits, and a call is repeated for lack of memory at most once.
+//! budget is exhausted, the runtime aborts the call. The call releases all its memory, waits for as much memory as its limit allows, and
+//! runs again. A call therefore holds no memory while it waits. The runtime repeats a call for lack of memory at most once.
+//!
+//! A *tick* is the interval at which the runtime interrupts running calls.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -125,7 +127,7 @@ impl Caller {
         Ok(wait)
     }
 
-    /// Attempts to call a handler. The future never waits for an external event: see [`drive`](crate::drive).
+    /// Attempts to call a handler. The future never waits for an external event. See [`drive`](crate::drive).
     ///
     /// # Errors
     /// Returns the kind of instance that the next attempt needs, if this attempt failed because of the host.

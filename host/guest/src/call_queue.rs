@@ -1,10 +1,11 @@
-//! The order in which calls run.
+//! The order in which calls run. A *turn* is the permission to run one call. A *tick* is the interval at which the runtime interrupts
+//! running calls. The *owner* of a call is its Configurator.
 //!
 //! A call starts with a short turn and keeps it until it has used a tick of CPU time. Then it releases that turn and continues with a
-//! *long* turn. If no long turn is free, the call is aborted, releases its memory, waits for a long turn, and runs again. That is safe
-//! because a handler is a pure function. Long calls therefore wait for each other, and short calls never wait for them. If the last call
-//! for the same objects was long, the next one waits for a long turn before it starts. A low-priority call already counts as long
-//! after a tenth of a tick.
+//! *long* turn. If no long turn is free, the runtime aborts the call. The call then releases its memory, waits for a long turn, and runs
+//! again. That is safe because a handler is a pure function. Long calls therefore wait for each other, and short calls never wait for them.
+//! If the last call for the same objects was long, the next one waits for a long turn before it starts. A low-priority call already counts
+//! as long after a tenth of a tick.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -111,7 +112,7 @@ impl QueuedCall<'_> {
         self.long.is_some()
     }
 
-    /// Releases the short turn, if the call has one. A long turn is kept.
+    /// Releases the short turn, if the call has one. The call keeps a long turn.
     pub fn release_short_turn(&mut self) {
         self.short = None;
     }

@@ -55,7 +55,7 @@ pub enum CodeTooLarge {
     },
 }
 
-/// Checks the code of a component, in time that is linear in its size. Malformed input is left to the compiler, which rejects it before it
+/// Checks the code of a component, in time that is linear in its size. Leaves malformed input to the compiler, which rejects it before it
 /// compiles any function.
 pub(crate) fn check(bytes: &[u8], limits: &CodeLimits) -> Result<(), CodeTooLarge> {
     let mut code_size: u64 = 0;

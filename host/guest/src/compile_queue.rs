@@ -1,4 +1,6 @@
 //! The queue of modules that wait for compilation.
+//!
+//! A *turn* is the permission to compile one module.
 
 use std::collections::{HashSet, VecDeque};
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
@@ -9,7 +11,7 @@ use configurator_background::owners::{Owner, Owners};
 use crate::digest::Digest;
 
 /// A queue that limits concurrent compilations. It grants turns in the [order of their owners](Owners), so an owner with many modules does
-/// not keep others waiting. The same module is never compiled twice concurrently.
+/// not keep others waiting. Two threads never compile the same module concurrently.
 pub(crate) struct CompileQueue {
     state: Mutex<State>,
     changed: Condvar,

@@ -1,7 +1,7 @@
 //! Compiles modules, either in this process or in one child process per module. The operating system enforces a child's limits.
 //!
 //! The size of a function does not predict the cost of compiling it: 2 KiB of nested loops take longer than all of CPython. No limit on the
-//! content of a module bounds that cost. A process can be killed, but a thread cannot.
+//! content of a module bounds that cost. The operating system can kill a process, but it cannot kill a single thread.
 
 use std::ffi::OsString;
 use std::io::{Read, Write};
@@ -21,7 +21,7 @@ use crate::options::GuestOptions;
 const THREADS: &str = "2";
 /// The niceness of a compiler process. 19 is the lowest priority.
 const NICENESS: i32 = 10;
-/// The maximum size of the error output that is read from a compiler process, in bytes.
+/// The maximum size of the error output that the host reads from a compiler process, in bytes.
 const MAX_MESSAGE: u64 = 4 << 10;
 /// The maximum ratio of machine code size to module size. The host reads no more code than that. For the functions of CPython, the ratio is
 /// 7.
@@ -62,7 +62,7 @@ pub struct CompilerLimits {
     pub time: Duration,
 }
 
-/// The reason why a module was not compiled.
+/// The reason why a compilation failed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum CompileError {
     /// The compiler rejects the module.

@@ -1,4 +1,6 @@
 //! Polls calls on the appropriate thread.
+//!
+//! A *tick* is the interval at which the runtime interrupts running calls.
 
 use std::cell::Cell;
 use std::future::poll_fn;

@@ -10,8 +10,8 @@ use wasmtime::CacheStore;
 /// The maximum size of the cache, in bytes. The JavaScript and Python runtimes need 5 and 35 MB.
 const MAX_BYTES: usize = 256 << 20;
 
-/// An in-memory cache of compiled functions, intended for developing modules. When a module is rebuilt, only its changed functions are
-/// compiled. Languages with a runtime benefit most, because the runtime never changes. Clones share the cache.
+/// An in-memory cache of compiled functions, intended for developing modules. When you rebuild a module, the runtime compiles only its
+/// changed functions. Languages with a runtime benefit most, because the runtime never changes. Clones share the cache.
 #[derive(Debug, Clone, Default)]
 pub struct CompiledFunctions {
     store: Arc<Store>,
@@ -23,7 +23,7 @@ struct Store(RwLock<Functions>);
 
 #[derive(Default)]
 struct Functions {
-    /// The machine code, keyed by a hash of all compilation inputs, so that functions are never confused.
+    /// The machine code, keyed by a hash of all compilation inputs, so that different functions never share a key.
     compiled: HashMap<Vec<u8>, Vec<u8>>,
     bytes: usize,
 }

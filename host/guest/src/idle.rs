@@ -1,4 +1,6 @@
 //! Instances that have served a call and may serve another.
+//!
+//! The *owner* of a call is its Configurator.
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
@@ -17,7 +19,7 @@ pub(crate) struct Instance {
     pub(crate) calls: u32,
 }
 
-/// A bounded pool of instances that wait for their next call. The instance that has been idle the longest is evicted first.
+/// A bounded pool of instances that wait for their next call. The pool first evicts the instance that has been idle the longest.
 pub(crate) struct IdleInstances {
     capacity: usize,
     idle: Mutex<VecDeque<IdleEntry>>,

@@ -23,7 +23,7 @@ use crate::wasi;
 /// The world that a module must implement, as error messages name it.
 const WORLD: &str = "configurator:handler/configurator@0.1.0";
 
-/// The reason why a file cannot be loaded as a module. Each message starts with the name that the caller gave the file.
+/// The reason why the host cannot load a file as a module. Each message starts with the name that the caller gave the file.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum LoadError {
     /// The bytes are not WebAssembly.
@@ -192,8 +192,8 @@ impl Loader {
         }
     }
 
-    /// Loads a module, or returns it if it is already loaded. Blocks until its owner has a turn to compile, and while the module is
-    /// compiled.
+    /// Loads a module, or returns it if it is already loaded. Blocks while it waits for a turn in the compile queue, and during the
+    /// compilation.
     pub(crate) fn load(
         &self,
         caller: &Caller,

@@ -74,7 +74,7 @@ pub(crate) struct CallLog {
     lines: u32,
     bytes: usize,
     dropped: u64,
-    /// A buffer that ends with the tail. It grows to twice the tail's length before it is trimmed, so that each line moves few bytes.
+    /// A buffer that ends with the tail. It grows to twice the tail's length before the log trims it, so that each line moves few bytes.
     tail: Vec<u8>,
 }
 
@@ -119,7 +119,7 @@ impl CallLog {
         self.lines
     }
 
-    /// Returns the number of lines that were dropped because of the limits.
+    /// Returns the number of lines that the log dropped because of the limits.
     pub(crate) const fn dropped(&self) -> u64 {
         self.dropped
     }
@@ -146,7 +146,7 @@ impl CallLog {
     }
 }
 
-/// Returns sinks for successive attempts at one call. A line that several attempts log is delivered once.
+/// Returns sinks for successive attempts at one call. If several attempts log the same line, the sinks deliver it once.
 pub(crate) fn deduplicated(sink: LogSink) -> impl Fn() -> LogSink {
     let delivered = Arc::new(AtomicUsize::new(0));
     move || {
@@ -162,7 +162,7 @@ pub(crate) fn deduplicated(sink: LogSink) -> impl Fn() -> LogSink {
 }
 
 impl LogLine {
-    /// Truncates the line to `limit` bytes and returns its length. Fields that do not fit are dropped.
+    /// Truncates the line to `limit` bytes and returns its length. Drops fields that do not fit.
     fn truncate(&mut self, limit: usize) -> usize {
         if self.message.len() > limit {
             let end = self.message.floor_char_boundary(limit.saturating_sub(3));

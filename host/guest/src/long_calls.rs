@@ -1,4 +1,7 @@
 //! Remembers which calls are expected to be long, and runs them on threads of low priority.
+//!
+//! A call is *long* if it uses more than a tick of CPU time. A *tick* is the interval at which the runtime interrupts running calls. A
+//! *long turn* is the permission to run one long call.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -25,7 +28,7 @@ const STARVATION_WINDOW: Duration = Duration::from_millis(100);
 const BUSY_PERIODS: [Duration; 2] = [Duration::from_millis(500), Duration::from_secs(10)];
 /// The window for repeated starvation. A starvation counts as repeated if it follows the previous one within this time.
 const REPEAT_WINDOW: Duration = Duration::from_secs(20);
-/// The maximum number of call kinds that are remembered as long.
+/// The maximum number of call kinds that the tracker remembers as long.
 const MAX_KINDS: usize = 4096;
 
 /// Long turns, and the kinds of call that need them.
@@ -42,7 +45,7 @@ struct History {
     recorded: u64,
 }
 
-/// The calls of one owner for the same objects. They are expected to take the same time.
+/// The calls of one owner for the same objects. The tracker expects them to take the same time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct CallKind {
     owner: u128,
@@ -82,7 +85,7 @@ impl LongCalls {
         Some(self.history().kinds.get(&kind)?.0)
     }
 
-    /// Records the CPU time of a long call. If `long_time` is `None`, the call was short, so its kind is forgotten.
+    /// Records the CPU time of a long call. If `long_time` is `None`, the call was short, so the tracker forgets its kind.
     pub fn record(&self, kind: CallKind, long_time: Option<Duration>) {
         let mut known = self.history();
         let Some(time) = long_time else {

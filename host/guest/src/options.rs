@@ -19,8 +19,8 @@ pub struct GuestOptions {
     /// The maximum number of concurrent long calls, in addition to `parallel_calls`. A long call uses more CPU time than one
     /// [`tick`](Self::tick). Default: the number of processors minus one, but at least one.
     pub parallel_long_calls: u32,
-    /// The maximum number of instances that are kept for reuse, across all modules. Applies only if `limits.instance_calls` is more than 1.
-    /// Each idle instance keeps its memory. Default: two per core.
+    /// The maximum number of instances that the runtime keeps for reuse, across all modules. Applies only if `limits.instance_calls` is
+    /// more than 1. Each idle instance keeps its memory. Default: two per core.
     pub idle_instances: u32,
     /// The total memory for guests in this process, in bytes. It covers the linear memories and tables of running calls and idle instances.
     /// A call that does not fit waits. This is also the upper bound for `limits.memory`. Default: a quarter of the memory available to the
@@ -36,10 +36,10 @@ pub struct GuestOptions {
     pub parallel_compilations: u32,
     /// The stack size of a guest, in bytes. Default: 512 KiB.
     pub stack: usize,
-    /// The interval at which the deadlines of running calls are checked. A call can overrun its deadline by this much. A call that has used
-    /// more CPU time than one tick leaves its caller's thread at the next check. Default: 10 ms.
+    /// The interval at which the runtime checks the deadlines of running calls. A call can overrun its deadline by this much. A call that
+    /// has used more CPU time than one tick leaves its caller's thread at the next check. Default: 10 ms.
     pub tick: Duration,
-    /// The limits for the call of `describe` when a module is loaded. Default: 5 s, 256 MiB, 1 MiB of output.
+    /// The limits for the call of `describe` when the runtime loads a module. Default: 5 s, 256 MiB, 1 MiB of output.
     pub describe: CallLimits,
     /// The limits for a guest's log.
     pub log: LogLimits,
@@ -48,7 +48,7 @@ pub struct GuestOptions {
     /// The size limit of the cache folder, in bytes. Default: 1 GiB.
     pub module_cache_size: u64,
     /// A cache of compiled functions. The cache lives in this process, so setting it makes every module compile in this process. Default:
-    /// none, so every function of an uncached module is compiled.
+    /// none, so the runtime compiles every function of an uncached module.
     pub functions: Option<CompiledFunctions>,
 }
 
@@ -81,14 +81,14 @@ impl Default for GuestOptions {
     }
 }
 
-/// The limits for the log of one call. Excess lines are dropped and counted.
+/// The limits for the log of one call. The runtime drops and counts excess lines.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct LogLimits {
     /// The maximum number of delivered lines. Default: 1,000.
     pub lines: u32,
     /// The maximum number of delivered bytes, counting messages and the names and values of fields. Default: 64 KiB.
     pub bytes: usize,
-    /// The maximum length of one line, in bytes. Longer lines are truncated. Default: 4 KiB.
+    /// The maximum length of one line, in bytes. The runtime truncates longer lines. Default: 4 KiB.
     pub line_bytes: usize,
     /// The number of trailing bytes of log, stdout and stderr that a fault's message includes. Default: 8 KiB.
     pub tail: usize,

@@ -1,4 +1,4 @@
-//! The owners of calls.
+//! The owners of calls. The *owner* of a call is its Configurator.
 
 use configurator_background::owners::Owner;
 use configurator_core::handler::CallLimits;

@@ -25,9 +25,9 @@ pub struct CallCost {
     pub queue_time: Duration,
     /// The peak linear memory of the guest, in bytes.
     pub memory_peak: u64,
-    /// The number of log lines that were delivered.
+    /// The number of log lines that the runtime delivered.
     pub log_lines: u32,
-    /// The number of log lines that were dropped because of [`LogLimits`](crate::options::LogLimits).
+    /// The number of log lines that the runtime dropped because of [`LogLimits`](crate::options::LogLimits).
     pub log_dropped: u64,
 }
 

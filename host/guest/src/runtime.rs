@@ -1,4 +1,7 @@
 //! The entry point of this crate.
+//!
+//! A *turn* is the permission to run one call. A *tick* is the interval at which the runtime interrupts running calls. The *owner* of a
+//! call is its Configurator.
 
 use std::sync::Arc;
 use std::thread::Builder;
@@ -45,7 +48,7 @@ struct Inner {
     queue: CallQueue,
 }
 
-/// The runtime could not be started.
+/// The reason why the runtime could not start.
 #[derive(Debug, thiserror::Error)]
 pub enum GuestError {
     /// An option has an invalid value.
@@ -64,10 +67,10 @@ pub enum GuestError {
         /// The error message from wasmtime.
         message: String,
     },
-    /// The folder for precompiled modules cannot be used.
+    /// The runtime cannot use the folder for precompiled modules.
     #[error(transparent)]
     Cache(#[from] CacheError),
-    /// The thread that enforces deadlines could not be started.
+    /// The thread that enforces deadlines could not start.
     #[error("cannot start the thread that enforces deadlines")]
     Thread(#[source] std::io::Error),
 }
@@ -119,7 +122,7 @@ impl GuestRuntime {
         })
     }
 
-    /// Loads a module: compiles it or takes it from the cache, checks its exports and imports, and calls `describe`. If the module is
+    /// Loads a module. Compiles it or takes it from the cache, checks its exports and imports, and calls `describe`. If the module is
     /// already loaded, returns that module. `name` appears in messages.
     ///
     /// Runs on its own thread, because large modules take seconds to compile.
@@ -211,7 +214,7 @@ impl GuestRuntime {
         self.inner.caller.idle.len()
     }
 
-    /// Drops the instances that are kept for reuse, as a restart of the process would.
+    /// Drops the instances that the runtime keeps for reuse, as a restart of the process would.
     pub fn drop_idle_instances(&self) {
         while self.inner.caller.idle.evict() {}
     }
@@ -228,13 +231,13 @@ impl GuestRuntime {
     /// its turn. Owners alternate, and the calls of one owner run in order, except that low-priority calls come last. If no memory is free,
     /// the call waits for memory without holding a turn, in the order of [`MemoryBudget`].
     ///
-    /// Calls that use more than a tick run alongside the short ones, up to the limit in the options. A call beyond that limit is aborted
-    /// after a tick, releases its memory and its turn, waits for a long turn, and runs again. Long turns alternate between owners. A call
-    /// waits for a long turn before it starts if the last call for its objects was long, or if its input has 1 MiB or more. For this
-    /// purpose, a low-priority call counts as long after a tenth of a tick.
+    /// Calls that use more than a tick run alongside the short ones, up to the limit in the options. The runtime aborts a call beyond that
+    /// limit after a tick. The call releases its memory and its turn, waits for a long turn, and runs again. Long turns alternate between
+    /// owners. A call waits for a long turn before it starts if the last call for its objects was long, or if its input has 1 MiB or more.
+    /// For this purpose, a low-priority call counts as long after a tenth of a tick.
     ///
-    /// A call that exhausts the free memory while it runs is also aborted. It waits for all the memory that its limit allows, and runs
-    /// again. Each log line of a repeated call is delivered only once.
+    /// The runtime also aborts a running call that exhausts the free memory. The call waits for all the memory that its limit allows, and
+    /// runs again. The runtime delivers each log line of a repeated call only once.
     pub async fn call(
         &self,
         module: &Arc<Module>,
@@ -349,8 +352,8 @@ impl Inner {
     }
 }
 
-/// Runs an attempt to its end: on this thread while it has a short turn, then with a long turn. Returns `None` if no long turn is free. The
-/// attempt is then aborted.
+/// Runs an attempt to its end: on this thread while it has a short turn, then with a long turn. Aborts the attempt and returns `None` if no
+/// long turn is free.
 async fn run<T: Send + 'static>(
     attempt: Fiber<'static, T>,
     queued: &mut QueuedCall<'_>,

@@ -15,7 +15,7 @@ const MAX_FRAMES: usize = 8;
 /// An allowance for the host-side overhead of values. For example, a list of empty strings is larger on the host than in the guest.
 const OVERHEAD: u64 = 1 << 20;
 
-/// Returns the maximum host memory for one transfer from the guest, in bytes. This bound applies before the exact size is counted.
+/// Returns the maximum host memory for one transfer from the guest, in bytes. This bound applies before the host counts the exact size.
 ///
 /// wasmtime checks the bound before copying, so an output that exceeds it uses no host memory.
 pub(crate) fn transfer_limit(limits: &CallLimits) -> usize {
@@ -56,7 +56,7 @@ pub(crate) fn classify(
             message: causes(error),
         };
     }
-    // If the error has no guest frames, the failure happened after the guest returned, while its output was read.
+    // If the error has no guest frames, the failure happened after the guest returned, while the host read its output.
     if backtrace.is_none() && !error.is::<Trap>() {
         let cause = error.root_cause().to_string();
         return if cause.contains("too much data is being copied") {

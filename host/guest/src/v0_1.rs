@@ -56,7 +56,7 @@ pub(crate) struct PreparedModule {
     handle: Export<(String, wit::HandlerInput), (Result<wit::HandlerOutput, wit::HandlerError>,)>,
 }
 
-/// A function of a component, whose type was checked.
+/// A type-checked function of a component.
 ///
 /// The bindings would check the types of all exports for every instance, which costs as much as calling a small handler.
 struct Export<Params, Return> {
@@ -64,7 +64,7 @@ struct Export<Params, Return> {
     types: PhantomData<fn(Params) -> Return>,
 }
 
-/// An instance that can be called.
+/// An instance that is ready for calls.
 pub(crate) struct LiveInstance {
     handle:
         TypedFunc<(String, wit::HandlerInput), (Result<wit::HandlerOutput, wit::HandlerError>,)>,
@@ -72,7 +72,7 @@ pub(crate) struct LiveInstance {
 
 /// The reason why [`LiveInstance::handle`] produced no output.
 pub(crate) enum HandleError {
-    /// The guest trapped, or its return value could not be read.
+    /// The guest trapped, or the host could not read its return value.
     Wasm(wasmtime::Error),
     /// Any other failure.
     Fault(CallFault),

@@ -88,7 +88,7 @@ fn populated_cache() -> (TempDir, PathBuf, Vec<u8>) {
     (folder, entry, bytes)
 }
 
-/// Checks that a corrupted entry is rejected, and replaced with a valid one by compiling the module again.
+/// Checks that the runtime rejects a damaged entry, compiles the module again, and stores a valid entry.
 #[track_caller]
 fn check_replaced(folder: &TempDir, entry: &Path, bytes: &[u8], corrupt: impl FnOnce()) {
     let good = fs::read(entry).unwrap();

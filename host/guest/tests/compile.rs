@@ -137,7 +137,7 @@ async fn concurrent_loads_of_a_module_compile_it_once() {
         tokio::task::yield_now().await;
     }
     std::fs::write(script.path("gate"), "").unwrap();
-    // Keep the modules alive, because a dropped module would be compiled again.
+    // Keep the modules alive, because the runtime would compile a dropped module again.
     let mut modules = Vec::new();
     for load in loads {
         modules.push(load.await.unwrap());

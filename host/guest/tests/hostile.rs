@@ -1,4 +1,6 @@
-//! Hostile modules. The runtime stops each one and reports why, and nothing else is affected.
+//! Hostile modules. The runtime stops each one and reports why. The modules affect nothing else.
+//!
+//! A *tick* is the interval at which the runtime interrupts running calls.
 
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
@@ -209,7 +211,7 @@ fn pointers_out_of_bounds_are_a_trap() {
     assert!(message.contains("bounds"), "{message}");
 }
 
-fn nested(levels: usize) -> String {
+fn opening_brackets(levels: usize) -> String {
     "[".repeat(levels)
 }
 
@@ -228,13 +230,13 @@ fn documents_are_checked() {
         ]],
     );
     check_returned(
-        write(&nested(101)),
+        write(&opening_brackets(101)),
         expect![[
             r#"the output is invalid: request "write": resource-body is nested more than 100 levels deep (at byte 100)"#
         ]],
     );
     check_returned(
-        write(&nested(1_000_000)),
+        write(&opening_brackets(1_000_000)),
         expect![[
             r#"the output is invalid: request "write": resource-body is nested more than 100 levels deep (at byte 100)"#
         ]],
@@ -327,7 +329,7 @@ async fn short_calls_run_even_if_endless_loops_outnumber_the_turns() {
             call_future.await
         })
     });
-    // All calls have started, and all but one were aborted at their first tick.
+    // All calls have started, and the runtime aborted all but one at their first tick.
     while runtime.waiting_long_calls() < LOOPS - 1 {
         tokio::task::yield_now().await;
     }
@@ -348,7 +350,7 @@ async fn short_calls_run_even_if_endless_loops_outnumber_the_turns() {
 #[tokio::test]
 async fn a_call_that_is_preempted_for_several_ticks_stays_short() {
     let runtime = runtime();
-    // The guest logs, passes points at which ticks are checked, and logs again.
+    // The guest logs, passes points at which it checks for a tick, and logs again.
     let spin = "(local.set $i (i32.const 10)) (loop $more (br_if $more (local.tee $i (i32.sub (local.get $i) (i32.const 1)))))";
     let guest = Guest::new().body(&format!("{LOG} {spin} {LOG}"));
     let guest = runtime.load_blocking(guest.build(), "short").unwrap();

@@ -1,4 +1,4 @@
-//! Files that cannot be loaded as a module, each with its error message.
+//! Files that the runtime cannot load as a module, each with its error message.
 
 use std::sync::LazyLock;
 use std::time::Duration;

@@ -1,4 +1,6 @@
 //! Calls share one memory budget. A call that does not fit waits, and holds no memory meanwhile.
+//!
+//! A *tick* is the interval at which the runtime interrupts running calls.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -56,7 +58,7 @@ async fn wait_until(condition: impl Fn() -> bool) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn calls_that_allocate_never_hold_more_than_the_budget() {
     const CALLS: usize = 24;
-    // Use a long tick. A call that outlasts a tick may be aborted and repeated, and `held` would still count it while it waits.
+    // Use a long tick. The runtime may abort and repeat a call that outlasts a tick, and `held` would still count the call while it waits.
     let runtime = GuestRuntime::new(GuestOptions {
         memory: 10 * MIB,
         parallel_calls: u32::try_from(CALLS).unwrap(),

@@ -1,4 +1,4 @@
-//! Every field of an output is converted from the types of the guest.
+//! Tests that the runtime converts every field of an output from the types of the guest.
 
 use expect_test::expect_file;
 use serde_json::Value;

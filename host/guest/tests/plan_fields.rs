@@ -20,7 +20,7 @@ fn every_plan_field_round_trips_through_the_guest() {
         requests: output.requests,
         desired: output.desired,
     };
-    // Returns the plan and the arguments that it was given.
+    // The guest returns the plan and the arguments that it received.
     let echo = Guest::new().body(
         "(memory.copy (i32.add (local.get $result) (i32.const REQUESTS_OUT))
            (i32.add (local.get $input) (i32.const REQUESTS_IN)) (i32.const REQUESTS_SIZE))

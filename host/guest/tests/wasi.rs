@@ -71,7 +71,7 @@ fn clocks(body: &str) -> Guest {
 #[test]
 fn the_clock_starts_at_the_input_time_and_advances_only_during_sleep() {
     let show = "(call $wall (i32.const 96)) (call $hex (i64.load (i32.const 96))) (call $hex (i64.load32_u (i32.const 104)))";
-    // Sleeps a day, which takes no time.
+    // The guest sleeps for a day, which takes no time.
     let sleep = "(call $block (call $after (i64.const 86400000000000)))";
     let guest = clocks(&format!("{show} {show} {sleep} {show}"));
     let mut input = HandlerInput::clone(&input("{}"));

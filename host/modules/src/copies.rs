@@ -16,20 +16,20 @@ use super::file_threads::FileThreads;
 
 /// The default size limit for cached modules: 1 GiB.
 pub const DEFAULT_COPIES_SIZE: u64 = 1 << 30;
-/// The maximum number of records. The cache keeps one record for each name that a module was fetched by.
+/// The maximum number of records. The cache keeps one record for each name by which the host fetched a module.
 const MAX_RECORDS: usize = 1_000;
 /// The suffix of module files.
 const MODULE_SUFFIX: &str = ".wasm";
 /// The suffix of record files.
 const RECORD_SUFFIX: &str = ".json";
-/// The prefix of temporary files that are still being written.
+/// The prefix of temporary files that a host is still writing.
 const TEMPORARY_PREFIX: &str = ".";
 /// The age after which a temporary file counts as abandoned.
 const MAX_TEMPORARY_AGE: Duration = Duration::from_secs(3600);
 
 /// A folder that caches modules by digest, and records what each name last resolved to.
 ///
-/// The cache verifies a module's digest on every read. Records are trusted, so the folder must belong to the current user and must not be
+/// The cache verifies a module's digest on every read. It trusts records, so the folder must belong to the current user and must not be
 /// writable by others. When the cache exceeds its size limit, it evicts the least recently used modules first.
 #[derive(Debug)]
 pub struct ModuleCopies {
@@ -101,7 +101,7 @@ impl ModuleCopies {
         Some(bytes)
     }
 
-    /// Stores a module. A failure is only logged, because it does not affect running modules.
+    /// Stores a module. Only logs a failure, because the failure does not affect running modules.
     pub fn put(&self, bytes: &ModuleBytes) {
         let digest = bytes.digest().to_string();
         let Some(path) = self.path(&digest, MODULE_SUFFIX) else {
@@ -146,7 +146,7 @@ impl ModuleCopies {
         self.path(&Digest::of(name.as_bytes()).to_string(), RECORD_SUFFIX)
     }
 
-    /// Returns the file path for a digest. Only well-formed digests are accepted, so the path cannot leave the folder.
+    /// Returns the file path for a digest. Accepts only well-formed digests, so the path cannot leave the folder.
     fn path(&self, digest: &str, suffix: &str) -> Option<PathBuf> {
         let hex = digest.strip_prefix("sha256:")?;
         let is_hex = hex.len() == 64 && hex.bytes().all(|byte| byte.is_ascii_hexdigit());
@@ -155,7 +155,7 @@ impl ModuleCopies {
 
     /// Writes a temporary file and renames it, so that readers never see a partial file.
     fn write(&self, path: &Path, bytes: &[u8]) -> io::Result<()> {
-        // Use a random name: hosts that share the folder may be containers with the same process ID.
+        // Use a random name, because hosts that share the folder may be containers with the same process ID.
         let number = getrandom::u64().map_err(io::Error::other)?;
         let temporary = self.folder.join(format!("{TEMPORARY_PREFIX}{number:016x}"));
         let written = fs::write(&temporary, bytes).and_then(|()| fs::rename(&temporary, path));
@@ -177,7 +177,7 @@ impl ModuleCopies {
             {
                 continue;
             }
-            // Another host may be removing it at the same time.
+            // Another host may be removing the file at the same time.
             let Ok(metadata) = entry.metadata() else {
                 continue;
             };
@@ -223,7 +223,7 @@ impl ModuleCopies {
             if !entry.file_name().to_string_lossy().ends_with(suffix) {
                 continue;
             }
-            // Another host may be removing it at the same time.
+            // Another host may be removing the file at the same time.
             if let Ok(metadata) = entry.metadata() {
                 files.push((metadata.modified()?, metadata.len(), entry.path()));
             }
@@ -232,7 +232,7 @@ impl ModuleCopies {
     }
 }
 
-/// Updates a file's last-use time, which determines the eviction order. A failure is ignored.
+/// Updates a file's last-use time, which determines the eviction order. Ignores a failure.
 fn touch(path: &Path) {
     if let Ok(file) = fs::File::open(path) {
         let _ = file.set_modified(now());
@@ -288,7 +288,7 @@ mod tests {
         for (age, bytes) in [(3, b"aaaa"), (2, b"bbbb")] {
             copies.put(&bytes.into());
             let path = copies.path(&digest(bytes), MODULE_SUFFIX).unwrap();
-            self::age(&path, Duration::from_secs(age));
+            set_age(&path, Duration::from_secs(age));
         }
         assert!(copies.get(&digest(b"aaaa")).is_some());
         copies.put(&b"cccc".into());
@@ -307,7 +307,7 @@ mod tests {
         assert_eq!(copies.record("a"), Some("second".to_owned()));
     }
 
-    fn age(path: &Path, age: Duration) {
+    fn set_age(path: &Path, age: Duration) {
         let file = fs::File::open(path).unwrap();
         file.set_modified(now() - age).unwrap();
     }
@@ -319,7 +319,7 @@ mod tests {
         for name in ["read", "written", "old"] {
             copies.put_record(name, &name);
             let path = copies.record_path(name).unwrap();
-            age(&path, Duration::from_secs(60));
+            set_age(&path, Duration::from_secs(60));
         }
         assert_eq!(copies.record("read"), Some("read".to_owned()));
         copies.put_record("written", &"written");
@@ -339,7 +339,7 @@ mod tests {
         for path in [&abandoned, &recent] {
             fs::write(path, b"half").unwrap();
         }
-        age(&abandoned, MAX_TEMPORARY_AGE * 2);
+        set_age(&abandoned, MAX_TEMPORARY_AGE * 2);
         ModuleCopies::open(folder.path(), 0).unwrap();
         assert_eq!((abandoned.exists(), recent.exists()), (false, true));
     }

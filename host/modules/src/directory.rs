@@ -148,7 +148,7 @@ fn read(path: &Path) -> Result<ModuleBytes, SourceError> {
     if found.len() > MAX_MODULE_SIZE {
         return Err(too_large(found.len()));
     }
-    // The file may grow while it is read.
+    // The file may grow while the host reads it.
     let mut bytes = Vec::new();
     let read = file.take(MAX_MODULE_SIZE + 1).read_to_end(&mut bytes);
     match read.map_err(io)? as u64 {

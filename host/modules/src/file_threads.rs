@@ -1,4 +1,4 @@
-//! The threads on which modules are read and written.
+//! The threads on which the host reads and writes modules.
 
 use std::sync::Arc;
 
@@ -30,9 +30,9 @@ impl FileThreads {
         &self,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, JoinError> {
-        // The semaphore is never closed.
+        // Nothing closes the semaphore.
         let permit = self.0.clone().acquire_owned().await;
-        // The permit is held until the work ends, even if the caller stops waiting.
+        // Hold the permit until the work ends, even if the caller stops waiting.
         let work = move || {
             let _permit = permit;
             work()

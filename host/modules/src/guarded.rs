@@ -19,7 +19,7 @@ async fn catch_panic<T>(
 ) -> Result<T, SourceError> {
     let result = AssertUnwindSafe(request).catch_unwind().await;
     result.unwrap_or_else(|_| {
-        // A panic message may contain anything, so it is left out. It appears on the host's standard error.
+        // A panic message may contain anything, so omit it. It appears on the host's standard error.
         Err(SourceError::Unavailable(
             "the module source panicked, which is a bug; see the host's standard error for the location"
                 .to_owned(),

@@ -26,7 +26,7 @@ pub use self::permitted::PolicyCheckedSource;
 pub use self::policy::{ModulePolicies, ModulePolicy, PolicyError, PolicyOwner};
 pub use self::sources::ModuleSources;
 
-/// The largest module that is read, in bytes.
+/// The size of the largest module that the host reads, in bytes.
 pub const MAX_MODULE_SIZE: u64 = 128 << 20;
 
 /// A module fetched from its source.
@@ -88,7 +88,7 @@ pub trait ModuleSource: Send + Sync + 'static {
     }
 }
 
-/// The reason why a module could not be fetched.
+/// The reason why a source could not fetch a module.
 #[derive(Debug, thiserror::Error)]
 pub enum SourceError {
     /// The resource names no source that this host supports.
@@ -103,7 +103,7 @@ pub enum SourceError {
         /// The name.
         file: String,
     },
-    /// The module file could not be read.
+    /// The host could not read the module file.
     #[error("the module {path} cannot be read: {source}", path = path.display())]
     Io {
         /// The file.

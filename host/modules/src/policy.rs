@@ -9,7 +9,7 @@ use serde::Deserialize;
 #[cfg(feature = "oci")]
 use super::oci::Signer;
 
-/// A placeholder. Without registry support, signatures are never verified.
+/// A placeholder. Without registry support, the host never verifies signatures.
 #[cfg(not(feature = "oci"))]
 type Signer = String;
 
@@ -38,8 +38,8 @@ impl fmt::Display for PolicyOwner {
 pub struct ModulePolicy {
     #[serde(skip)]
     owner: PolicyOwner,
-    /// The registries or repositories that modules may be pulled from. Use `ghcr.io/our-team/greeter` for one repository, or
-    /// `ghcr.io/our-team/*` for everything under a path. If omitted, all are allowed.
+    /// The registries or repositories that the host may pull modules from. Use `ghcr.io/our-team/greeter` for one repository, or
+    /// `ghcr.io/our-team/*` for everything under a path. If you omit the list, the policy allows all registries.
     registries: Option<Vec<String>>,
     /// Public keys in PEM. If any are set, every module that is not a file must be signed by one of them.
     #[serde(default)]
@@ -52,14 +52,14 @@ pub enum PolicyError {
     /// The repository is not in the allowed list.
     #[error("{policy} allows no modules from {repository}: modules.registries lists {listed}")]
     Registry {
-        /// The policy that was violated.
+        /// The violated policy.
         policy: PolicyOwner,
         /// Registry and repository.
         repository: String,
         /// The allowed registries and repositories.
         listed: String,
     },
-    /// The source names an object that may not be read.
+    /// The source names an object that the policy does not allow reading.
     #[error("spec.module.{field}: the policy of this host has {missing}")]
     Reference {
         /// The field that names the object.
@@ -70,7 +70,7 @@ pub enum PolicyError {
     /// The module has no signature from a listed signer.
     #[error("{policy} requires modules to be signed by one of modules.signers: {reason}")]
     Unsigned {
-        /// The policy that was violated.
+        /// The violated policy.
         policy: PolicyOwner,
         /// The details of the missing signature.
         reason: String,
@@ -107,7 +107,7 @@ impl ModulePolicy {
         })
     }
 
-    /// Checks that modules may be pulled from this repository. The name includes the registry, as in `ghcr.io/our-team/greeter`.
+    /// Checks that the host may pull modules from this repository. The name includes the registry, as in `ghcr.io/our-team/greeter`.
     ///
     /// # Errors
     /// Fails if the policy does not allow the repository.
@@ -135,7 +135,7 @@ impl ModulePolicy {
         })
     }
 
-    /// Returns the trusted signers. If the list is empty, no signature is required.
+    /// Returns the trusted signers. If the list is empty, the policy requires no signature.
     #[cfg(feature = "oci")]
     #[must_use]
     pub fn signers(&self) -> &[Signer] {

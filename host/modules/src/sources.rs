@@ -16,8 +16,8 @@ use super::{
 
 /// The module sources of a host. A Configurator selects one with `spec.module.file`, `configMap` or `oci`.
 ///
-/// With a cache, the host finds a module pinned by `spec.module.digest` even if its source has changed or is unavailable. A module
-/// cached from one kind of source is never returned for another kind, because each kind has its own rules for what may run.
+/// With a cache, the host finds a module pinned by `spec.module.digest` even if its source has changed or is unavailable. The cache never
+/// returns a module from one kind of source for another kind, because each kind has its own rules for what may run.
 #[derive(Default)]
 pub struct ModuleSources {
     files: Option<ModuleDirectory>,
@@ -106,18 +106,18 @@ impl ModuleSources {
         if let Some(copies) = self.copies.clone() {
             let store = move |copies: &ModuleCopies| {
                 copies.put(&bytes);
-                copies.put_record(&origin(kind, &bytes.digest().to_string()), &kind);
+                copies.put_record(&origin_record_name(kind, &bytes.digest().to_string()), &kind);
             };
             copies.on_thread(store).await;
         }
     }
 
     /// Returns the cached module with this digest, if it came from this kind of source.
-    async fn copy(&self, kind: &'static str, digest: &str) -> Option<ModuleBytes> {
+    async fn cached_module(&self, kind: &'static str, digest: &str) -> Option<ModuleBytes> {
         let copies = self.copies.clone()?;
         let digest = digest.to_owned();
         let find = move |copies: &ModuleCopies| {
-            copies.record::<String>(&origin(kind, &digest))?;
+            copies.record::<String>(&origin_record_name(kind, &digest))?;
             copies.get(&digest)
         };
         copies.on_thread(find).await.flatten()
@@ -125,7 +125,7 @@ impl ModuleSources {
 }
 
 /// Returns the name of the record that links a module digest to a kind of source.
-fn origin(kind: &str, digest: &str) -> String {
+fn origin_record_name(kind: &str, digest: &str) -> String {
     format!("{kind} {digest}")
 }
 
@@ -157,7 +157,7 @@ impl ModuleSource for ModuleSources {
                 return fetched;
             }
         };
-        match self.copy(kind, digest).await {
+        match self.cached_module(kind, digest).await {
             Some(bytes) => Ok(bytes.into()),
             None => fetched,
         }

@@ -24,10 +24,10 @@ const PING_INTERVAL: Duration = Duration::from_secs(4);
 /// Clients by trust domain and server. A trust domain is a group of requests that may share connections, such as those of one Configurator.
 ///
 /// # Guarantees
-/// - Each connection goes to an address that was checked for exactly this host and port when the connection was opened. A request that
+/// - Each connection goes to an address that the client checked for exactly this host and port when it connected. A request that
 ///   reuses a connection goes to that checked address.
 /// - A trust domain never uses the connections or resolved names of another trust domain.
-/// - A client follows no redirects, so each URL is checked separately.
+/// - A client follows no redirects, so each URL gets its own check.
 pub struct Clients {
     options: Arc<ClientOptions>,
     /// The TLS configuration. All clients share it, because reading the system's certificates takes milliseconds.
@@ -49,7 +49,7 @@ pub struct ClientOptions {
     pub servers: usize,
     /// The maximum number of idle connections per server.
     pub idle_connections: usize,
-    /// The time for which an idle connection is kept.
+    /// The time for which a client keeps an idle connection.
     pub idle_timeout: Duration,
     /// Customizes each client's builder.
     pub customize: fn(ClientBuilder) -> ClientBuilder,
@@ -70,10 +70,10 @@ pub enum NetworkError {
     /// The lookup returned no address.
     #[error("the name has no address")]
     NoAddress,
-    /// The TLS configuration could not be created.
+    /// Creating the TLS configuration failed.
     #[error("TLS cannot be used: {0}")]
     Tls(#[source] rustls::Error),
-    /// The HTTP client could not be created.
+    /// Creating the HTTP client failed.
     #[error(transparent)]
     Client(reqwest::Error),
 }
@@ -155,8 +155,8 @@ impl Clients {
     /// Returns the client for a trust domain's requests to the server of a URL.
     ///
     /// # Errors
-    /// Fails if the URL contains a forbidden address, or TLS cannot be set up. A host name is checked later, on connecting. If that check
-    /// fails, the request fails, and [`NetworkError::find_in`] returns the reason.
+    /// Fails if the URL contains a forbidden address, or the TLS setup fails. The client checks a host name later, when it connects. If
+    /// that check fails, the request fails, and [`NetworkError::find_in`] returns the reason.
     pub fn client(&self, domain: &str, url: &Url) -> Result<Client, NetworkError> {
         let guard = Guard {
             options: self.options.clone(),
@@ -283,7 +283,7 @@ impl Guard {
         })
     }
 
-    /// Resolves a name to all its addresses. If any address is forbidden, the whole name is refused, so a mix of addresses cannot bypass
+    /// Resolves a name to all its addresses. Refuses the whole name if any address is forbidden, so a mix of addresses cannot bypass
     /// the check.
     async fn resolve(&self, name: &str) -> Result<Vec<SocketAddr>, NetworkError> {
         let found = self.options.names.resolve(name).await;

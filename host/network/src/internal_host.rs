@@ -17,7 +17,7 @@ use super::address::AddressClass;
 /// characters. Each `ADDRESS` is the class `private` or `shared`, a network such as `10.0.0.0/8`, or an exact address. Without `=`, a host
 /// that is an IP address permits that address, and any other host permits `private`.
 ///
-/// A class or a network never includes an address that [must be listed individually](AddressClass::needs_exact_address), such as a
+/// A class or a network never includes an address that [you must list individually](AddressClass::needs_exact_address), such as a
 /// loopback, link-local or metadata address.
 ///
 /// ```

@@ -15,7 +15,7 @@ pub use self::clients::{ClientOptions, Clients, NetworkError, authority, describ
 pub use self::internal_host::{InternalHost, InternalHostError};
 pub use self::names::{NameResolver, SystemResolver};
 
-/// The default number of servers with pooled connections per trust domain.
+/// The default number of servers with pooled connections per [trust domain](Clients).
 pub const DEFAULT_SERVERS: usize = 16;
 /// The default number of idle connections kept per server.
 pub const DEFAULT_IDLE_CONNECTIONS: usize = 8;

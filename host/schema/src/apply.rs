@@ -33,7 +33,7 @@ pub struct ApplyRequest<'a> {
     pub force: bool,
 }
 
-/// The reason why an apply was refused.
+/// The reason why an apply failed.
 #[derive(Debug, Error)]
 pub enum ApplyError {
     /// The configuration changes fields that other managers own. The response is 409 Conflict.
@@ -91,12 +91,12 @@ impl fmt::Display for Conflicts {
 
 /// Applies a configuration, and returns the resulting object with its `metadata.managedFields`.
 ///
-/// Fields that the manager applied before and now omits are removed, unless another manager owns them. Fields of other managers are kept.
+/// Removes the fields that the manager applied before and now omits, unless another manager owns them. Keeps the fields of other managers.
 /// If the apply changes neither the object nor field ownership, the result equals `live`. This function sets no defaults. Set them in the
 /// result afterward, so that no manager owns them.
 ///
 /// # Errors
-/// Fails with an [`ApplyError`]. In that case nothing is applied.
+/// Fails with an [`ApplyError`]. A failed apply changes nothing.
 pub fn apply(request: ApplyRequest<'_>) -> Result<Value, ApplyError> {
     let ApplyRequest {
         schema,
@@ -211,7 +211,7 @@ fn take_fields(
     }
 }
 
-/// Removes the fields that were applied last time and that no manager owns now.
+/// Removes the fields that this manager applied last time and that no manager owns now.
 fn prune(root: &Node, merged: Value, last_applied: &FieldSet, claimed: &FieldSet) -> Value {
     let empty = || Value::Object(Map::new());
     let keep = Entry {
@@ -224,7 +224,7 @@ fn prune(root: &Node, merged: Value, last_applied: &FieldSet, claimed: &FieldSet
     let remove =
         |value: Value, set: &FieldSet| root.without(value, set, Some(&keep)).unwrap_or_else(empty);
 
-    // Remove all fields that were applied last time. Then restore the fields that a manager owns, and then those that were never applied.
+    // Remove all fields of the last apply. Then restore the fields that a manager owns, and then those that were never applied.
     let without_last = remove(merged.clone(), &last_applied);
     let kept = root
         .with_named_parents(&root.field_set(&without_last))

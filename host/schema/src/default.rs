@@ -8,7 +8,7 @@ use crate::{
 };
 
 impl Node {
-    /// Sets defaults below `value`. At the root, `metadata` is left alone.
+    /// Sets defaults below `value`. Skips `metadata` at the root.
     pub(crate) fn default_children(&self, value: &mut Value, root: bool) {
         match value {
             Value::Object(map) => {
@@ -120,7 +120,7 @@ impl Node {
     }
 }
 
-/// The lists of built-in kinds that are serialized even when they are empty.
+/// The lists of built-in kinds that an API server serializes even when they are empty.
 const KEPT_LISTS: [&str; 15] = [
     "addresses",
     "admissionReviewVersions",

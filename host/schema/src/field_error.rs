@@ -164,7 +164,7 @@ impl FieldError {
         )
     }
 
-    /// Creates the error for a check that could not be performed.
+    /// Creates the error for a check that could not run.
     pub fn internal(path: impl Into<String>, detail: impl AsRef<str>) -> Self {
         Self::new(
             path,

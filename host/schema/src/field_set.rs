@@ -6,8 +6,8 @@ use serde_json::{Map, Value};
 use thiserror::Error;
 
 /// A set of fields, in the form of `FieldsV1`.
-/// Each step of a path is stored as Kubernetes writes it: `f:name` for a field, `k:{"name":"x"}` for an item of a keyed list, `v:"x"` for
-/// an item of a set, and `i:0` for a list index. Steps are sorted, and the set has no empty branches.
+/// The set stores each step of a path as Kubernetes writes it: `f:name` for a field, `k:{"name":"x"}` for an item of a keyed list, `v:"x"`
+/// for an item of a set, and `i:0` for a list index. Steps are sorted, and the set has no empty branches.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FieldSet {
     entries: Vec<(Box<str>, Entry)>,
@@ -360,7 +360,7 @@ impl ItemStep {
         }
     }
 
-    /// Returns whether this step identifies the item. A key that the item lacks is assumed to have its default value, provided that the
+    /// Returns whether this step identifies the item. Assumes that a key that the item lacks has its default value, provided that the
     /// entry does not own that key.
     fn matches(&self, position: usize, item: &Value, entry: &Entry) -> bool {
         match self {

@@ -1,5 +1,5 @@
 //! Schemas of API objects: validation, defaults, pruning, patches, apply and tables.
-//! Every function is pure: it uses no I/O, no clock, and no global state except caches of built-in schemas. A server or an offline
+//! Every function is pure. It uses no I/O, no clock, and no global state except caches of built-in schemas. A server or an offline
 //! validator supplies the objects as [`serde_json::Value`].
 //!
 //! Start with [`Schema`]. [`builtin`](fn@builtin) returns the schema of a built-in kind, and [`Schema::from_crd`] returns the schema of a

@@ -11,7 +11,7 @@ use crate::{
     field_set::{FieldSet, FieldSetError},
 };
 
-/// The maximum number of `Update` entries. Excess entries are merged, oldest first, into one named `ancient-changes`.
+/// The maximum number of `Update` entries. A write merges excess entries, oldest first, into one named `ancient-changes`.
 const UPDATE_MANAGERS_MAX: usize = 10;
 
 /// The manager, API version, subresource and time of a write.
@@ -21,7 +21,7 @@ pub struct Writer<'a> {
     pub manager: &'a str,
     /// The version of the request, such as `apps/v1`.
     pub api_version: &'a str,
-    /// The subresource, such as `status`; empty for the object itself.
+    /// The subresource, such as `status`. Empty for the object itself.
     pub subresource: &'a str,
     /// The time for `managedFields[].time`, which is truncated to seconds.
     pub now: Timestamp,
@@ -30,9 +30,9 @@ pub struct Writer<'a> {
 /// Records a create, update or patch in `after.metadata.managedFields`, with the operation `Update`.
 ///
 /// `before` is the stored object, or `None` for a create. `after` must be complete, with defaults and system fields set. The writer takes
-/// ownership of the fields that it adds or changes. All other managers lose the fields that it changes or removes. Entries that a client
-/// sends in `after` are honored if they are well-formed and the write is not to a subresource. A single empty entry, `[{}]`, resets the
-/// entries. After a reset, the object is not tracked until the next apply.
+/// ownership of the fields that it adds or changes. All other managers lose the fields that it changes or removes. This function honors the
+/// entries that a client sends in `after` if they are well-formed and the write is not to a subresource. A single empty entry, `[{}]`,
+/// resets the entries. After a reset, the server does not track the object's fields until the next apply.
 pub fn record_update(
     schema: &Schema,
     before: Option<&Value>,
@@ -87,7 +87,7 @@ pub fn fields_of(managed_fields: &Value, predicate: impl Fn(&str) -> bool) -> Fi
     set
 }
 
-/// The reason why `metadata.managedFields` could not be read.
+/// The reason why `metadata.managedFields` is unreadable.
 #[derive(Debug, Error)]
 pub(crate) enum ManagedError {
     #[error("managedFields is not a list of objects")]
@@ -331,7 +331,7 @@ impl ManagedFields {
                 self.entries.insert(bucket.clone(), owned);
                 first.insert(id.version.clone(), bucket.clone());
             }
-            // An existing bucket can sort after another entry. Never merge the bucket into itself.
+            // The bucket (the `ancient-changes` entry) can sort after another entry. Never merge the bucket into itself.
             let source = if id == bucket { oldest } else { id };
             if let Some(merged) = self.entries.remove(&source)
                 && let Some(owned) = self.entries.get_mut(&bucket)
@@ -345,7 +345,7 @@ impl ManagedFields {
 }
 
 impl Schema {
-    /// Returns the empty object that a newly created object is compared against. For a built-in kind, the result contains empty nested
+    /// Returns the empty object that serves as the previous version of a new object. For a built-in kind, the result contains empty nested
     /// objects such as `spec`, so no manager gains ownership of `spec` itself.
     fn empty_object_for(&self, after: &Value) -> Value {
         let mut object = Map::new();

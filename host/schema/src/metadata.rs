@@ -12,7 +12,7 @@ const ANNOTATIONS_SIZE_MAX: usize = 256 << 10;
 
 /// Validates the labels, annotations, finalizers and owner references of an object of any kind, including custom kinds.
 ///
-/// The name is not checked, because its rules depend on the kind.
+/// Does not check the name, because its rules depend on the kind.
 pub fn validate_metadata(object: &Value) -> Vec<FieldError> {
     let mut errors = Vec::new();
     let Some(metadata) = object.get("metadata") else {

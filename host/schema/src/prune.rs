@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use crate::schema::Node;
 
-/// The maximum total size in bytes of the recorded paths. The first path is recorded even if it is longer.
+/// The maximum total size in bytes of the recorded paths. Pruning records the first path even if it is longer.
 const MAX_PATH_BYTES: usize = 16 << 10;
 
 /// The paths of removed fields. Their size is bounded, because all paths together can be far longer than the document itself.
@@ -24,7 +24,7 @@ impl UnknownFields {
 }
 
 impl Node {
-    /// Removes unknown fields and records their paths. `path` is the path of `value`, and is restored on return.
+    /// Removes unknown fields and records their paths. `path` is the path of `value`. The function restores `path` before it returns.
     pub(crate) fn prune(&self, value: &mut Value, path: &mut String, unknown: &mut UnknownFields) {
         let length = path.len();
         match value {
@@ -85,7 +85,7 @@ mod tests {
         let paths = schema.prune(&mut object);
         assert_eq!(object, json!({}));
         assert!(paths.iter().map(String::len).sum::<usize>() <= MAX_PATH_BYTES);
-        // The first path is always recorded, regardless of its length, so that strict validation rejects the object.
+        // Pruning always records the first path, regardless of its length, so that strict validation rejects the object.
         let mut object = json!({"x".repeat(MAX_PATH_BYTES + 1): 1});
         assert_eq!(schema.prune(&mut object).len(), 1);
     }

@@ -5,7 +5,8 @@ use std::{cmp::Ordering, fmt};
 use serde_json::Value;
 use thiserror::Error;
 
-/// A number and its suffix format: decimal, binary or exponent. It is exact down to 10⁻⁹. More precise values are rounded away from zero.
+/// A number and its suffix format: decimal, binary or exponent. It is exact down to 10⁻⁹. Parsing rounds more precise values away from
+/// zero.
 #[derive(Clone, Copy, Debug, Eq)]
 pub struct Quantity {
     /// The value, in units of 10⁻⁹.
@@ -46,7 +47,7 @@ impl Quantity {
     /// Reads a quantity.
     ///
     /// # Errors
-    /// Fails with [`QuantityError`] if the text is malformed. A value beyond the largest quantity is clamped to it.
+    /// Fails with [`QuantityError`] if the text is malformed. Clamps an oversized value to the largest quantity.
     pub fn parse(text: &str) -> Result<Quantity, QuantityError> {
         let (negative, rest) = match text.strip_prefix('-') {
             Some(rest) => (true, rest),

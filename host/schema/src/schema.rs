@@ -12,7 +12,7 @@ use crate::{
     validate::{self, Checks},
 };
 
-/// A structural schema. It is immutable and cheap to share. Parts that occur in several kinds are stored once.
+/// A structural schema. It is immutable and cheap to share. Kinds share one copy of their common parts.
 #[derive(Clone, Debug)]
 pub struct Schema {
     pub(crate) root: Arc<Node>,
@@ -40,13 +40,14 @@ impl Schema {
 
     /// Sets the defaults of absent fields, including those inside items of lists and maps. The function is idempotent.
     ///
-    /// A null in a non-nullable field counts as absent. It is replaced by the default, or removed if the field has no default.
+    /// A null in a non-nullable field counts as absent. The function replaces the null with the default, or removes it if the field has no
+    /// default.
     pub fn default(&self, object: &mut Value) {
         self.root.default_children(object, true);
     }
 
-    /// Removes the fields that the schema does not declare, and returns their paths, such as `spec.containers[0].bar`. The first path is
-    /// always returned. Further paths are returned up to a total of 16 KiB.
+    /// Removes the fields that the schema does not declare, and returns their paths, such as `spec.containers[0].bar`. Always returns the
+    /// first path. Returns further paths up to a total of 16 KiB.
     pub fn prune(&self, object: &mut Value) -> Vec<String> {
         let mut unknown = UnknownFields::default();
         self.root.prune(object, &mut String::new(), &mut unknown);
@@ -55,7 +56,7 @@ impl Schema {
 
     /// Returns the error that a Kubernetes server reports for the first value of the wrong type in an object of a built-in kind.
     ///
-    /// Returns `None` if all types are correct, or if that server's message cannot be reproduced.
+    /// Returns `None` if all types are correct, or if this crate cannot reproduce that server's message.
     pub fn unmarshal_error(&self, object: &Value) -> Option<String> {
         self.builtin
             .then(|| crate::unmarshal::first_error(&self.root, object))
@@ -121,9 +122,9 @@ pub(crate) enum ListType {
 pub(crate) struct PatchStrategy {
     /// The field by which the items of a list merge. An empty name merges the list as a set of scalars. `None` replaces the list.
     pub merge_key: Option<&'static str>,
-    /// True if fields that are not in the patch's `$retainKeys` are cleared.
+    /// True if a patch clears the fields that are not in its `$retainKeys`.
     pub retain_keys: bool,
-    /// True if the object is replaced instead of merged.
+    /// True if a patch replaces the object instead of merging it.
     pub replace: bool,
 }
 
@@ -132,7 +133,7 @@ pub(crate) struct PatchStrategy {
 pub(crate) struct Node {
     pub kind: Kind,
     pub nullable: bool,
-    /// True if undeclared fields are preserved.
+    /// True if pruning preserves undeclared fields.
     pub preserve_unknown: bool,
     /// True if the value is an object with its own `apiVersion`, `kind` and `metadata`.
     pub embedded: bool,
@@ -150,9 +151,9 @@ pub(crate) struct Node {
     pub rules: Vec<Rule>,
     /// True if this node or any descendant has rules.
     pub has_rules: bool,
-    /// The Go type of an object in a built-in kind, such as `v1.Container`. Used in messages.
+    /// The Go type of an object in a built-in kind, such as `v1.Container`. It appears in messages.
     pub go_name: Option<Box<str>>,
-    /// The format of a scalar in a built-in kind, such as `int32`. Used in messages.
+    /// The format of a scalar in a built-in kind, such as `int32`. It appears in messages.
     pub go_format: Option<Box<str>>,
 }
 

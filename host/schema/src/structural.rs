@@ -23,7 +23,7 @@ use crate::{
 /// The maximum nesting depth of a schema.
 const DEPTH_MAX: usize = 100;
 
-/// Reads a schema. Errors are sorted by their text, as an API server reports them.
+/// Reads a schema. Sorts errors by their text, as an API server reports them.
 pub(crate) fn read(schema: &Value) -> Result<Schema, Vec<FieldError>> {
     let mut reader = Reader {
         errors: Vec::new(),
@@ -176,7 +176,7 @@ impl Reader {
             self.rules(schema, &mut node, path, false);
         }
         if embedded {
-            // An embedded resource always has `apiVersion`, `kind` and `metadata`, even if they are not declared.
+            // An embedded resource always has `apiVersion`, `kind` and `metadata`, even if the schema does not declare them.
             for (name, header) in [
                 ("apiVersion", string_node()),
                 ("kind", string_node()),
@@ -395,7 +395,7 @@ impl Reader {
         node.default_children(&mut value, false);
         let mut errors = crate::validate::value_at(node, &value, &default_path);
         for error in &mut errors {
-            // A default is validated as a standalone value, which has no path.
+            // Validation treats a default as a standalone value, which has no path.
             error.message = error
                 .message
                 .replace(&format!("{default_path} in body"), " in body");

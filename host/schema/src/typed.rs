@@ -1,7 +1,7 @@
 //! Schema-aware operations on objects: listing, comparing, merging and removing fields.
 //!
 //! The rules follow the `structured-merge-diff` library of Kubernetes. A leaf is a scalar, an atomic list or map, or an empty container.
-//! Everything else is handled field by field and item by item.
+//! The operations handle everything else field by field and item by item.
 
 use std::collections::{BTreeMap, HashMap, HashSet, VecDeque};
 use std::fmt::Display;
@@ -21,7 +21,7 @@ pub(crate) struct Comparison {
     pub removed: FieldSet,
 }
 
-/// The differences at one node, from which a [`Comparison`] is built.
+/// The differences at one node. They make up a [`Comparison`].
 #[derive(Default)]
 struct Difference {
     added: Entry,
@@ -135,14 +135,14 @@ impl Node {
 
     fn compare_items(&self, left: Option<&Value>, right: Option<&Value>, found: &mut Difference) {
         let mut pairs: BTreeMap<Box<str>, (Vec<&Value>, Vec<&Value>)> = BTreeMap::new();
-        for (step, item) in self.indexed(left) {
+        for (step, item) in self.items_with_steps(left) {
             pairs.entry(step).or_default().0.push(item);
         }
-        for (step, item) in self.indexed(right) {
+        for (step, item) in self.items_with_steps(right) {
             pairs.entry(step).or_default().1.push(item);
         }
         for (step, (ls, rs)) in pairs {
-            // Duplicate items cannot be matched to each other, so they are compared as one leaf.
+            // Duplicate items have no unique match, so compare them as one leaf.
             let inner = match (ls.as_slice(), rs.as_slice()) {
                 (l @ ([] | [_]), r @ ([] | [_])) => self
                     .item()
@@ -175,7 +175,7 @@ impl Node {
         }
     }
 
-    fn indexed<'a>(&self, list: Option<&'a Value>) -> Vec<(Box<str>, &'a Value)> {
+    fn items_with_steps<'a>(&self, list: Option<&'a Value>) -> Vec<(Box<str>, &'a Value)> {
         let items = list
             .and_then(Value::as_array)
             .map(Vec::as_slice)
@@ -220,7 +220,7 @@ impl Node {
             return Value::Array(config);
         };
         let in_right: HashSet<&str> = right.iter().map(AsRef::as_ref).collect();
-        // Items that are in both lists are held here until they are placed. Items that occur twice in `live` are not merged.
+        // This map holds the items that are in both lists until the merge places them. Items that occur twice in `live` do not merge.
         let mut shared: HashMap<&str, Option<Value>> = HashMap::new();
         let mut live_items: VecDeque<(&str, Option<Value>)> = VecDeque::with_capacity(live.len());
         for (step, item) in left.iter().zip(live) {
@@ -274,7 +274,7 @@ impl Node {
         Value::Array(out)
     }
 
-    /// Returns `value` without the fields in `set`, or `None` if nothing remains. Containers that become empty are removed too, unless they
+    /// Returns `value` without the fields in `set`, or `None` if nothing remains. Also removes containers that become empty, unless they
     /// are in `keep`.
     pub(crate) fn without(
         &self,
@@ -286,7 +286,7 @@ impl Node {
             return Some(value);
         }
         if !self.merges(&value) {
-            // An atomic container is removed as a whole.
+            // Remove an atomic container as a whole.
             return if value.is_object() || value.is_array() {
                 None
             } else {
@@ -354,7 +354,7 @@ impl Node {
         out
     }
 
-    /// Checks that `config` can be applied: its fields are known, its types are correct, and its list items are distinguishable.
+    /// Checks that `config` is valid for an apply. It must have known fields, correct types, and distinguishable list items.
     pub(crate) fn check_config(&self, config: &Value, path: &dyn Display) -> Result<(), String> {
         if config.is_null() || self.kind == Kind::Any {
             return Ok(());
@@ -396,7 +396,7 @@ impl Node {
                 && item.is_object()
                 && self.item_step(item).is_err();
             let key = if self.list == ListType::Atomic || unkeyed {
-                // An item without any key is accepted here. Validation rejects it later, because each key is required or has a default.
+                // Accept an item without any key here. Validation rejects it later, because each key is required or has a default.
                 format!("[{index}]")
             } else {
                 let step = self

@@ -4,8 +4,8 @@ use serde_json::Value;
 
 use crate::schema::{Kind, Node};
 
-/// Returns the error for the first value that cannot be unmarshaled. Returns `None` if all values are valid, or if the Go message cannot be
-/// reproduced.
+/// Returns the error for the first value that Go cannot unmarshal. Returns `None` if all values are valid, or if this module cannot
+/// reproduce the Go message.
 pub(crate) fn first_error(root: &Node, object: &Value) -> Option<String> {
     let location = Location {
         owner: root,

@@ -49,7 +49,7 @@ pub(crate) fn object(root: &Node, object: &Value, old: Option<&Value>) -> Vec<Fi
     let mut errors = Vec::new();
     root.validate(object, old, &mut String::new(), &mut errors);
     errors.truncate(ERRORS_MAX);
-    // CEL rules may rely on the schema's constraints, so they are evaluated last.
+    // CEL rules may rely on the schema's constraints, so evaluate them last.
     if root.has_rules {
         if errors.iter().any(|error| error.reason.blocks_rules()) {
             errors.push(FieldError::invalid(
@@ -77,8 +77,8 @@ pub(crate) fn value_at(node: &Node, value: &Value, path: &str) -> Vec<FieldError
 }
 
 impl Node {
-    /// Validates `value` without evaluating CEL rules. A value that an update leaves unchanged is not checked again, so that a schema can
-    /// become stricter while objects exist. `path` is the path of `value`, and is restored on return.
+    /// Validates `value` without evaluating CEL rules. Skips a value that an update leaves unchanged, so that a schema can
+    /// become stricter while objects exist. `path` is the path of `value`. The function restores `path` before it returns.
     fn validate(
         &self,
         value: &Value,

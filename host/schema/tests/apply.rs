@@ -23,7 +23,7 @@ fn writer(manager: &str, second: i64) -> Writer<'_> {
     }
 }
 
-fn run(
+fn apply_as(
     schema: &Schema,
     live: Option<&Value>,
     config: Value,
@@ -79,7 +79,7 @@ fn check(object: &Value, expected: &Expect) {
 #[test]
 fn an_apply_creates_owns_and_releases_fields() {
     let cm = schema("", "v1", "ConfigMap");
-    let live = run(
+    let live = apply_as(
         &cm,
         None,
         config_map(json!({"a": "1", "b": "2"})),
@@ -108,7 +108,7 @@ fn an_apply_creates_owns_and_releases_fields() {
               .data.b
         "#]],
     );
-    let again = run(
+    let again = apply_as(
         &cm,
         Some(&live),
         config_map(json!({"a": "1", "b": "2"})),
@@ -119,7 +119,7 @@ fn an_apply_creates_owns_and_releases_fields() {
     .unwrap();
     assert_eq!(again, live, "nothing changed, so nothing is written");
 
-    let with_second_manager = run(
+    let with_second_manager = apply_as(
         &cm,
         Some(&live),
         config_map(json!({"b": "2", "c": "3"})),
@@ -128,7 +128,7 @@ fn an_apply_creates_owns_and_releases_fields() {
         false,
     )
     .unwrap();
-    let released = run(
+    let released = apply_as(
         &cm,
         Some(&with_second_manager),
         config_map(json!({})),
@@ -181,7 +181,7 @@ fn conflicts_name_the_manager_and_the_field() {
         "apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "d"},
         "spec": {"replicas": 2, "template": {"spec": {"containers": [{"name": "a", "image": "y"}]}}}
     });
-    let error = run(&deploy, Some(&created), config.clone(), "me", 1, false).unwrap_err();
+    let error = apply_as(&deploy, Some(&created), config.clone(), "me", 1, false).unwrap_err();
     expect![[r#"
         Apply failed with 2 conflicts: conflicts with "kubectl-client-side-apply" using apps/v1:
         - .spec.replicas
@@ -192,11 +192,11 @@ fn conflicts_name_the_manager_and_the_field() {
         .as_object_mut()
         .unwrap()
         .remove("template");
-    let error = run(&deploy, Some(&created), replicas_only, "me", 1, false).unwrap_err();
+    let error = apply_as(&deploy, Some(&created), replicas_only, "me", 1, false).unwrap_err();
     expect![[r#"Apply failed with 1 conflict: conflict with "kubectl-client-side-apply" using apps/v1: .spec.replicas"#]]
         .assert_eq(&error.to_string());
 
-    let forced = run(&deploy, Some(&created), config, "me", 1, true).unwrap();
+    let forced = apply_as(&deploy, Some(&created), config, "me", 1, true).unwrap();
     check(
         &forced,
         &expect![[r#"
@@ -236,7 +236,7 @@ fn conflicts_name_the_manager_and_the_field() {
 fn items_keep_their_position_and_the_fields_of_other_managers() {
     let service = schema("", "v1", "Service");
     let make = |ports: Value| json!({"apiVersion": "v1", "kind": "Service", "metadata": {"name": "s"}, "spec": {"ports": ports}});
-    let live = run(
+    let live = apply_as(
         &service,
         None,
         make(json!([{"port": 80}, {"port": 80, "protocol": "UDP"}])),
@@ -247,7 +247,7 @@ fn items_keep_their_position_and_the_fields_of_other_managers() {
     .unwrap();
     let mut live = live;
     live["spec"]["ports"][0]["protocol"] = json!("TCP");
-    let live = run(
+    let live = apply_as(
         &service,
         Some(&live),
         make(json!([{"port": 81}, {"port": 80, "name": "web"}])),
@@ -261,7 +261,7 @@ fn items_keep_their_position_and_the_fields_of_other_managers() {
         json!([{"port": 81}, {"port": 80, "protocol": "TCP", "name": "web"}, {"port": 80, "protocol": "UDP"}]),
         "a new item takes its position from the configuration"
     );
-    let live = run(
+    let live = apply_as(
         &service,
         Some(&live),
         make(json!([{"port": 80, "name": "web"}])),
@@ -283,7 +283,7 @@ fn atomic_lists_and_maps_are_replaced_as_a_whole() {
         json!({"apiVersion": "v1", "kind": "Deployment", "metadata": {"name": "s"},
             "spec": {"selector": {"matchLabels": labels}, "template": {"spec": {"containers": [{"name": "a", "args": args}]}}}})
     };
-    let live = run(
+    let live = apply_as(
         &deploy,
         None,
         make(json!({"a": "1"}), json!(["x", "y"])),
@@ -292,7 +292,7 @@ fn atomic_lists_and_maps_are_replaced_as_a_whole() {
         false,
     )
     .unwrap();
-    let error = run(
+    let error = apply_as(
         &deploy,
         Some(&live),
         make(json!({"b": "1"}), json!(["y"])),
@@ -306,7 +306,7 @@ fn atomic_lists_and_maps_are_replaced_as_a_whole() {
         - .spec.selector
         - .spec.template.spec.containers[name="a"].args"#]]
     .assert_eq(&error.to_string());
-    let forced = run(
+    let forced = apply_as(
         &deploy,
         Some(&live),
         make(json!({"b": "1"}), json!(["y"])),
@@ -328,7 +328,7 @@ fn atomic_lists_and_maps_are_replaced_as_a_whole() {
 #[test]
 fn an_update_owns_the_fields_that_it_changes() {
     let cm = schema("", "v1", "ConfigMap");
-    let live = run(
+    let live = apply_as(
         &cm,
         None,
         config_map(json!({"a": "1", "b": "2"})),
@@ -373,7 +373,7 @@ fn an_update_owns_the_fields_that_it_changes() {
     reset["metadata"]["managedFields"] = json!([{}]);
     record_update(&cm, Some(&after), &mut reset, writer("third", 9));
     assert_eq!(reset["metadata"].get("managedFields"), None);
-    let first = run(
+    let first = apply_as(
         &cm,
         Some(&reset),
         config_map(json!({"a": "9"})),
@@ -502,7 +502,7 @@ fn malformed_configurations_report_the_location() {
     ];
     for (config, expected) in table {
         assert_eq!(
-            run(&pod, None, config, "m", 0, false)
+            apply_as(&pod, None, config, "m", 0, false)
                 .unwrap_err()
                 .to_string(),
             expected

@@ -79,7 +79,7 @@ fn spec() -> impl Strategy<Value = Value> {
             put(
                 "keyed",
                 keyed.map(|m| {
-                    // The key's default would make ("a", none) equal to ("a", "d"), so "d" is never generated.
+                    // The key's default would make ("a", none) equal to ("a", "d"), so never generate "d".
                     m.into_iter()
                         .map(|((k, l), v)| {
                             let mut item = json!({"k": k});
@@ -103,7 +103,7 @@ fn widget(spec: Value) -> Value {
     json!({"apiVersion": "v1", "kind": "Widget", "metadata": {"name": "w"}, "spec": spec})
 }
 
-fn run(schema: &Schema, live: Option<&Value>, spec: &Value, manager: &str, second: i64) -> Value {
+fn force_apply(schema: &Schema, live: Option<&Value>, spec: &Value, manager: &str, second: i64) -> Value {
     apply(ApplyRequest {
         schema,
         live,
@@ -115,7 +115,7 @@ fn run(schema: &Schema, live: Option<&Value>, spec: &Value, manager: &str, secon
 }
 
 /// The fields of one manager.
-fn owned(object: &Value, manager: &str) -> FieldSet {
+fn owned_fields(object: &Value, manager: &str) -> FieldSet {
     object["metadata"]
         .get("managedFields")
         .map(|m| fields_of(m, |name| name == manager))
@@ -139,23 +139,23 @@ proptest! {
     #[test]
     fn an_apply_takes_effect_and_is_idempotent(first in spec(), second in spec()) {
         let schema = widgets();
-        let live = run(&schema, None, &first, "one", 0);
+        let live = force_apply(&schema, None, &first, "one", 0);
         prop_assert!(contains(&live["spec"], &first));
-        let live = run(&schema, Some(&live), &second, "two", 1);
+        let live = force_apply(&schema, Some(&live), &second, "two", 1);
         prop_assert!(contains(&live["spec"], &second), "{}", live);
-        prop_assert_eq!(&run(&schema, Some(&live), &second, "two", 9), &live);
+        prop_assert_eq!(&force_apply(&schema, Some(&live), &second, "two", 9), &live);
     }
 
     #[test]
     fn releasing_fields_does_not_affect_other_managers(first in spec(), second in spec()) {
         let schema = widgets();
-        let alone = run(&schema, None, &first, "one", 0);
-        let both = run(&schema, Some(&alone), &second, "two", 1);
-        let after = run(&schema, Some(&both), &json!({}), "two", 2);
-        prop_assert!(owned(&after, "two").paths().iter().all(|p| p == ".spec"), "{:?}", owned(&after, "two").paths());
+        let alone = force_apply(&schema, None, &first, "one", 0);
+        let both = force_apply(&schema, Some(&alone), &second, "two", 1);
+        let after = force_apply(&schema, Some(&both), &json!({}), "two", 2);
+        prop_assert!(owned_fields(&after, "two").paths().iter().all(|p| p == ".spec"), "{:?}", owned_fields(&after, "two").paths());
         // The first manager keeps the fields that it still owned.
-        let kept = owned(&both, "one");
-        prop_assert_eq!(kept.paths(), owned(&after, "one").paths());
+        let kept = owned_fields(&both, "one");
+        prop_assert_eq!(kept.paths(), owned_fields(&after, "one").paths());
     }
 
     #[test]
@@ -166,7 +166,7 @@ proptest! {
         let mut after = before.clone();
         after["spec"] = second;
         record_update(&schema, Some(&before), &mut after, writer("two", 1));
-        prop_assert!(owned(&after, "one").intersection(&owned(&after, "two")).is_empty());
+        prop_assert!(owned_fields(&after, "one").intersection(&owned_fields(&after, "two")).is_empty());
         let mut same = after.clone();
         record_update(&schema, Some(&after), &mut same, writer("three", 2));
         prop_assert_eq!(same, after);
@@ -175,8 +175,8 @@ proptest! {
     #[test]
     fn every_applied_field_has_a_manager(first in spec(), second in spec()) {
         let schema = widgets();
-        let live = run(&schema, None, &first, "one", 0);
-        let live = run(&schema, Some(&live), &second, "two", 1);
+        let live = force_apply(&schema, None, &first, "one", 0);
+        let live = force_apply(&schema, Some(&live), &second, "two", 1);
         let all = live["metadata"].get("managedFields").map(|m| fields_of(m, |_| true)).unwrap_or_default();
         let remaining = all.remove_from(&live);
         prop_assert!(remaining.get("spec").is_none_or(|s| s.as_object().is_some_and(|m| m.values().all(|v| v.as_array().is_some_and(Vec::is_empty)))), "{}", remaining);

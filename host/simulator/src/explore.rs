@@ -30,16 +30,16 @@ use crate::play::{FinalState, ScenarioResult, SettleError, play_with_faults};
 use crate::record::{RecordedCall, Recorder};
 use crate::scenario::{InjectedFault, Scenario, Step};
 
-/// The call budget of a world with faults, as a multiple of the calls without faults. [`SPARE_CALLS`] is added to it.
+/// The call budget of a world with faults, as a multiple of the calls without faults. The explorer adds [`SPARE_CALLS`] to it.
 const CALL_BUDGET_FACTOR: usize = 20;
 const SPARE_CALLS: usize = 200;
 /// The call budget of the run without injected faults.
 const BASELINE_CALLS: usize = 10_000;
-/// The offset added to the clock when a call is repeated.
+/// The offset that the explorer adds to the clock when it repeats a call.
 const CLOCK_OFFSET: Duration = Duration::from_millis(40_271_803);
 /// The number of occurrences of each request that the explorer injects faults into, starting with the first.
 const INJECTED_OCCURRENCES: u32 = 2;
-/// The maximum number of times that a call is repeated.
+/// The maximum number of times that the explorer repeats a call.
 const REPEATS: usize = 4;
 
 /// The settings of an exploration.
@@ -96,11 +96,11 @@ struct Explorer<'a> {
     max_calls: usize,
     /// The modules by digest, held here so that they stay compiled between worlds.
     modules: BTreeMap<String, RunModule>,
-    /// Fingerprints of the calls that were already repeated. A fingerprint ignores time, seed and run id.
+    /// Fingerprints of the calls that the explorer has already repeated. A fingerprint ignores time, seed and run id.
     checked: BTreeSet<Digest>,
     /// The findings, by kind and description.
     findings: BTreeMap<(FindingKind, String), Finding>,
-    /// The keys of the findings that were already recorded in the current world.
+    /// The keys of the findings that the explorer has already recorded in the current world.
     found_in_world: BTreeSet<(FindingKind, String)>,
     varying_handlers: BTreeMap<String, VaryingHandler>,
     report: ExplorationReport,
@@ -110,13 +110,13 @@ struct Explorer<'a> {
 enum WorldOutcome {
     /// The world ran to completion and made these requests.
     Completed(Vec<SeenRequest>),
-    /// The world could not be set up.
+    /// The setup of the world failed.
     SetupFailed,
     /// The call budget was exhausted before the world finished.
     OutOfBudget,
 }
 
-/// The baseline without faults, against which worlds with faults are compared.
+/// The baseline without faults, against which the explorer compares worlds with faults.
 struct Baseline {
     max_calls: usize,
     is_machine: bool,
@@ -204,7 +204,7 @@ impl Explorer<'_> {
         usize::try_from(self.rng % end.max(1) as u64).unwrap_or_default()
     }
 
-    /// Returns all new faults that can be injected into these requests. Faults for the first request of each name come first.
+    /// Returns all new faults that the explorer can inject into these requests. Faults for the first request of each name come first.
     fn faults_of(
         &self,
         requests: &[SeenRequest],
@@ -348,7 +348,7 @@ impl Explorer<'_> {
                 | CallFault::StatusTooLarge { .. }
                 | CallFault::InvalidOutput { .. }
                 | CallFault::UnknownHandler { .. } => Some(FindingKind::Traps),
-                // The handler was not called.
+                // The host did not call the handler.
                 CallFault::InputTooLarge { .. } | CallFault::Host { .. } => return,
             };
             if let Some(kind) = kind {

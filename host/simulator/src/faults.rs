@@ -1,4 +1,4 @@
-//! Scripted faults that are injected in front of the sinks, and scripted HTTP endpoints.
+//! Scripted faults that the simulator injects in front of the sinks, and scripted HTTP endpoints.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
@@ -27,7 +27,7 @@ pub(super) const TOUCHED_ANNOTATION: &str = "simulator.configurator.dev/touched"
 /// The remaining faults of a scenario.
 pub(super) struct FaultScript {
     faults: Mutex<Vec<InjectedFault>>,
-    /// The faults that an exploration adds. They are cleared when the [repeat pass](Self::start_repeat_pass) starts.
+    /// The faults that an exploration adds. The script clears them when the [repeat pass](Self::start_repeat_pass) starts.
     exploration_faults: Mutex<Vec<InjectedFault>>,
     /// The observed requests, in order of first occurrence.
     requests: Mutex<Vec<SeenRequest>>,

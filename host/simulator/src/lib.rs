@@ -1,8 +1,8 @@
 //! A host with scripted servers and a virtual clock, which tests a module in milliseconds.
 //!
 //! A [`Scenario`] describes the initial state, the requests that fail, and the steps that follow. The production host runs it with the same
-//! queue, runs, executor and sinks, on an in-memory embedded API and stores. The only differences are that faults are injected in front of
-//! the sinks and that time is virtual, so a one-minute backoff takes no real time.
+//! queue, runs, executor and sinks, on an in-memory embedded API and stores. The only differences are that the simulator injects faults in
+//! front of the sinks and that time is virtual, so a one-minute backoff takes no real time.
 //!
 //! ```no_run
 //! use configurator_simulator::{Simulator, scenario::Scenario};
@@ -38,18 +38,18 @@ use explore::{Exploration, ExplorationReport};
 use outcome::Outcome;
 use scenario::Scenario;
 
-/// A scenario runner. Modules are compiled once and shared.
+/// A scenario runner. It compiles each module once and shares it between scenarios.
 pub struct Simulator {
     guest: GuestRuntime,
 }
 
-/// The reason why a scenario could not be run.
+/// The reason why the simulator could not run a scenario.
 #[derive(Debug, thiserror::Error)]
 pub enum SimulatorError {
-    /// The engine for modules could not be started.
+    /// The engine for modules could not start.
     #[error(transparent)]
     Guest(#[from] GuestError),
-    /// A file could not be read or written.
+    /// The simulator could not read or write a file.
     #[error("{path}: {source}")]
     File {
         /// The file.
@@ -65,7 +65,7 @@ pub enum SimulatorError {
         /// A description of the problem.
         message: String,
     },
-    /// The environment of the scenario could not be set up.
+    /// The simulator could not set up the environment of the scenario.
     #[error("{scenario}: {message}")]
     Setup {
         /// The scenario.
@@ -79,7 +79,7 @@ impl Simulator {
     /// Creates a simulator with its own engine, which compiles modules without a cache.
     ///
     /// # Errors
-    /// Fails if the engine cannot be started.
+    /// Fails if the engine cannot start.
     pub fn new() -> Result<Self, SimulatorError> {
         Self::with_options(GuestOptions {
             parallel_calls: 1,
@@ -92,23 +92,23 @@ impl Simulator {
     /// Creates a simulator with these engine options.
     ///
     /// # Errors
-    /// Fails if the engine cannot be started.
+    /// Fails if the engine cannot start.
     pub fn with_options(options: GuestOptions) -> Result<Self, SimulatorError> {
         Ok(Self {
             guest: GuestRuntime::new(options)?,
         })
     }
 
-    /// Runs a scenario to completion. Must not be called on an async runtime thread.
+    /// Runs a scenario to completion. Do not call it on an async runtime thread.
     ///
     /// # Errors
-    /// Fails if the scenario's files cannot be read or its environment cannot be set up. Handler failures are reported in the outcome
+    /// Fails if the simulator cannot read the scenario's files or set up its environment. Handler failures appear in the outcome
     /// instead.
     pub fn play(&self, scenario: &Scenario) -> Result<Outcome, SimulatorError> {
         play::play(&self.guest, scenario)
     }
 
-    /// Runs a scenario many times with different faults, to find faults that the module does not tolerate. Must not be called on an async
+    /// Runs a scenario many times with different faults, to find faults that the module does not tolerate. Do not call it on an async
     /// runtime thread.
     ///
     /// # Errors

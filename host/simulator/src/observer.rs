@@ -1,4 +1,4 @@
-//! Observes the host of a scenario: records the runs under test, and stops loops in which virtual time cannot advance.
+//! Observes the host of a scenario. Records the runs under test, and stops loops in which virtual time cannot advance.
 
 use std::sync::Arc;
 

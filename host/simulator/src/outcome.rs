@@ -1,4 +1,6 @@
 //! The outcome of a scenario, and its comparison with the expectations.
+//!
+//! The *golden file* of a scenario holds its expected outcome.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -15,8 +17,8 @@ use crate::scenario::Scenario;
 pub struct Outcome {
     /// The runs in start order, each with its objects, its calls and their requests, and its results.
     pub runs: Vec<Value>,
-    /// The final state of the objects that handlers wrote, and of the members of sets. Internal fields of the server and the host are
-    /// omitted.
+    /// The final state of the objects that handlers wrote, and of the members of sets. It omits the internal fields of the server and the
+    /// host.
     pub objects: Vec<Value>,
     /// The status of each `ObjectSet` that exists at the end, without its conditions.
     pub sets: Vec<Value>,
@@ -96,7 +98,7 @@ impl Outcome {
         Ok(true)
     }
 
-    /// Returns the expectations of the scenario that were not met.
+    /// Returns the unmet expectations of the scenario.
     #[must_use]
     pub fn unmet(&self, scenario: &Scenario) -> Vec<String> {
         let expect = &scenario.expect;

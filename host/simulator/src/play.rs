@@ -1,4 +1,6 @@
 //! Runs a scenario.
+//!
+//! A scenario has *settled* when no run is in progress, queued or waiting for a retry.
 
 mod final_state;
 mod inputs;
@@ -82,8 +84,8 @@ pub(super) enum SettleError {
 }
 
 /// Runs the scenario on its own runtime with a paused clock, which jumps to the next timer whenever all tasks are idle. The faults in
-/// `injected` take precedence over the scenario's own faults. With `with_repeat_pass`, the host is restarted at the end, and only the
-/// scenario's own faults apply to the new host.
+/// `injected` take precedence over the scenario's own faults. With `with_repeat_pass`, the simulator restarts the host at the end, and only
+/// the scenario's own faults apply to the new host.
 pub(super) fn play_with_faults(
     guest: &GuestRuntime,
     template: &Template<'_>,
@@ -133,7 +135,7 @@ struct World<'a> {
     recorder: Arc<Recorder>,
     observer: Arc<ScenarioObserver>,
     faults: Arc<FaultScript>,
-    /// True if faults are injected in addition to the scenario's own.
+    /// True if the simulator injects faults in addition to the scenario's own.
     has_injected_faults: bool,
     http: ScriptedHttp,
     extensions: ScriptedExtensions,

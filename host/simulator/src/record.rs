@@ -24,7 +24,7 @@ pub(super) struct Recorder {
     calls: Option<Calls>,
 }
 
-/// The recorded calls, kept so that they can be repeated.
+/// The recorded calls, which the explorer can repeat.
 struct Calls {
     recorded: Mutex<Vec<RecordedCall>>,
     max: usize,
@@ -97,7 +97,7 @@ impl Recorder {
 
     fn with_run(&self, run: &Run, update: impl FnOnce(&mut Map<String, Value>) -> bool) {
         let mut seen = self.seen.lock().unwrap_or_else(PoisonError::into_inner);
-        // In a machine, all entries in a phase have the same run id, so the token distinguishes them.
+        // In a machine, all entries (handler invocations) in a phase have the same run id, so the token distinguishes them.
         let id = match run.token() {
             Some(token) => format!("{} {token}", run.id()),
             None => run.id().to_owned(),

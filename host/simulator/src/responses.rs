@@ -6,7 +6,7 @@ use configurator_host::tasks::mutex::lock;
 
 use crate::scenario::{ScriptedExtensionResponse, ScriptedHttpResponse};
 
-/// A response that can be used a limited or unlimited number of times.
+/// A response with a limited or unlimited number of uses.
 pub(super) trait LimitedUse: Clone {
     /// Returns the number of remaining uses. `None` means unlimited.
     fn remaining(&mut self) -> &mut Option<u32>;

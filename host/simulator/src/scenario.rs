@@ -16,7 +16,7 @@ use crate::SimulatorError;
 #[derive(Debug, Clone, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Scenario {
-    /// The file that the scenario was read from.
+    /// The file that contains the scenario.
     #[serde(skip)]
     pub file: PathBuf,
     /// A one-sentence description of what the scenario tests.
@@ -25,10 +25,10 @@ pub struct Scenario {
     /// The Configurator.
     #[serde(default)]
     pub configurator: ConfiguratorSource,
-    /// Module folders, relative to the scenario's folder. They are searched before the simulator's own folders.
+    /// Module folders, relative to the scenario's folder. The simulator searches them before its own folders.
     #[serde(default)]
     pub modules: Vec<PathBuf>,
-    /// True to simulate Nodes and workloads. The runs of their controllers are not recorded and are exempt from faults.
+    /// True to simulate Nodes and workloads. The simulator does not record the runs of their controllers or inject faults into them.
     #[serde(default)]
     pub workloads: bool,
     /// The maximum number of handler calls for one object at one instant of virtual time. Exceeding it fails the scenario with `NoProgress`.
@@ -43,13 +43,13 @@ pub struct Scenario {
     /// The maximum duration of the scenario, in virtual time.
     #[serde(default = "default_limit")]
     pub limit: Duration,
-    /// Files with initial objects, relative to the scenario's folder. These objects are created before `objects`.
+    /// Files with initial objects, relative to the scenario's folder. The simulator creates these objects before `objects`.
     #[serde(default)]
     pub manifests: Vec<PathBuf>,
-    /// The initial objects. `uid-of(Kind namespace/name)` is replaced with the uid of an object created earlier.
+    /// The initial objects. The simulator replaces `uid-of(Kind namespace/name)` with the uid of an object created earlier.
     #[serde(default)]
     pub objects: Vec<Value>,
-    /// The initial contents of the config store. Each key is written in full, as it is stored.
+    /// The initial contents of the config store. Write each key in full, as the store holds it.
     #[serde(default)]
     pub config: BTreeMap<String, String>,
     /// The initial secrets.
@@ -59,13 +59,13 @@ pub struct Scenario {
     #[serde(default)]
     pub http: Vec<ScriptedHttpResponse>,
     /// The responses of extensions. A request gets the first matching response that has uses left. The scenario's host has the extensions
-    /// that are named here.
+    /// that you name here.
     #[serde(default)]
     pub extensions: Vec<ScriptedExtensionResponse>,
     /// Requests that fail.
     #[serde(default)]
     pub faults: Vec<InjectedFault>,
-    /// The steps to execute in order, each after everything has settled.
+    /// The steps to execute in order. Each step starts when the host has no work left.
     #[serde(default)]
     pub steps: Vec<Step>,
     /// The expectations for the final state, in addition to the golden file.
@@ -107,7 +107,7 @@ pub struct ScriptedHttpResponse {
     /// The body.
     #[serde(default)]
     pub body: String,
-    /// The number of times that the response is used. Unlimited if absent.
+    /// The number of times that the simulator returns the response. Unlimited if absent.
     #[serde(default)]
     pub times: Option<u32>,
 }
@@ -127,18 +127,18 @@ pub struct ScriptedExtensionResponse {
     /// The objects in the response.
     #[serde(default)]
     pub objects: Vec<Value>,
-    /// The number of times that the response is used. Unlimited if absent.
+    /// The number of times that the simulator returns the response. Unlimited if absent.
     #[serde(default)]
     pub times: Option<u32>,
 }
 
-/// A fault that makes a request fail instead of being sent, or that alters the response.
+/// A fault that makes a request fail before it reaches its server, or that alters the response.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct InjectedFault {
     /// The name of the request. `*` matches any number of characters.
     pub request: String,
-    /// The object that the request is sent for, as `namespace/name`. `*` matches any number of characters.
+    /// The object for which the host sends the request, as `namespace/name`. `*` matches any number of characters.
     #[serde(default = "any", skip_serializing_if = "is_any")]
     pub object: String,
     /// The attempts that fail. Empty means all attempts.
@@ -196,9 +196,9 @@ pub enum Step {
     Status(Value),
     /// Deletes the object.
     Delete(ObjectName),
-    /// Writes config store keys as an external writer. Keys without a value are deleted.
+    /// Writes config store keys as an external writer. Deletes keys without a value.
     Config(BTreeMap<String, Option<String>>),
-    /// Writes secrets as an external writer. Secrets with the value `null` are deleted.
+    /// Writes secrets as an external writer. Deletes secrets with the value `null`.
     Secrets(BTreeMap<String, Value>),
     /// Advances virtual time.
     Wait(Duration),
@@ -254,7 +254,7 @@ pub struct Expectation {
     /// Names of secrets that must exist.
     #[serde(default)]
     pub secrets: Vec<String>,
-    /// Reasons of Events that must have been published.
+    /// Reasons of Events that the host must have published.
     #[serde(default)]
     pub events: Vec<String>,
     /// Objects that must have failed permanently, as `namespace/name`. If absent, no object may fail.

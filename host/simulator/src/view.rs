@@ -9,7 +9,7 @@ use configurator_core::request::{
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 
-/// Renders the reason why a leaf was entered.
+/// Renders the reason why a machine called the handler of a leaf node.
 pub(super) fn cause(cause: &Cause) -> Value {
     match cause {
         Cause::Entered => "entered".into(),

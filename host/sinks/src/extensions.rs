@@ -15,7 +15,7 @@ use super::{Scope, Sink, misrouted};
 /// The timeout for one attempt, if the request sets none.
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// The extensions of a host, by name. A request for an unknown name is refused with a list of the known names.
+/// The extensions of a host, by name. This sink refuses a request for an unknown name, and lists the known names.
 #[derive(Clone, Default)]
 pub struct Extensions {
     sinks: BTreeMap<String, Arc<dyn Sink>>,

@@ -1,7 +1,7 @@
 //! The sink for HTTP endpoints.
 //!
 //! The Configurator's capabilities and the host's policy decide which hosts a request may go to. This sink adds two rules that neither can
-//! express: the [guard](configurator_network) checks every address before connecting, and redirects are never followed.
+//! express. The [guard](configurator_network) checks every address before connecting, and the sink never follows redirects.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -39,13 +39,13 @@ pub struct HttpSink {
 pub struct HttpOptions {
     /// The hosts that may resolve to non-public addresses, with their permitted addresses. Default: none.
     pub internal_hosts: Vec<InternalHost>,
-    /// The maximum number of servers with pooled connections per Configurator. Beyond that, the least recently used server is evicted. 0
-    /// disables pooling. Default: [`DEFAULT_SERVERS`].
+    /// The maximum number of servers with pooled connections per Configurator. Beyond that, the sink evicts the least recently used server.
+    /// 0 disables pooling. Default: [`DEFAULT_SERVERS`].
     pub servers: usize,
-    /// The maximum number of idle connections per Configurator and server. With 0, connections are not reused. Default:
+    /// The maximum number of idle connections per Configurator and server. With 0, the sink does not reuse connections. Default:
     /// [`DEFAULT_IDLE_CONNECTIONS`].
     pub idle_connections: usize,
-    /// The time for which an idle connection is kept. Default: [`DEFAULT_IDLE_TIMEOUT`].
+    /// The time for which the sink keeps an idle connection. Default: [`DEFAULT_IDLE_TIMEOUT`].
     pub idle_timeout: Duration,
     /// Resolves the names of hosts. Default: the resolver of the operating system.
     pub names: Arc<dyn NameResolver>,
@@ -88,21 +88,21 @@ impl HttpSink {
         let url: reqwest::Url = request
             .url
             .parse()
-            .map_err(|error| generic(format!("the URL cannot be read: {error}")))?;
-        // The connection must go to the same host that was checked against the capabilities.
+            .map_err(|error| generic_fault(format!("the URL cannot be read: {error}")))?;
+        // The connection must go to the same host that passed the capability check.
         let checked = host_of(&request.url).ok_or_else(|| {
-            generic("the URL must be http or https, with a host and without credentials".into())
+            generic_fault("the URL must be http or https, with a host and without credentials".into())
         })?;
         let target_host = authority(&url);
         if checked != target_host {
-            return Err(generic(format!(
+            return Err(generic_fault(format!(
                 "the host of the URL is ambiguous: {checked:?} is parsed as {target_host:?}"
             )));
         }
         let client = self.clients.client(&scope.configurator.to_string(), &url);
         let client = client.map_err(|error| unreachable(&target_host, &error))?;
         let method = reqwest::Method::from_bytes(request.method.as_bytes())
-            .map_err(|_| generic(format!("{:?} is not an HTTP method", request.method)))?;
+            .map_err(|_| generic_fault(format!("{:?} is not an HTTP method", request.method)))?;
         let mut outgoing = client.request(method, url);
         for (name, value) in &request.headers {
             let (name, value) = header(request, name, value)?;
@@ -148,7 +148,7 @@ impl HttpSink {
         {
             let size = body.len() + chunk.len();
             if size > MAX_BODY {
-                return Err(generic(format!(
+                return Err(generic_fault(format!(
                     "the response of {target_host} has more than {MAX_BODY} bytes"
                 )));
             }
@@ -174,28 +174,28 @@ fn header(
     value: &str,
 ) -> Result<(HeaderName, HeaderValue), Fault> {
     let header_name = HeaderName::from_bytes(name.as_bytes())
-        .map_err(|_| generic(format!("{name:?} is not a valid header name")))?;
+        .map_err(|_| generic_fault(format!("{name:?} is not a valid header name")))?;
     let value = HeaderValue::from_str(value).map_err(|_| {
-        generic(format!(
+        generic_fault(format!(
             "the header `{header_name}` has a value with a control character"
         ))
     })?;
     if header_name == HOST {
-        return Err(generic(
+        return Err(generic_fault(
             "a request cannot set the header `host`: it is derived from the URL".into(),
         ));
     }
     // The client would cut the body to this length, or wait for the rest of it.
     let length = request.body.as_ref().map_or(0, Vec::len);
     if header_name == CONTENT_LENGTH && value != length.to_string() {
-        return Err(generic(format!(
+        return Err(generic_fault(format!(
             "the header `content-length` is not the length of the body, {length}"
         )));
     }
     Ok((header_name, value))
 }
 
-/// Converts a connection error to a fault. A forbidden address is omitted, because it would reveal the layout of the internal network.
+/// Converts a connection error to a fault. Omits a forbidden address, because it would reveal the layout of the internal network.
 fn unreachable(host: &str, error: &NetworkError) -> Fault {
     let kind = match error {
         NetworkError::NotPermitted { .. } => FaultKind::ResourcePermission,
@@ -212,7 +212,7 @@ fn unavailable(host: &str, error: reqwest::Error) -> Fault {
     Fault::new(FaultKind::HttpUnavailable, message)
 }
 
-fn generic(message: String) -> Fault {
+fn generic_fault(message: String) -> Fault {
     Fault::new(FaultKind::ResourceGeneric, message)
 }
 

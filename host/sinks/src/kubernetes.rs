@@ -71,7 +71,7 @@ impl KubernetesSink {
         self
     }
 
-    /// Sets where large responses are parsed. Default: [`Background::default`].
+    /// Sets where the sink parses large responses. Default: [`Background::default`].
     #[must_use]
     pub fn background(mut self, background: Background) -> Self {
         self.background = background;
@@ -86,7 +86,7 @@ impl KubernetesSink {
     }
 
     /// Sends a request and receives the response, unless the server's `Retry-After` is still in effect. `description` names the request in
-    /// messages. The response reserves memory on top of the `already_read` bytes that were read earlier.
+    /// messages. The response reserves memory on top of the `already_read` bytes that the sink read earlier.
     async fn exchange(
         &self,
         description: &str,
@@ -139,7 +139,7 @@ impl KubernetesSink {
         Ok((parts, chunks))
     }
 
-    /// Parses a body. A large body is parsed in the background, on behalf of `owner`.
+    /// Parses a body. Parses a large body in the background, on behalf of `owner`.
     async fn read<T: Send + 'static>(
         &self,
         description: &(impl fmt::Display + Sync + ?Sized),

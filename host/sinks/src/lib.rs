@@ -31,11 +31,11 @@ use crate::response_budget::ResponseReservation;
 ///
 /// # Guarantees
 /// - One call is one attempt, although a store may resend a request where that is safe. The caller decides whether and when to retry.
-/// - Every failure is classified, and says what happened and where.
+/// - The sink classifies every failure. The fault states what happened and where.
 /// - Dropping the future may leave the outcome unknown, but never causes a partial write.
 #[async_trait]
 pub trait Sink: Send + Sync + 'static {
-    /// Executes one operation. Sends exactly the operation that was authorized.
+    /// Executes one operation. Sends exactly the operation that the host authorized.
     async fn execute(
         &self,
         operation: &AuthorizedOperation,
@@ -46,7 +46,7 @@ pub trait Sink: Send + Sync + 'static {
     async fn probe(&self) -> Result<(), Fault>;
 }
 
-/// The context in which an operation is executed.
+/// The context in which a sink executes an operation.
 #[derive(Debug, Clone, Default)]
 pub struct Scope {
     /// The Configurator's namespace and name.
@@ -59,7 +59,7 @@ pub struct Scope {
     pub owner: Owner,
     /// The request's name.
     pub request_name: String,
-    /// The object that the request is sent for, as `namespace/name`.
+    /// The object for which the host sends the request, as `namespace/name`.
     pub object: String,
     /// The run's attempt number, starting at 1.
     pub attempt: u32,
@@ -139,7 +139,7 @@ pub fn is_safe(method: &str) -> bool {
     matches!(method, "GET" | "HEAD" | "OPTIONS" | "TRACE")
 }
 
-/// Returns the fault for an operation that was routed to the wrong sink.
+/// Returns the fault for an operation that reached the wrong sink.
 pub fn misrouted(operation: &AuthorizedOperation, sink: SinkName) -> Fault {
     Fault::new(
         FaultKind::UnsupportedResourceOperation,

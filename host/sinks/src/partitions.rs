@@ -1,4 +1,6 @@
 //! Resolves the store partition that a request refers to.
+//!
+//! A *partition* is the part of a store that belongs to the Configurators of one namespace, or to all ClusterConfigurators.
 
 use async_trait::async_trait;
 use configurator_cluster::faults::fault_of;

@@ -1,17 +1,17 @@
 //! The memory budget for server responses. The responses of all runs in progress count against this one budget.
 //!
-//! A response reserves memory as it is read. Its run keeps that memory until the run ends, because the next phase is called with the
-//! response. A run can therefore hold memory while it waits for more. These rules prevent deadlocks between runs:
+//! A response reserves memory while the sink reads it. Its run keeps that memory until the run ends, because the next phase receives
+//! the response. A run can therefore hold memory while it waits for more. These rules prevent deadlocks between runs:
 //!
 //! - The budget has a part that all runs share, and one *reserve* that belongs to one run at a time.
 //! - A response that does not fit into the shared part queues for shared memory or for the reserve, whichever is free first.
-//! - The run that holds the reserve never waits for memory. Bytes that do not fit into the shared part use the reserve, and a response that
-//!   does not fit there either is refused. That run therefore always ends or pauses, and passes the reserve to the next waiting run.
+//! - The run that holds the reserve never waits for memory. Bytes that do not fit into the shared part use the reserve. The budget refuses
+//!   a response that does not fit there either. That run therefore always ends or pauses, and passes the reserve to the next waiting run.
 //! - Paused runs keep memory for the responses that they retain, up to half of the shared part in total. A run that cannot get this memory
 //!   ends instead of pausing, and restarts later.
-//! - A run that waits for memory holds nothing else that other runs wait for. Requests are sent between handler calls, so the run holds
-//!   neither guest memory nor a turn in the call queue, and it lends its concurrency slot to other runs. The run that holds the reserve
-//!   never waits for a slot or for the runs of suspects. Suspects are objects that are expensive or have failed before.
+//! - A run that waits for memory holds nothing else that other runs wait for. The host sends requests between handler calls, so the run
+//!   holds neither guest memory nor a turn in the call queue. The run also lends its concurrency slot to other runs. The run that holds the
+//!   reserve never waits for a slot or for the runs of suspects. Suspects are objects that are expensive or have failed before.
 
 use std::fmt;
 use std::pin::pin;
@@ -147,7 +147,7 @@ impl RunResponses {
     pub async fn wait_for_reserve(&self) {
         loop {
             let mut changed = pin!(self.0.changed.notified());
-            // Register before checking, so that no notification is missed.
+            // Register before checking, so that this task misses no notification.
             changed.as_mut().enable();
             if self.has_reserve() {
                 return;
@@ -156,7 +156,7 @@ impl RunResponses {
         }
     }
 
-    /// Keeps `bytes` of response memory until the run resumes, and releases the remainder. Returns `None` if the memory is unavailable: all
+    /// Keeps `bytes` of response memory until the run resumes, and releases the remainder. Returns `None` if the memory is unavailable. All
     /// paused runs together hold at most half of the shared part. A run that keeps nothing can always pause.
     pub fn pause(&self, bytes: u64) -> Option<PausedResponses> {
         if bytes == 0 {
@@ -194,14 +194,14 @@ impl Run {
     async fn take(&self, additional: u64) -> Result<(), Fault> {
         loop {
             let mut changed = pin!(self.changed.notified());
-            // Register before checking, so that no notification is missed.
+            // Register before checking, so that this task misses no notification.
             changed.as_mut().enable();
             if self.try_take(additional)? {
                 return Ok(());
             }
             self.slow.notify_waiters();
             let Ok(reserve) = self.budget.reserve.reserve(1) else {
-                return Err(refused(additional));
+                return Err(over_limit_fault(additional));
             };
             let shared = async {
                 match self.budget.shared.reserve(additional) {
@@ -236,7 +236,7 @@ impl Run {
         }
         let needed = held.in_reserve.saturating_add(additional);
         if needed > RESERVE {
-            return Err(refused(needed));
+            return Err(over_limit_fault(needed));
         }
         held.in_reserve = needed;
         Ok(true)
@@ -343,7 +343,7 @@ impl fmt::Debug for ResponseReservation {
     }
 }
 
-fn refused(needed: u64) -> Fault {
+fn over_limit_fault(needed: u64) -> Fault {
     Fault::new(
         FaultKind::ResourceGeneric,
         format!(
@@ -435,7 +435,7 @@ mod tests {
         read(&first, 60 * MIB).await.unwrap();
         let mut waiting = pin!(read(&second, 60 * MIB));
         assert!(waiting.as_mut().now_or_never().is_none());
-        // Small responses are not blocked.
+        // Small responses do not wait.
         read(&third, MIB).await.unwrap();
         drop(first);
         waiting.await.unwrap();

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-/// The time until which requests to a server are held back, and the reason.
+/// The time until which the host holds back requests to a server, and the reason.
 #[derive(Debug)]
 pub struct Throttle {
     pause: Mutex<Option<RetryAfter>>,
@@ -22,7 +22,7 @@ struct RetryAfter {
 }
 
 impl Throttle {
-    /// Creates an inactive throttle. Waits are capped at `max_wait`.
+    /// Creates an inactive throttle. It caps waits at `max_wait`.
     #[must_use]
     pub const fn new(max_wait: Duration) -> Self {
         Self {

@@ -1,6 +1,6 @@
 //! Watches the objects, of any kind, that machines wait for. The host requests only their metadata and keeps only their resource versions.
 //!
-//! A machine is notified once of each version, including the first, because the object may have changed before the watch started. The
+//! The host notifies a machine once of each version, including the first, because the object may have changed before the watch started. The
 //! machine's state records the last version it saw, so a restart wakes only the machines whose objects have changed since.
 
 use std::collections::{BTreeSet, HashMap};
@@ -58,7 +58,7 @@ struct Watch {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct AwaitedObject {
     pub(crate) object: ObjectKey,
-    /// The last version that the machine was notified of. Empty if the object did not exist.
+    /// The last version that the host reported to the machine. Empty if the object did not exist.
     pub(crate) seen: Option<String>,
 }
 
@@ -150,7 +150,7 @@ impl AwaitedWatches {
                     let object = kind.object(&name);
                     for machine in watch.machines.get(&name).into_iter().flatten() {
                         let objects = self.machines.get(machine).into_iter().flatten();
-                        // Several leaves of the machine may wait for this object, each with its own last seen version.
+                        // Several leaves (handler nodes) of the machine may wait for this object, each with its own last seen version.
                         let mut matching = objects.filter(|awaited| awaited.object == object);
                         let unseen = matching.find_map(|awaited| awaited.notification(version));
                         self.woken

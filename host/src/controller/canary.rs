@@ -29,7 +29,7 @@ pub struct Canary {
 pub enum CanaryEnd {
     /// The canary became the stable module.
     Promote,
-    /// The canary was rolled back and no longer handles objects.
+    /// A host rolled back the canary, which no longer handles objects.
     RollBack(RolledBackStatus),
 }
 
@@ -101,7 +101,7 @@ impl Canary {
         awaited.collect::<Vec<String>>().join(", and ")
     }
 
-    /// Describes why the canary was rolled back after these runs.
+    /// Describes why the host rolled back the canary after these runs.
     #[must_use]
     pub fn rolled_back(&self, counts: RunCounts) -> RolledBackStatus {
         let digest = self.candidate.digest().to_string();

@@ -1,8 +1,9 @@
 //! Removes the host's records of objects that were deleted, or that a Configurator no longer selects.
 //!
 //! A deselected object can be selected again, with the same uid, before its cleanup executes. A cleanup must therefore never remove what a
-//! newer run created. The ledger removes only the exact record that the cleanup names. The machine state and the idempotency records of
-//! HTTP requests are removed only after the object is gone from the API. That is safe, because a uid is never reused.
+//! newer run created. The ledger, which lists the objects that a Configurator has handled, removes only the exact record that the cleanup
+//! names. A cleanup removes the machine state and the idempotency records of HTTP requests only after the object is gone from the API. That
+//! is safe, because the API never reuses a uid.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -31,7 +32,7 @@ pub(super) struct Cleanup {
     pub(super) key: ObjectRef,
     pub(super) uid: String,
     pub(super) records: Records,
-    /// Held until the cleanup ends, so that no other host picks up the object meanwhile.
+    /// The shard permit. The cleanup holds it until the end, so that no other host picks up the object meanwhile.
     pub(super) permit: Option<Arc<Permit>>,
 }
 
@@ -45,7 +46,7 @@ pub(super) enum Records {
 
 /// The cleanup queue of a worker, and the task that executes the cleanups.
 pub(super) struct Cleanups {
-    /// Entries are boxed because the channel preallocates space for many of them.
+    /// The queue. It holds boxed entries, because the channel preallocates space for many of them.
     queue: mpsc::Sender<Box<Cleanup>>,
     task: JoinHandle<Option<()>>,
 }
@@ -77,7 +78,7 @@ impl Cleanups {
     }
 }
 
-/// Executes cleanups until the queue is closed. A failed cleanup is retried at the next start.
+/// Executes cleanups until the queue is closed. The host retries a failed cleanup at its next start.
 async fn clean_up(
     configurator: ObjectRef,
     context: Arc<RunContext>,
@@ -188,7 +189,7 @@ async fn remove_record(
             ledger.remove(recorded, Permit::fences_of(permit)).await
         }
         (None, _, Some(finalizer)) => {
-            // The owner keeps its finalizer while its set still has members or is being inspected.
+            // The owner keeps its finalizer while its set still has members or the host is inspecting the set.
             if let Some(sets) = &context.sets
                 && sets.has_inventory(key, uid).await?
             {

@@ -60,7 +60,7 @@ pub(crate) fn watch_commands(
     futures::stream::select_all(streams)
 }
 
-/// A reference to a Command, used to write its status.
+/// A reference to a Command, with which the host writes the Command's status.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct CommandRef {
     /// The Command's namespace and name.
@@ -104,7 +104,7 @@ pub(crate) struct FinishedCommand {
     pub(crate) ttl: Option<Duration>,
 }
 
-/// Returns the completion time and TTL of a Command that was executed or refused, or `None` if it is still pending.
+/// Returns the completion time and TTL of a Command that a host executed or refused, or `None` if it is still pending.
 pub(crate) fn finished(command: &Command) -> Option<FinishedCommand> {
     let status = command.status.as_ref()?;
     match status.phase? {
@@ -177,9 +177,9 @@ pub(crate) fn parse(
 /// The outcome of a Command.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum CommandOutcome<'a> {
-    /// The Command was executed.
+    /// The host executed the Command.
     Done,
-    /// The Command was refused for this reason.
+    /// The host refused the Command for this reason.
     Refused(&'a str),
     /// The Command is pending for this reason.
     Pending(&'a str),

@@ -1,4 +1,7 @@
 //! Takes one run through its phases.
+//!
+//! A *turn* of a machine lasts until the machine has to wait or is done. A *leaf* is a handler node in a machine's phase. An *entry* is one
+//! invocation of that handler, including all attempts.
 
 mod calls;
 mod context;
@@ -46,7 +49,7 @@ pub(crate) enum PausedWork {
 pub(crate) struct RunReport {
     /// The outcome.
     pub(crate) outcome: RunOutcome<PausedWork>,
-    /// The in-memory state for the machine's next turn. The state may be evicted before that turn. Set only for a turn.
+    /// The in-memory state for the machine's next turn. The host may evict the state before that turn. Set only for a turn.
     pub(crate) memory: Option<Box<MachineMemory>>,
     /// The objects that the machine waits for. Set only for a turn.
     pub(crate) awaited: Vec<AwaitedObject>,
@@ -60,7 +63,7 @@ pub(crate) type SendingGate = mpsc::Sender<(u64, oneshot::Sender<()>)>;
 pub(crate) struct LeafContext {
     pub(crate) gate: SendingGate,
     pub(crate) status: Arc<HandlerStatus>,
-    /// The next checkpoint. Until it is due, an entry that continues immediately defers its status write.
+    /// The next write of the machine's state. Until it is due, an entry that continues immediately defers its status write.
     pub(crate) checkpoint: Checkpoint,
     /// The entry's claim to the object's set. `None` if the entry does not belong to a node, or if the Configurator has no sets.
     pub(crate) set: Option<SetClaim>,
@@ -68,8 +71,8 @@ pub(crate) struct LeafContext {
 
 /// Takes a run through its phases until it ends or pauses.
 ///
-/// The future may be dropped at any await: it holds no state that matters after a crash. If hosts share the objects, `permit` covers the
-/// objects of this run. `machine` is set for the entry of a leaf.
+/// The caller may drop the future at any await, because it holds no state that matters after a crash. If hosts share the objects, `permit`
+/// covers the objects of this run. `machine` is set for the entry of a leaf.
 pub(crate) async fn drive(
     context: Arc<RunContext>,
     mut run: Run,
@@ -342,7 +345,7 @@ impl Driver {
         context.set_run(&self.run, &self.responses, permit, &self.redactor)
     }
 
-    /// Assigns idempotency keys to HTTP requests before they are sent, so that each takes effect once.
+    /// Assigns idempotency keys to HTTP requests before the host sends them, so that each takes effect once.
     async fn assign_keys(&mut self, plan: &Plan) -> Result<KeyedPlan, Fault> {
         let Self {
             context,

@@ -1,4 +1,6 @@
 //! Selects the run that starts or resumes when a slot is free.
+//!
+//! A *slot* is the capacity for one run in progress. A run can lend its slot to other runs and take it back later.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
@@ -11,8 +13,8 @@ use crate::time::Timestamp;
 /// The maximum number of lent slots, as a multiple of the number of slots.
 const MAX_LENT_FACTOR: usize = 4;
 
-/// The work that waits for a slot, in two queues. Suspects, which may delay others, have their own queue. While both queues have work, they
-/// alternate, so neither starves the other.
+/// The work that waits for a slot, in two queues. Suspects (objects that may delay others) have their own queue. While both queues have
+/// work, they alternate, so neither starves the other.
 #[derive(Debug, Default)]
 pub(super) struct WaitQueues {
     regular: WaitQueue,

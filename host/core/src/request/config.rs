@@ -1,4 +1,6 @@
 //! Requests to the config store.
+//!
+//! A *partition* is the part of a store that belongs to the Configurators of one namespace, or to all ClusterConfigurators.
 
 use serde::{Deserialize, Serialize};
 
@@ -33,7 +35,7 @@ pub enum ConfigOperation {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum ConfigVerb {
-    /// Read the entry. A missing entry is reported as not found.
+    /// Read the entry. The store reports a missing entry as not found.
     Get,
     /// Write the entry if it is missing. Otherwise return the existing entry unchanged.
     Create,

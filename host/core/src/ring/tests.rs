@@ -106,7 +106,7 @@ struct Host {
     /// The shards that the host has started and not yet stopped.
     started: BTreeSet<u16>,
     /// The shards in which another host may still act. Each entry holds the time until which that host may act, and a flag. The flag is
-    /// true if this host was asked to stop the shard in the meantime.
+    /// true if the ring asked this host to stop the shard in the meantime.
     unsettled: BTreeMap<u16, (u64, bool)>,
 }
 
@@ -126,7 +126,7 @@ struct World {
     hosts: Vec<Host>,
     now: u64,
     seed: u64,
-    /// The percentage of writes that are not executed. The same percentage of writes lose their response.
+    /// The percentage of writes that the server does not execute. The same percentage of writes lose their response.
     loss_percent: u64,
     text: String,
 }
@@ -197,11 +197,11 @@ impl World {
         self.run_until(until);
     }
 
-    /// Runs two minutes without faults. Returns the owners of eight shards.
-    fn final_owners(&mut self) -> Vec<&str> {
+    /// Runs two minutes without faults. Returns the holders of eight shards.
+    fn final_holders(&mut self) -> Vec<&str> {
         self.loss_percent = 0;
         self.run_until(self.now + 120_000);
-        self.owners(8)
+        self.holders(8)
     }
 
     fn random_below(&mut self, limit: u64) -> u64 {
@@ -381,7 +381,7 @@ impl World {
     }
 
     /// Returns the host that works in each shard.
-    fn owners(&self, shards: u16) -> Vec<&str> {
+    fn holders(&self, shards: u16) -> Vec<&str> {
         let owner = |shard: u16| {
             let found = self.hosts.iter().find(|host| {
                 host.started.contains(&shard)
@@ -476,17 +476,17 @@ const NAMES: [&str; 3] = ["a", "b", "c"];
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(64))]
     #[test]
-    fn a_shard_never_has_two_owners_and_converges_to_its_assigned_host(seed: u64, loss_percent in 0_u64..30) {
+    fn a_shard_never_has_two_holders_and_converges_to_its_assigned_host(seed: u64, loss_percent in 0_u64..30) {
         let mut world = World::new(&NAMES, 8, loss_percent, seed);
         for _ in 0..12 {
             world.advance_and_freeze();
         }
-        prop_assert_eq!(world.final_owners(), assign(&NAMES.into(), 8));
+        prop_assert_eq!(world.final_holders(), assign(&NAMES.into(), 8));
     }
 }
 
 /// Creates two hosts, and restores their server from a backup that was taken when only one host existed.
-fn restored(is_listed: bool) -> World {
+fn world_after_restore(is_listed: bool) -> World {
     let mut world = World::new(&["one"], 4, 0, 1);
     world.run_until(3_000);
     let backup = world.server.clone();
@@ -507,16 +507,16 @@ fn restored(is_listed: bool) -> World {
 
 #[test]
 fn a_restored_server_is_authoritative() {
-    let world = restored(true);
+    let world = world_after_restore(true);
     let members: BTreeSet<&str> = ["one", "two"].into_iter().collect();
-    assert_eq!(world.owners(4), assign(&members, 4), "{}", world.text);
+    assert_eq!(world.holders(4), assign(&members, 4), "{}", world.text);
 }
 
 #[test]
 fn a_refused_renewal_shows_that_the_server_was_restored() {
-    let mut world = restored(false);
+    let mut world = world_after_restore(false);
     assert!(
-        world.owners(4).iter().all(|owner| !owner.is_empty()),
+        world.holders(4).iter().all(|owner| !owner.is_empty()),
         "{}",
         world.text
     );
@@ -549,7 +549,7 @@ fn a_delayed_response_is_not_mistaken_for_a_restored_server() {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(64))]
     #[test]
-    fn a_shard_never_has_two_owners_even_if_the_server_is_restored(seed: u64, loss_percent in 0_u64..30) {
+    fn a_shard_never_has_two_holders_even_if_the_server_is_restored(seed: u64, loss_percent in 0_u64..30) {
         check_restores(seed, loss_percent);
     }
 }
@@ -578,5 +578,5 @@ fn check_restores(seed: u64, loss_percent: u64) {
             world.restore(backup);
         }
     }
-    assert_eq!(world.final_owners(), assign(&NAMES.into(), 8));
+    assert_eq!(world.final_holders(), assign(&NAMES.into(), 8));
 }

@@ -48,7 +48,7 @@ impl Run {
         Plan::of(requests, &EarlierSuccesses::default(), rules)
     }
 
-    /// Returns a copy of the step with a different operation. The new operation is authorized like any other request.
+    /// Returns a copy of the step with a different operation. Authorizes the new operation like any other request.
     #[must_use]
     pub fn with_operation(&self, step: &PlannedStep, operation: Operation) -> PlannedStep {
         let rules = self.plan_rules();
@@ -106,7 +106,8 @@ impl Run {
         }
     }
 
-    /// Checks that the rules allow a verb on a member of a set. This authorizes nothing: each request is checked again when it is sent.
+    /// Checks that the rules allow a verb on a member of a set. This authorizes nothing. The host checks each request again when it sends
+    /// the request.
     ///
     /// # Errors
     /// Fails like [`check_watch`](Self::check_watch).

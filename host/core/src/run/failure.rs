@@ -1,4 +1,6 @@
 //! Decides how a run continues after a failure.
+//!
+//! A *leaf* is a handler node in a machine's phase. An *entry* is one invocation of that handler, including all attempts.
 
 use super::identity::jitter;
 use super::{Finish, Pause, Run, Step};
@@ -11,7 +13,8 @@ use crate::plan::Failure;
 use crate::retry::{self, Decision, RetryVerdict};
 
 impl Run {
-    /// Handles a failure of the host's own work before the plan was executed. Nothing was sent, so the run restarts or waits for the sink.
+    /// Handles a failure of the host's own work before it executed the plan. The host has sent nothing, so the run restarts or waits for
+    /// the sink.
     pub fn on_host_failure(&mut self, failure: Failure) -> Step {
         match failure.reaction {
             Reaction::Park => self.handle_failure(failure),
@@ -90,7 +93,7 @@ impl Run {
         }
     }
 
-    /// Fails the run permanently because the output can never be executed. No part of the output was sent.
+    /// Fails the run permanently because the host can never execute the output. The host has sent no part of it.
     pub fn refuse_output(&mut self, fault: Fault) -> Step {
         self.handle_failure(handler_failure(fault, Reaction::Fail))
     }

@@ -24,7 +24,7 @@ pub(super) fn run_id(configurator_uid: &str, chain: Chain, members: &[RunMember]
     )
 }
 
-/// Returns the id that all entries of one visit to a phase share.
+/// Returns the id that all entries of one visit to a phase share. An entry is one invocation of a handler by a machine.
 pub(super) fn visit_id(
     configurator_uid: &str,
     phase: &str,

@@ -1,4 +1,6 @@
 //! A run that is one entry of a machine's leaf.
+//!
+//! A *leaf* is a handler node in a machine's phase. An *entry* is one invocation of that handler, including all attempts.
 
 use std::time::Duration;
 
@@ -55,7 +57,7 @@ impl Run {
     /// call of the leaf's handler.
     ///
     /// A failed request or handler ends the run, and the machine decides what follows. The exception is a server that temporarily refuses a
-    /// request or does not respond, which parks the run.
+    /// request or does not respond, which pauses the run.
     #[must_use]
     pub fn enter_leaf(
         start: RunStart,
@@ -102,7 +104,7 @@ impl Run {
         Some((end, std::mem::take(&mut self.results)))
     }
 
-    /// Returns whether these requests may be sent only once. The machine must record that before the host sends them.
+    /// Returns whether the host may send these requests only once. The machine must record that before the host sends them.
     #[must_use]
     pub fn is_once(&self, plan: &Plan) -> bool {
         self.leaf

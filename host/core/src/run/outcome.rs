@@ -47,8 +47,8 @@ pub enum Pause {
 /// The outcome of one attempt to reconcile or delete the members of an object's set.
 #[derive(Debug, Clone, PartialEq)]
 pub enum SetOutcome {
-    /// All members are ready, and all members without an entry have been deleted. For a deleted object, all members have been deleted. The
-    /// next handler receives these results.
+    /// All members are ready, and the host has pruned all members without an entry. For a deleted object, the host has deleted all members.
+    /// The next handler receives these results.
     Ready(Vec<(String, ResultEntry)>),
     /// Members are not ready.
     Waiting {
@@ -118,7 +118,7 @@ impl RunEnd {
     }
 }
 
-/// An object that left its batch because a failure was attributed to it.
+/// An object that left its batch because the host attributed a failure to it.
 #[derive(Debug, Clone, PartialEq)]
 pub struct DepartedMember {
     /// The object.
@@ -127,7 +127,8 @@ pub struct DepartedMember {
     pub failure: Failure,
 }
 
-/// The outcome of a run, or of one turn of a machine. `R` is the state needed to resume it.
+/// The outcome of a run, or of one turn of a machine. A turn lasts until the machine has to wait or is done. `R` is the state needed to
+/// resume it.
 #[derive(Debug)]
 pub struct RunOutcome<R> {
     /// The final result or the reason for the pause, for the objects that stayed in the run.

@@ -1,4 +1,6 @@
 //! Calls the steps of a pipeline and executes their reads. The merged output then continues like the output of a single handler.
+//!
+//! A *pipeline* is a sequence of handlers (steps) that edit one plan before the host executes it.
 
 use std::sync::Arc;
 
@@ -29,7 +31,7 @@ pub(super) struct PipelineRun {
 }
 
 impl Run {
-    /// Returns the step that is being called, or whose reads are being executed. Returns `None` if the phase has a single handler, or if
+    /// Returns the step whose call or reads are in progress. Returns `None` if the phase has a single handler, or if
     /// the pipeline has produced its plan.
     #[must_use]
     pub fn pipeline_step(&self) -> Option<&PipelineStep> {
@@ -92,7 +94,7 @@ impl Run {
             return self.read(reads, output, now);
         }
         match output.outcome {
-            // The plan is discarded, with the statuses and Events that describe it.
+            // Discard the plan, with the statuses and Events that describe it.
             Outcome::Failed(_) => {
                 output.remove_from_plan.clear();
                 return Ok(self.on_output(output, false, now));
@@ -120,7 +122,7 @@ impl Run {
         let pipeline = self.pipeline.get_or_insert_default();
         let is_first = pipeline.draft.is_empty();
         pipeline.draft.merge(output).map_err(invalid)?;
-        // The size of a single output was already checked when the handler returned it.
+        // The host already checked the size of a single output when the handler returned it.
         if is_first {
             return Ok(pipeline);
         }
@@ -167,7 +169,8 @@ impl Run {
 
     /// Calls the current step again, with the results of its reads.
     pub(super) fn on_reads(&mut self, plan: &Plan, results: Vec<RequestResult>) -> Step {
-        // The plan may have requests for any object of a batch, so no object can leave the batch. The batch fails as a whole, and is split.
+        // The plan may have requests for any object of a batch, so no object can leave the batch. The batch fails as a whole, and the queue
+        // splits it.
         let concluded = plan::conclude(plan, results, false, false);
         if let Some(failure) = concluded.failure {
             return self.handle_failure(failure);

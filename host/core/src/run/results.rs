@@ -21,7 +21,7 @@ impl Run {
             );
             return self.handle_failure(host_failure(fault, Reaction::Fail));
         };
-        // Without a failure, this phase's entry is complete, and its requests are never sent again.
+        // Without a failure, this phase's entry is complete, and the host never sends its requests again.
         if results.iter().any(|result| result.error.is_some()) {
             plan::record_successes(&plan, &results, &mut self.successes);
         }
@@ -51,7 +51,7 @@ impl Run {
             return Step::Finish(Finish::Succeeded);
         }
         if concluded.is_incomplete && concluded.failure.is_none() {
-            // The failures belong to other objects, but some requests of the remaining objects were not sent.
+            // The failures belong to other objects, but the host did not send some requests of the remaining objects.
             let failure = concluded.object_failures.into_values().next();
             let not_sent = || host_failure(plan::not_sent(""), Reaction::Restart);
             return Step::Finish(Finish::Split {

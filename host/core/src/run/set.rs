@@ -1,4 +1,6 @@
 //! A run's progress in reconciling the object's set.
+//!
+//! A *set* lists the Kubernetes objects, keys and secrets (its *members*) that should exist for an object.
 
 use std::sync::Arc;
 
@@ -12,7 +14,7 @@ use crate::time::Timestamp;
 /// A set that a handler returned.
 #[derive(Debug, Clone, PartialEq)]
 pub struct SetRequest {
-    /// The set, which has not been checked.
+    /// The set, which the host has not checked yet.
     pub set: DesiredSet,
     /// The names of the requests and groups of the same output.
     pub taken_names: Vec<String>,
@@ -34,13 +36,13 @@ pub(super) enum SetProgress {
     Reconciling(Arc<SetRequest>, Vec<(String, ResultEntry)>),
     /// The members match the set that the named phase returned. No other phase may return a set.
     Ready(String),
-    /// All members of a deleted object have been deleted.
+    /// The host has deleted all members of a deleted object.
     MembersDeleted,
 }
 
 impl Run {
-    /// Continues with the outcome of a [`Step::Reconcile`] or a [`Step::DeleteMembers`]. The handler's statuses and Events are published
-    /// regardless of the outcome.
+    /// Continues with the outcome of a [`Step::Reconcile`] or a [`Step::DeleteMembers`]. The host publishes the handler's statuses and
+    /// Events regardless of the outcome.
     pub fn on_set(&mut self, outcome: SetOutcome, now: Timestamp) -> Step {
         self.commit_pending_effects();
         match outcome {

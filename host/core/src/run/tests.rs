@@ -36,7 +36,7 @@ mod sets;
 struct Sinks {
     faults: BTreeMap<String, Vec<Fault>>,
     responses: BTreeMap<String, Vec<Document>>,
-    /// For each request of a graph, the number of times that its object is reported as not ready.
+    /// The number of times that the sinks report an object as not ready, for each request of a graph.
     unready: BTreeMap<String, u32>,
 }
 
@@ -209,7 +209,7 @@ impl<'a> Harness<'a> {
                     self.log(&format!("  keep {}", step.request.name));
                     result.clone()
                 }
-                _ => self.settle(step, None),
+                _ => self.execute_step(step, None),
             };
             let unready = self.sinks.unready.get_mut(&step.request.name);
             let is_kept = matches!(step.action, PlannedAction::Keep(_));
@@ -245,7 +245,7 @@ impl<'a> Harness<'a> {
             for index in wave {
                 let step = &plan.steps[index];
                 let stopped = if plan.is_serial { &culprit } else { &earlier };
-                let result = self.settle(step, stopped.as_deref());
+                let result = self.execute_step(step, stopped.as_deref());
                 if result.error.is_some() && step.on_error == OnError::Fail {
                     culprit.get_or_insert_with(|| result.request_name.clone());
                 }
@@ -256,7 +256,7 @@ impl<'a> Harness<'a> {
             .on_results(results.into_values().collect(), self.now)
     }
 
-    fn settle(&mut self, step: &PlannedStep, culprit: Option<&str>) -> RequestResult {
+    fn execute_step(&mut self, step: &PlannedStep, culprit: Option<&str>) -> RequestResult {
         let request = &step.request;
         let request_key = (self.run.phase().to_owned(), request.name.clone());
         let result = match (&step.action, culprit) {

@@ -20,7 +20,7 @@ pub struct UnreadyPlan {
     pub plan: Plan,
     /// A message that names the first request that others wait for, and explains why its object is not ready.
     pub reason: String,
-    /// True if a request was sent or an object became ready since the last wait.
+    /// True if the host sent a request or an object became ready since the last wait.
     pub has_progressed: bool,
     /// True if the plan deleted objects that are probably gone by now, so the host reads them without a delay.
     pub reads_immediately: bool,
@@ -35,7 +35,7 @@ pub(super) struct Waiting {
 
 impl Run {
     /// Records that the rest of the plan waits for objects. After a pause, the run continues the plan without calling the handler again.
-    /// The handler's statuses and Events are published in the meantime.
+    /// The host publishes the handler's statuses and Events in the meantime.
     pub fn on_unready(&mut self, unready: UnreadyPlan) -> Step {
         let UnreadyPlan {
             plan,

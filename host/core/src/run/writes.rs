@@ -1,4 +1,4 @@
-//! Records the mutating requests of a run. Undoing the run's set does not reverse them.
+//! Records the mutating requests of a run. Undoing the run's desired set does not reverse them.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! `wasi:cli`: no environment, no arguments, no terminal.
+//! Implements `wasi:cli`. A guest has no environment, arguments or terminal.
 
 use wasmtime::component::Resource;
 
@@ -28,15 +28,15 @@ impl environment::Host for CallState {
 
 impl exit::Host for CallState {
     fn exit(&mut self, status: Result<(), ()>) -> wasmtime::Result<()> {
-        Err(exited(u8::from(status.is_err())))
+        Err(exit_error(u8::from(status.is_err())))
     }
 
     fn exit_with_code(&mut self, status_code: u8) -> wasmtime::Result<()> {
-        Err(exited(status_code))
+        Err(exit_error(status_code))
     }
 }
 
-fn exited(status: u8) -> wasmtime::Error {
+fn exit_error(status: u8) -> wasmtime::Error {
     wasmtime::Error::msg(format!("the guest exited with status {status}"))
 }
 

@@ -1,4 +1,4 @@
-//! `wasi:clocks`: time starts at the run's `now` and passes only while the guest sleeps.
+//! Implements `wasi:clocks`. Time starts at the run's `now` and passes only while the guest sleeps.
 
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ use crate::state::CallState;
 /// The initial value of the monotonic clock, in nanoseconds. It is nonzero, because some runtimes treat zero as a broken clock.
 const START: u64 = 1_000_000_000;
 
-/// A clock that advances only when it is moved explicitly.
+/// A clock that advances only when the host moves it explicitly.
 pub(super) struct VirtualClock {
     now: Timestamp,
     /// The value of the monotonic clock at `now`.

@@ -1,4 +1,4 @@
-//! `wasi:io`: stdin is empty, stdout and stderr go to the tail of the log, and waiting takes no time.
+//! Implements `wasi:io`. Stdin is empty, stdout and stderr go to the tail of the log, and waiting takes no time.
 
 use wasmtime::component::Resource;
 

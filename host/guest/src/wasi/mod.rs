@@ -41,7 +41,7 @@ mod bindings {
     });
 }
 
-/// Interfaces that are served, without their versions.
+/// The interfaces that the host serves, without their versions.
 const SERVED: [&str; 18] = [
     "wasi:io/error",
     "wasi:io/poll",
@@ -63,7 +63,7 @@ const SERVED: [&str; 18] = [
     "wasi:cli/terminal-stderr",
 ];
 
-/// Versions of WASI that are served.
+/// The versions of WASI that the host serves.
 pub(crate) const VERSION: &str = "0.2";
 
 /// The maximum number of handles that a guest may hold at a time.

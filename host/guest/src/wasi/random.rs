@@ -1,4 +1,4 @@
-//! `wasi:random`: deterministic random numbers, derived from the run's seed.
+//! Implements `wasi:random` with deterministic random numbers, derived from the run's seed.
 
 use super::bindings::wasi::random::{insecure, insecure_seed, random};
 use crate::state::CallState;

@@ -1,4 +1,4 @@
-//! `wasi:filesystem` and `wasi:sockets`: stubs that provide no folders and no network.
+//! Implements `wasi:filesystem` and `wasi:sockets` with stubs that provide no folders and no network.
 //!
 //! Language runtimes import these interfaces even if a program opens nothing (Python imports both packages in full), so they must link.
 //! A function returns a "permission denied" error if its type allows that. The list of preopened folders is empty, and all other functions
@@ -14,7 +14,7 @@ use crate::state::CallState;
 
 const PREOPENS: &str = "wasi:filesystem/preopens";
 
-/// Interfaces that are refused, without their versions.
+/// The interfaces that the host refuses, without their versions.
 pub(super) const INTERFACES: [&str; 9] = [
     PREOPENS,
     "wasi:filesystem/types",

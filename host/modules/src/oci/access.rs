@@ -1,4 +1,4 @@
-//! The servers that modules may be pulled from, and the connections to them.
+//! The servers that the host may pull modules from, and the connections to them.
 
 use std::time::Duration;
 
@@ -9,13 +9,13 @@ use super::client::RegistryOptions;
 
 /// The timeout for connecting to a registry.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
-/// The trust domain of all pulls.
+/// The trust domain of all pulls. Requests in one trust domain may share connections.
 const DOMAIN: &str = "modules";
 
 /// The HTTP clients for registries. All pulls share the connections, because a login belongs to a request and never to a connection.
 pub(super) struct Access {
     clients: Clients,
-    /// The servers that are reached without TLS, in the format of [`authority`].
+    /// The servers that the host reaches without TLS, in the format of [`authority`].
     plain_http: Vec<String>,
 }
 

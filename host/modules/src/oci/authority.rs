@@ -3,7 +3,7 @@
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
 
-/// CA certificates that are trusted for registries.
+/// CA certificates that the host trusts for registries.
 #[derive(Debug, Clone)]
 pub struct CaCertificates(Vec<CertificateDer<'static>>);
 

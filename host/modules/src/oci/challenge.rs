@@ -15,7 +15,7 @@ pub(super) enum Challenge {
     Password,
 }
 
-/// Returns the challenges in a response's headers. Unreadable challenges are ignored.
+/// Returns the challenges in a response's headers. Ignores unreadable challenges.
 pub(super) fn challenges(headers: &HeaderMap) -> Vec<Challenge> {
     let mut found = Vec::new();
     for value in headers.get_all(WWW_AUTHENTICATE) {

@@ -40,7 +40,7 @@ const MANIFESTS: [&str; 2] = [OCI_IMAGE_MEDIA_TYPE, IMAGE_MANIFEST_MEDIA_TYPE];
 const INDEXES: [&str; 2] = [OCI_IMAGE_INDEX_MEDIA_TYPE, IMAGE_MANIFEST_LIST_MEDIA_TYPE];
 /// The header that names the digest of a manifest.
 const DIGEST_HEADER: &str = "docker-content-digest";
-/// The maximum number of signatures that are checked per module.
+/// The maximum number of signatures that the client checks per module.
 const MAX_SIGNATURES: usize = 32;
 
 /// The connection options for registries.
@@ -50,8 +50,8 @@ pub struct RegistryOptions {
     pub ca: Vec<CaCertificates>,
     /// The permitted addresses of registries, their token servers and their redirect targets. Default: public addresses only.
     pub egress: EgressPolicy,
-    /// Servers that are reached without TLS, such as `127.0.0.1:5000`. This covers registries and the servers that they refer to. Logins
-    /// are sent to them in plain text. All other servers require TLS.
+    /// Servers that the client reaches without TLS, such as `127.0.0.1:5000`. This covers registries and the servers that they refer to.
+    /// The client sends logins to them in plain text. All other servers require TLS.
     pub plain_http: Vec<String>,
 }
 
@@ -152,7 +152,7 @@ impl Registry {
     /// See [`RegistryError`].
     pub async fn resolve(&self) -> Result<String, RegistryError> {
         let url = self.transport.url(&manifest_path(&self.reference))?;
-        let headers = accepting(&[MANIFESTS, INDEXES].concat());
+        let headers = accept_header(&[MANIFESTS, INDEXES].concat());
         with_timeout(RESPONSE_TIMEOUT, async {
             let request = self
                 .transport
@@ -192,7 +192,7 @@ impl Registry {
     ) -> Result<Vec<u8>, RegistryError> {
         let url = self.transport.url(&manifest_path(reference))?;
         with_timeout(RESPONSE_TIMEOUT, async {
-            let request = self.transport.request(Method::GET, url, accepting(types));
+            let request = self.transport.request(Method::GET, url, accept_header(types));
             read(request.await?, MAX_MANIFEST).await
         })
         .await
@@ -206,7 +206,7 @@ impl Registry {
         self.component_with_progress(artifact, |_| ()).await
     }
 
-    /// Like [`component`](Self::component), but calls `on_progress` with the number of bytes received so far.
+    /// Works like [`component`](Self::component), but calls `on_progress` with the number of bytes received so far.
     ///
     /// # Errors
     /// See [`RegistryError`].
@@ -268,7 +268,7 @@ impl Registry {
     }
 
     /// Fetches the signatures that cosign stores next to the module, until it has one from each group of signers. Tagged signatures come
-    /// before bundles. Use [`is_signed`] to verify the result. A signature that cannot be fetched does not hide the others.
+    /// before bundles. Use [`is_signed`] to verify the result. If one fetch fails, the client still fetches the other signatures.
     ///
     /// # Errors
     /// Fails with a [`RegistryError`] only if a fetch failed and a group still lacks a signature. A module without signatures yields an
@@ -326,13 +326,13 @@ impl Registry {
         let listed = with_timeout(RESPONSE_TIMEOUT, async {
             let request = self
                 .transport
-                .request(Method::GET, url, accepting(&INDEXES));
+                .request(Method::GET, url, accept_header(&INDEXES));
             read(request.await?, MAX_MANIFEST).await
         })
         .await;
         let text = match listed {
             Err(RegistryError::Missing) => {
-                let tag = self.tagged(digest.replace(':', "-"));
+                let tag = self.reference_with_tag(digest.replace(':', "-"));
                 self.manifest(&tag, &INDEXES).await?
             }
             listed => listed?,
@@ -390,7 +390,7 @@ impl Registry {
         }
     }
 
-    fn tagged(&self, tag: String) -> Reference {
+    fn reference_with_tag(&self, tag: String) -> Reference {
         let (registry, repository) = (self.reference.registry(), self.reference.repository());
         Reference::with_tag(registry.to_owned(), repository.to_owned(), tag)
     }
@@ -398,7 +398,7 @@ impl Registry {
     /// Returns the reference under which cosign stores the signatures of a manifest:
     /// <https://github.com/sigstore/cosign/blob/main/specs/SIGNATURE_SPEC.md>.
     fn signature_reference(&self, artifact: &Artifact) -> Reference {
-        self.tagged(format!("{}.sig", artifact.digest().replace(':', "-")))
+        self.reference_with_tag(format!("{}.sig", artifact.digest().replace(':', "-")))
     }
 
     async fn signature_manifest(
@@ -522,8 +522,8 @@ impl FetchedSignatures<'_> {
         groups.all(|signers| is_signed(&self.manifest, &self.signatures, signers))
     }
 
-    /// Handles a signature that could not be fetched. A corrupt or refused signature is skipped, because that failure is permanent. The
-    /// error for an unavailable signature is remembered, because that signature may be the valid one.
+    /// Handles a signature that the client could not fetch. Skips a corrupt or refused signature, because that failure is permanent.
+    /// Records the error for an unavailable signature, because that signature may be the valid one.
     fn record_error(&mut self, error: RegistryError) {
         match error {
             RegistryError::Unavailable(_)
@@ -543,7 +543,7 @@ fn manifest_path(reference: &Reference) -> String {
 }
 
 /// Returns an `Accept` header for these media types.
-fn accepting(types: &[&str]) -> HeaderMap {
+fn accept_header(types: &[&str]) -> HeaderMap {
     let types = HeaderValue::from_str(&types.join(", ")).ok();
     types.into_iter().map(|types| (ACCEPT, types)).collect()
 }

@@ -7,7 +7,7 @@ use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use serde::Deserialize;
 
-/// The credentials for one registry. They are never displayed.
+/// The credentials for one registry. The host never displays them.
 #[derive(Clone)]
 pub struct Login(Credentials);
 
@@ -79,7 +79,7 @@ impl Login {
     }
 
     /// Finds the login for a registry or repository in a Docker configuration. `docker login` writes this format, and Secrets of type
-    /// `kubernetes.io/dockerconfigjson` hold it. A login is used only for its own registry. If several logins match, the longest path wins,
+    /// `kubernetes.io/dockerconfigjson` hold it. A login applies only to its own registry. If several logins match, the longest path wins,
     /// as in the kubelet. Returns `None` if no login matches.
     ///
     /// # Errors

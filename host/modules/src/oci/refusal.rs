@@ -22,7 +22,7 @@ struct ErrorEntry {
     code: String,
 }
 
-/// The error codes that the OCI distribution specification defines. Only these are shown in messages.
+/// The error codes that the OCI distribution specification defines. Messages show only these codes.
 const CODES: [&str; 15] = [
     "BLOB_UNKNOWN",
     "BLOB_UPLOAD_INVALID",
@@ -42,7 +42,7 @@ const CODES: [&str; 15] = [
 ];
 
 /// Converts an unsuccessful response to an error. The body goes only to the debug log, because authors of Configurators see error messages
-/// and also choose which server is contacted.
+/// and also choose which server the host contacts.
 pub(super) async fn refusal(response: Response) -> RegistryError {
     let code = response.status();
     let host = authority(response.url());

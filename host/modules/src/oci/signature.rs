@@ -30,7 +30,7 @@ pub(super) const BUNDLE: &str = "application/vnd.dev.sigstore.bundle";
 pub(super) const MAX_BUNDLE: usize = 256 << 10;
 /// The type of statements in envelopes.
 const STATEMENT: &str = "application/vnd.in-toto+json";
-/// The predicate type of a statement that is a signature. Other statements, such as a bill of materials, are signed with the same keys but
+/// The predicate type of a statement that is a signature. The same keys also sign other statements, such as a bill of materials, but those
 /// do not count as signatures.
 const SIGNATURE_PREDICATE: &str = "https://sigstore.dev/cosign/sign/v1";
 
@@ -41,7 +41,7 @@ pub struct Signature {
     pub payload: String,
     /// The signature, in Base64.
     pub signature: String,
-    /// The payload type, if the signature came from an envelope. It is signed together with the payload.
+    /// The payload type, if the signature came from an envelope. The signature covers both the type and the payload.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub payload_type: Option<String>,
 }
@@ -128,8 +128,8 @@ impl Signature {
         }
     }
 
-    /// Returns the bytes that were signed.
-    fn signed(&self) -> Vec<u8> {
+    /// Returns the bytes that the signature covers.
+    fn signed_bytes(&self) -> Vec<u8> {
         let payload = &self.payload;
         match &self.payload_type {
             None => payload.clone().into_bytes(),
@@ -236,7 +236,7 @@ impl Signer {
         ) else {
             return false;
         };
-        let signed = signature.signed();
+        let signed = signature.signed_bytes();
         let algorithms = rustls::crypto::ring::default_provider().signature_verification_algorithms;
         let verifies = |algorithm: &&dyn rustls::pki_types::SignatureVerificationAlgorithm| {
             key.verify_signature(*algorithm, &signed, &bytes).is_ok()

@@ -1,4 +1,4 @@
-//! Modules that are pulled from registries.
+//! Modules that the host pulls from registries.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -32,8 +32,8 @@ const MIN_INTERVAL: Duration = Duration::from_secs(1);
 
 /// A source that pulls modules from registries, subject to a policy.
 ///
-/// Pulled references and digests are cached. A pinned module is not pulled again. While a registry is unavailable, a tag resolves to its
-/// last known module. Signatures are cached with the modules and verified on every use.
+/// The source caches pulled references and digests, and does not pull a pinned module again. While a registry is unavailable, a tag
+/// resolves to its last known module. The source caches signatures with the modules, and verifies them on every use.
 pub struct Registries {
     access: Arc<Access>,
     policy: Arc<ModulePolicy>,
@@ -175,9 +175,9 @@ impl Registries {
             [] => Vec::new(),
             groups => registry.signatures(&artifact, groups).await?,
         };
-        // Verify first, so that a rejected module is never downloaded.
+        // Verify first, so that the host never downloads a rejected module.
         self.check_signatures(policies, &artifact, &signatures)?;
-        let bytes = match self.copy(artifact.component()).await {
+        let bytes = match self.cached_bytes(artifact.component()).await {
             Some(bytes) => bytes,
             None => registry.component(&artifact).await?,
         };
@@ -188,7 +188,7 @@ impl Registries {
         Ok((artifact, pulled, bytes))
     }
 
-    async fn copy(&self, digest: &str) -> Option<ModuleBytes> {
+    async fn cached_bytes(&self, digest: &str) -> Option<ModuleBytes> {
         let copies = self.copies.clone()?;
         let digest = digest.to_owned();
         let found = copies.on_thread(move |copies| copies.get(&digest));
@@ -224,7 +224,7 @@ impl Registries {
         }
         self.check_signatures(policies, &artifact, &pulled.signatures)
             .ok()?;
-        self.copy(artifact.component()).await
+        self.cached_bytes(artifact.component()).await
     }
 }
 
@@ -412,7 +412,7 @@ mod tests {
         let open = registries("{}").copies(copies.clone());
         let tag = "example.com/team/a:1".to_owned();
         let other = format!("example.com/team/a@sha256:{}", "0".repeat(64));
-        // A record stored under another manifest's name is not accepted as that manifest.
+        // The source rejects a record that is stored under another manifest's name.
         let names = [&tag, &other].map(|name| by_reference(&name.parse().unwrap()));
         open.store(names.to_vec(), pulled, b"component".into())
             .await;

@@ -1,4 +1,4 @@
-//! HTTP requests to one registry. The login is never sent to an unrelated server, and every response has a size limit.
+//! HTTP requests to one registry. The transport never sends the login to an unrelated server, and every response has a size limit.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -43,7 +43,7 @@ impl Permission {
 
 /// The transport to one repository of a registry, for one login.
 ///
-/// Each transport caches its own tokens, so another caller's login is never used by mistake.
+/// Each transport caches its own tokens, so it never uses another caller's login by mistake.
 pub(super) struct Transport {
     access: Arc<Access>,
     /// The base URL, such as `https://registry/v2/`.
@@ -52,7 +52,7 @@ pub(super) struct Transport {
     login: Login,
     /// The idle timeout. See [`IDLE_TIMEOUT`].
     idle_timeout: Duration,
-    /// The last `Authorization` header, and the access that it was obtained for.
+    /// The last `Authorization` header, and the access that the transport requested for it.
     last_authorization: Mutex<Option<(Permission, Option<HeaderValue>)>>,
 }
 
@@ -297,7 +297,7 @@ impl Transport {
         Ok(auth_header)
     }
 
-    /// Returns the authorization for the first challenge that the login can meet. Challenges from redirect targets are ignored, because
+    /// Returns the authorization for the first challenge that the login can meet. Ignores challenges from redirect targets, because
     /// such a target could name its own token server and receive the login.
     async fn respond_to_challenge(
         &self,
@@ -494,7 +494,7 @@ mod tests {
         assert!(format!("{:?}", sensitive_header("Bearer a")).contains("Sensitive"));
     }
 
-    /// Starts a server that never responds to reads, and accepts an upload once `proceed` is notified.
+    /// Starts a server that never responds to reads, and accepts an upload once the test notifies `proceed`.
     async fn slow_server(proceed: Arc<Notify>) -> String {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap().to_string();

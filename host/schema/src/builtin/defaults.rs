@@ -246,7 +246,7 @@ fn service(object: &mut Value) {
     if kind == "LoadBalancer" {
         set_if_absent(spec, "allocateLoadBalancerNodePorts", json!(true));
     }
-    // `clusterIP` defaults to the first of `clusterIPs`. The list itself is set when addresses are allocated.
+    // `clusterIP` defaults to the first of `clusterIPs`. The server sets the list itself when it allocates addresses.
     if spec.get("clusterIP").is_none()
         && let Some(first) = spec.get("clusterIPs").and_then(|list| list.get(0)).cloned()
     {
@@ -378,7 +378,7 @@ fn cron_job(object: &mut Value) {
     set_if_absent(spec, "suspend", json!(false));
     set_if_absent(spec, "successfulJobsHistoryLimit", json!(3));
     set_if_absent(spec, "failedJobsHistoryLimit", json!(1));
-    // Only the Job's Pod template gets defaults here. The other defaults are set when the Job is created.
+    // Only the Job's Pod template gets defaults here. The server sets the other defaults when it creates the Job.
     if let Some(job) = spec.get_mut("jobTemplate") {
         set_if_absent(job, "metadata", json!({}));
         let inner = object_at(job, "spec");
@@ -591,7 +591,7 @@ fn remove(object: &mut Value, name: &str) {
     }
 }
 
-/// Returns the object under a name, and creates it if it is absent. A value of another type is left unchanged, and later calls set nothing
+/// Returns the object under a name, and creates it if it is absent. A value of another type stays unchanged, and later calls set nothing
 /// in it.
 pub(super) fn object_at<'a>(object: &'a mut Value, name: &str) -> &'a mut Value {
     match object {

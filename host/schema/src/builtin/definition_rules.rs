@@ -144,8 +144,8 @@ fn stored_versions(report: &mut Report, object: &Value, spec: &Value) {
     }
 }
 
-/// The field paths at which the errors of a version are reported. If a part, such as the schema, is identical in all versions, its errors
-/// are reported directly under `spec`.
+/// The field paths for the errors of a version. If a part, such as the schema, is identical in all versions, its errors
+/// appear directly under `spec`.
 struct ErrorPaths {
     schema: String,
     columns: String,
@@ -233,7 +233,7 @@ fn versions(report: &mut Report, spec: &Value) {
             scale_paths(scale, &format!("{}.scale", paths.subresources), &mut errors);
         }
     }
-    // An error in a part that all versions share is found once per version, so remove duplicates.
+    // An error in a part that all versions share occurs once per version, so remove duplicates.
     let mut distinct: Vec<FieldError> = Vec::new();
     for error in errors {
         if !distinct.contains(&error) {

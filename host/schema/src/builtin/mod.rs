@@ -25,7 +25,7 @@ pub use rules::builtin_validate;
 
 /// Returns the schema of a built-in kind, or `None` if the kind is unknown.
 ///
-/// The schema is built on the first call and cached. Parts that several kinds share are built once.
+/// The first call builds and caches the schema. Kinds reuse the parts that they have in common.
 pub fn builtin(group: &str, version: &str, kind: &str) -> Option<Arc<Schema>> {
     static SCHEMAS: OnceLock<Mutex<HashMap<usize, Arc<Schema>>>> = OnceLock::new();
     let (index, entry) = kinds::find(group, version, kind)?;

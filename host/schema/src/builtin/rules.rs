@@ -21,7 +21,7 @@ fn decoded_size(base64: &str) -> usize {
 
 /// Validates an object of a built-in kind with the rules of an API server. For an update, `old` is the previous version.
 ///
-/// The object must already have its defaults, and its types should match the schema. Values of the wrong type are skipped. A kind that is
+/// The object must already have its defaults, and its types should match the schema. Skips values of the wrong type. A kind that is
 /// not built in has no rules.
 pub fn builtin_validate(
     group: &str,
@@ -38,7 +38,7 @@ pub fn builtin_validate(
     };
     let spec = object.get("spec").unwrap_or(&Value::Null);
     let old_spec = old.and_then(|o| o.get("spec"));
-    // Most writes of a workload change only its status. Its spec was valid when it was stored.
+    // Most writes of a workload change only its status. Its spec was valid when the server stored it.
     let is_workload = matches!((group, kind), ("", "Pod") | ("apps" | "batch", _));
     if is_workload && old_spec == Some(spec) {
         let status = object.get("status").unwrap_or(&Value::Null);
@@ -354,7 +354,7 @@ impl Report {
             .flatten()
         {
             if !crate::format::is_valid("byte", value.as_str().unwrap_or_default()) {
-                // Omit the value, because it may be a secret that was accidentally left unencoded.
+                // Omit the value, because it may be a secret that the user forgot to encode.
                 self.push(
                     format!("{field}[{key}]"),
                     Reason::Invalid,

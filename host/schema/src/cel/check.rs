@@ -8,7 +8,7 @@ use cel::{
 use super::value::escape;
 use crate::schema::{Kind, Node};
 
-/// The maximum nesting depth of an expression. Evaluation is recursive, so deeper expressions are rejected.
+/// The maximum nesting depth of an expression. Evaluation is recursive, so the check rejects deeper expressions.
 const DEPTH_MAX: usize = 120;
 
 /// The functions that rules may call, in addition to the operators.

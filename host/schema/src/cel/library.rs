@@ -1,6 +1,6 @@
 //! The functions of Kubernetes' CEL libraries that CEL itself lacks: lists, regular expressions, quantities, URLs, addresses.
 //!
-//! A quantity is represented as a string in units of 10⁻⁹, so that equal quantities are equal values.
+//! These functions represent a quantity as a string in units of 10⁻⁹, so that equal quantities are equal values.
 
 use std::{cmp::Ordering, collections::HashMap, net::IpAddr, sync::Arc};
 

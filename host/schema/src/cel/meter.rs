@@ -1,7 +1,7 @@
 //! Counts the cost of an evaluation while it runs.
 //!
-//! The unit is one byte of data that the expression reads or builds. Other work is converted to this unit, so one budget limits both time
-//! and memory. The CEL library has no such limit, so [`MeteredProgram`](super::program::MeteredProgram) passes operands through the
+//! The unit is one byte of data that the expression reads or builds. The meter converts other work to this unit, so one budget limits both
+//! time and memory. The CEL library has no such limit, so [`MeteredProgram`](super::program::MeteredProgram) passes operands through the
 //! functions of this module. Their names start with `@`, which source text cannot contain.
 
 use std::cell::Cell;
@@ -15,11 +15,11 @@ use regex::RegexBuilder;
 
 /// Charges the size of an operand.
 pub(super) const OPERAND: &str = "@operand";
-/// Charges the range of a loop. The second argument is the cost of the body, which is charged for each iteration.
+/// Charges the range of a loop. The second argument is the cost of the body, which the meter charges for each iteration.
 pub(super) const RANGE: &str = "@range";
 /// Charges a subject: the first operand of a function such as `replace`, whose cost is the product of the sizes of its operands.
 pub(super) const SUBJECT: &str = "@subject";
-/// Charges a subject that may be scanned again from each position.
+/// Charges a subject that the function may scan again from each position.
 pub(super) const RESCANNED_SUBJECT: &str = "@rescannedSubject";
 /// Charges a factor: an argument that multiplies the cost of a subject.
 pub(super) const FACTOR: &str = "@factor";
@@ -28,7 +28,7 @@ pub(super) const PATTERN: &str = "@pattern";
 
 /// The size of a value without its text and its items.
 const VALUE_SIZE: usize = 32;
-/// The size classes of compiled regular expressions, in bytes. A pattern is charged for each class up to the first that it fits.
+/// The size classes of compiled regular expressions, in bytes. The meter charges a pattern for each class up to the first that it fits.
 const PATTERN_SIZES: [usize; 5] = [2 << 10, 16 << 10, 128 << 10, 1 << 20, 10 << 20];
 /// The divisor for the cost of matching. Each byte of the subject costs the size of the compiled pattern divided by this number.
 const PATTERN_SIZE_PER_UNIT: usize = 64;
@@ -115,19 +115,19 @@ impl Meter {
 /// Adds the functions of this module to an environment.
 pub(super) fn register(env: &mut Env) {
     let functions: [(&str, Function); 5] = [
-        (OPERAND, |args| charged(args, |_, _| {})),
+        (OPERAND, |args| charge_argument(args, |_, _| {})),
         (SUBJECT, |args| {
-            charged(args, |meter, value| meter.charge_subject(size_of(value)))
+            charge_argument(args, |meter, value| meter.charge_subject(size_of(value)))
         }),
         (RESCANNED_SUBJECT, |args| {
-            charged(args, |meter, value| {
+            charge_argument(args, |meter, value| {
                 meter.charge_subject(size_of(value).saturating_pow(2) / VALUE_SIZE)
             })
         }),
         (FACTOR, |args| {
-            charged(args, |meter, value| meter.charge_factor(size_of(value)))
+            charge_argument(args, |meter, value| meter.charge_factor(size_of(value)))
         }),
-        (PATTERN, |args| charged(args, Meter::charge_pattern)),
+        (PATTERN, |args| charge_argument(args, Meter::charge_pattern)),
     ];
     // Registration fails only for a duplicate name.
     for (name, function) in functions {
@@ -140,7 +140,7 @@ fn range<'b, 'v>(mut args: Vec<CowVal<'b, 'v>>) -> Result<CowVal<'b, 'v>, Execut
     let Some(Ok(Value::UInt(body))) = args.pop().map(|cost| Value::try_from(cost.as_ref())) else {
         return Err(ExecutionError::missing_argument_or_target());
     };
-    charged(args, |meter, range| {
+    charge_argument(args, |meter, range| {
         let iterations = match range {
             Value::List(items) => items.len(),
             Value::Map(entries) => entries.map.len(),
@@ -151,7 +151,7 @@ fn range<'b, 'v>(mut args: Vec<CowVal<'b, 'v>>) -> Result<CowVal<'b, 'v>, Execut
 }
 
 /// Returns the only argument, after charging its size and the cost that `surcharge` adds.
-fn charged<'b, 'v>(
+fn charge_argument<'b, 'v>(
     mut args: Vec<CowVal<'b, 'v>>,
     surcharge: impl FnOnce(&mut Meter, &Value),
 ) -> Result<CowVal<'b, 'v>, ExecutionError> {

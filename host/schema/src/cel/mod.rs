@@ -40,9 +40,9 @@ pub(crate) struct Rule {
     message_expression: Option<MeteredProgram>,
     reason: Reason,
     field_path: Option<String>,
-    /// True if the rule compares with the old value. Such a rule is evaluated only if an old value exists.
+    /// True if the rule compares with the old value. Such a rule runs only if an old value exists.
     transition: bool,
-    /// True if `oldSelf` is an optional, so that the rule is evaluated even without an old value.
+    /// True if `oldSelf` is an optional, so that the rule runs even without an old value.
     optional_old: bool,
 }
 
@@ -234,7 +234,8 @@ impl Rule {
 }
 
 impl Node {
-    /// Evaluates the rules of `value` and of all its descendants. `old` is the corresponding value before an update, if one can be matched.
+    /// Evaluates the rules of `value` and of all its descendants. `old` is the corresponding value before an update, if a matching value
+    /// exists.
     pub(crate) fn evaluate(
         &self,
         value: &Value,

@@ -75,7 +75,7 @@ impl Rewrite {
                 self.visit(&mut comprehension.iter_range);
                 let before = self.fixed_cost;
                 self.visit(&mut comprehension.loop_step);
-                // Iterations are charged in advance, because `all` and `exists` continue after an error.
+                // Charge iterations in advance, because `all` and `exists` continue after an error.
                 let body = IdedExpr {
                     id: expression.id,
                     expr: Expr::Literal(LiteralValue::UInt(
@@ -126,7 +126,7 @@ impl Rewrite {
         }
     }
 
-    /// Visits a value of which only one field or item is read.
+    /// Visits a value of which the expression reads only one field or item.
     fn container(&mut self, container: &mut IdedExpr) {
         match self.has_optionals {
             true => self.operand(container),
@@ -134,10 +134,11 @@ impl Rewrite {
         }
     }
 
-    /// Visits a value that may be read or copied in full.
+    /// Visits a value that the expression may read or copy in full.
     fn operand(&mut self, operand: &mut IdedExpr) {
         self.visit(operand);
-        // The parts of these expressions are already charged. The `cel` crate also needs them unwrapped to build a loop's result in place.
+        // The meter already charges the parts of these expressions. The `cel` crate also needs them unwrapped to build a loop's result in
+        // place.
         let is_charged = match &operand.expr {
             Expr::Literal(_) | Expr::List(_) => true,
             Expr::Call(call) => call.args.first().is_some_and(is_accumulator),

@@ -13,8 +13,8 @@ const ORDER: &str = "$setElementOrder/";
 const DELETE: &str = "$deleteFromPrimitiveList/";
 
 /// Applies a strategic merge patch, which only built-in kinds support. On error, `target` may be partly patched, so patch a copy.
-/// Lists merge by the keys that the kind declares. `$patch: replace | delete | merge`, `$retainKeys`, `$deleteFromPrimitiveList/<field>`
-/// and `$setElementOrder/<field>` are honored.
+/// Lists merge by the keys that the kind declares. Honors `$patch: replace | delete | merge`, `$retainKeys`,
+/// `$deleteFromPrimitiveList/<field>` and `$setElementOrder/<field>`.
 ///
 /// # Errors
 /// Fails with [`PatchError::Malformed`], using the messages of an API server.
@@ -92,7 +92,7 @@ fn merge_map(
                 target.insert(name.clone(), Value::Array(current));
             }
             _ => {
-                target.insert(name.clone(), clean(value));
+                target.insert(name.clone(), to_plain_value(value));
             }
         }
     }
@@ -142,7 +142,7 @@ fn merge_list(
         *current = incoming
             .iter()
             .filter(|item| item.get(PATCH).is_none())
-            .map(clean)
+            .map(to_plain_value)
             .collect();
         return Ok(());
     }
@@ -186,7 +186,7 @@ fn merge_list(
             Some(Value::Object(target)) => merge_map(node.item(), target, fields)?,
             _ => {
                 positions.insert(value.to_string(), current.len());
-                current.push(clean(item));
+                current.push(to_plain_value(item));
             }
         }
     }
@@ -253,12 +253,12 @@ fn is_directive(name: &str) -> bool {
 }
 
 /// Converts part of a patch to a plain value. Removes directives, nulls in objects, and items marked for deletion.
-fn clean(value: &Value) -> Value {
+fn to_plain_value(value: &Value) -> Value {
     match value {
         Value::Object(map) => Value::Object(
             fields(map)
                 .filter(|(_, v)| !v.is_null())
-                .map(|(n, v)| (n.clone(), clean(v)))
+                .map(|(n, v)| (n.clone(), to_plain_value(v)))
                 .collect(),
         ),
         Value::Array(items) => {
@@ -268,7 +268,7 @@ fn clean(value: &Value) -> Value {
                     Some("delete" | "replace")
                 )
             });
-            Value::Array(kept.map(clean).collect())
+            Value::Array(kept.map(to_plain_value).collect())
         }
         scalar => scalar.clone(),
     }

@@ -130,7 +130,7 @@ impl Reader {
         node
     }
 
-    /// Reports a field that is restricted but not declared, unless its parent accepts any value.
+    /// Reports a field that the schema restricts but does not declare, unless its parent accepts any value.
     fn report_undeclared(&mut self, owner: &Node, property_path: &str, path: &str, name: &str) {
         if name == "metadata" {
             self.errors.push(FieldError::forbidden(

@@ -223,7 +223,7 @@ impl Column {
             ("integer", Value::Number(n)) => n
                 .as_i64()
                 .map(Value::from)
-                .or_else(|| truncated(n.as_f64()))
+                .or_else(|| truncate_to_integer(n.as_f64()))
                 .unwrap_or_default(),
             ("number", Value::Number(n)) => n.as_f64().map(Value::from).unwrap_or_default(),
             ("boolean", Value::Bool(b)) => json!(b),
@@ -242,6 +242,6 @@ impl Column {
     clippy::cast_possible_truncation,
     reason = "an integer column drops the fraction"
 )]
-fn truncated(number: Option<f64>) -> Option<Value> {
+fn truncate_to_integer(number: Option<f64>) -> Option<Value> {
     number.map(|n| Value::from(n as i64))
 }

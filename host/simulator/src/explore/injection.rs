@@ -6,7 +6,7 @@ use configurator_core::request::SinkName;
 use crate::faults::SeenRequest;
 use crate::scenario::{InjectedFault, InjectedResponse, default_message};
 
-/// Returns every fault that can be injected into a request after the request has been sent `after` times.
+/// Returns every fault that the explorer can inject into a request after the host has sent it `after` times.
 pub(super) fn faults(request: &SeenRequest, after: u32) -> Vec<InjectedFault> {
     let fault = InjectedFault {
         request: request.request.clone(),

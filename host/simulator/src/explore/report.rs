@@ -10,7 +10,7 @@ use crate::scenario::InjectedFault;
 pub enum FindingKind {
     /// A handler traps or returns invalid output.
     Traps,
-    /// A handler does not terminate, or is called endlessly.
+    /// A handler does not terminate, or the host calls it endlessly.
     Loops,
     /// After a transient fault, the final state differs from the state without the fault.
     NeverConverges,
@@ -115,6 +115,6 @@ pub struct ExplorationReport {
     pub pairs: Coverage,
     /// The number of handler calls, including repeated calls.
     pub calls: usize,
-    /// The distinct reasons why worlds could not be run.
+    /// The distinct reasons why the explorer could not run worlds.
     pub setup_errors: BTreeSet<String>,
 }

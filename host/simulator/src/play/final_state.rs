@@ -122,7 +122,7 @@ impl World<'_> {
         })
     }
 
-    /// Returns a machine's watched objects in their current state, without the memento that only the host reads.
+    /// Returns a machine's watched objects in their current state, without the stored machine state (memento) that only the host reads.
     async fn machines(&self) -> Result<Vec<Value>, BoxError> {
         let declared = &self.configurator;
         if !self.is_machine() {
@@ -135,7 +135,7 @@ impl World<'_> {
             "",
         )
         .await?;
-        // Members of sets are shown with their sets.
+        // The outcome shows members of sets with their sets.
         let non_members = ListParams::default().labels(&format!("!{}", marks::PART_OF));
         let found = api.list(&non_members).await?;
         let memento = match text(declared, "/spec/machine/state/mementoPath") {
@@ -153,9 +153,9 @@ impl World<'_> {
         cleaned.collect()
     }
 
-    /// Returns a member of a set without the host's marks, or `None` if it does not exist.
+    /// Returns a member of a set without the set's labels and annotations, or `None` if it does not exist.
     async fn member(&self, member: &MemberSpec) -> Result<Option<Value>, BoxError> {
-        // Keys and secrets are listed separately in the outcome.
+        // The outcome lists keys and secrets separately.
         if member.store != StoreSpec::Kubernetes {
             return Ok(None);
         }

@@ -12,7 +12,7 @@ use tokio::sync::OnceCell;
 
 use super::{Condition, ConfigStore, ConfigTransaction, Fence, TransactionOutcome};
 
-/// The namespace whose uid identifies a cluster. It is created with the cluster and cannot be deleted.
+/// The namespace whose uid identifies a cluster. Kubernetes creates it with the cluster and refuses to delete it.
 const IDENTITY_NAMESPACE: &str = "kube-system";
 
 /// A config store that reads and writes nothing until it has confirmed that the store belongs to this cluster.

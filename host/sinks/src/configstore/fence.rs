@@ -1,8 +1,9 @@
 //! Fences: keys that record which host may write.
 //!
-//! A host reads the fence *before* it gains permission to write. Before its first write, the host *raises* the fence: it atomically
-//! replaces the value that it read with a value that names itself. The host therefore never replaces a fence that was raised after it lost
-//! that permission. Fences do not depend on clocks or on another server's versions. `docs/scale.md` explains why this is safe.
+//! A host reads the fence *before* it gains permission to write. Before its first write, the host *raises* the fence. To do so, it
+//! atomically replaces the value that it read with a value that names itself. A host that has lost the permission therefore never replaces
+//! a fence that a later holder raised. Fences do not depend on clocks or on another server's versions. `docs/scale.md` explains why this is
+//! safe.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +20,7 @@ pub struct Fence {
     /// The sequence number of this fence for its key.
     number: u64,
     holder: String,
-    /// The number of times the permission to write had been handed over when the holder gained it.
+    /// The number of hand-overs of the permission to write, at the time when the holder gained it.
     term: u32,
 }
 
@@ -41,10 +42,10 @@ impl CurrentFence {
         Ok(Self { key, value })
     }
 
-    /// Returns the fence for the next holder. `term` is the number of times the permission to write has been handed over.
+    /// Returns the fence for the next holder. `term` is the number of hand-overs of the permission to write.
     #[must_use]
     pub fn next(&self, holder: &str, term: u32) -> Fence {
-        let (number, _, _) = self.parts();
+        let (number, _, _) = self.parse_value();
         Fence {
             key: self.key.clone(),
             number: number.saturating_add(1),
@@ -57,12 +58,12 @@ impl CurrentFence {
     /// may write was rolled back to a state from before that host took over.
     #[must_use]
     pub fn is_ahead_of(&self, next: &Fence) -> bool {
-        let (_, holder, term) = self.parts();
+        let (_, holder, term) = self.parse_value();
         holder.is_some_and(|holder| holder != next.holder)
             && term.is_some_and(|term| term >= next.term)
     }
 
-    fn parts(&self) -> (u64, Option<&str>, Option<u32>) {
+    fn parse_value(&self) -> (u64, Option<&str>, Option<u32>) {
         let mut parts = self.value.as_deref().unwrap_or_default().split(' ');
         let number = parts.next().and_then(|number| number.parse().ok());
         let holder = parts.next();
@@ -72,7 +73,7 @@ impl CurrentFence {
 }
 
 impl Fence {
-    /// Raises this fence in place of `current`. Returns `false` and changes nothing if another fence was raised since `current` was read.
+    /// Raises this fence in place of `current`. Returns `false` and changes nothing if another fence has replaced `current`.
     ///
     /// # Errors
     /// Fails if the store cannot be written. The outcome is then unknown, but raising the fence again is safe.

@@ -1,4 +1,6 @@
 //! The config store keys that are reserved for the host.
+//!
+//! A *partition* is the part of a store that belongs to the Configurators of one namespace, or to all ClusterConfigurators.
 
 use configurator_core::partition;
 

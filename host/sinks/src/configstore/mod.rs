@@ -1,4 +1,6 @@
 //! The config store: its trait, implementations and sink.
+//!
+//! A *partition* is the part of a store that belongs to the Configurators of one namespace, or to all ClusterConfigurators.
 
 mod claimed;
 mod embedded;
@@ -32,7 +34,7 @@ use super::{Scope, Sink, misrouted};
 /// - [`transact`](Self::transact) applies all operations or none, in the layout of [`configurator_core::layers`]. It does not rewrite
 ///   unchanged values.
 /// - An acknowledged write survives a crash.
-/// - Nothing is written unless every [`Fence`] holds within the writing transaction.
+/// - The store writes nothing unless every [`Fence`] holds within the writing transaction.
 #[async_trait]
 pub trait ConfigStore: Send + Sync + 'static {
     /// Executes the operations.
@@ -48,11 +50,12 @@ pub trait ConfigStore: Send + Sync + 'static {
         Ok(found.map(|(_, value)| value))
     }
 
-    /// Writes raw keys, bypassing the key layout that requests use. After a failure, some keys may have been written. Retrying is safe.
+    /// Writes raw keys, bypassing the key layout that requests use. After a failure, the store may have written some keys. Retrying is
+    /// safe.
     async fn write(&self, writes: Vec<Write>, fences: &[Fence]) -> Result<(), Fault>;
 
     /// Writes keys like [`write`](Self::write), but in one transaction and only if every condition holds. Returns `false` if a condition
-    /// does not hold. If a response was lost, an earlier attempt of the same call may still have been applied.
+    /// does not hold. If a response was lost, the store may still have applied an earlier attempt of the same call.
     ///
     /// One call can have at most 64 writes and conditions combined.
     async fn write_if(
@@ -62,7 +65,7 @@ pub trait ConfigStore: Send + Sync + 'static {
         fences: &[Fence],
     ) -> Result<bool, Fault>;
 
-    /// Returns whether hosts of other clusters can also reach the store, in which case it must be claimed.
+    /// Returns whether hosts of other clusters can also reach the store, in which case the host must [claim](Self::claim) it.
     fn is_shared(&self) -> bool {
         false
     }
@@ -79,7 +82,7 @@ pub trait ConfigStore: Send + Sync + 'static {
     async fn probe(&self) -> Result<(), Fault>;
 }
 
-/// A store that is chosen at run time.
+/// A store that the program chooses at run time.
 #[async_trait]
 impl ConfigStore for Arc<dyn ConfigStore> {
     async fn transact(&self, transaction: ConfigTransaction) -> Result<TransactionOutcome, Fault> {
@@ -164,7 +167,7 @@ impl Condition {
     }
 }
 
-/// Returns the path segments that directly follow `prefix` in the stored keys. Keys without a further `/` are skipped.
+/// Returns the path segments that directly follow `prefix` in the stored keys. Skips keys without a further `/`.
 ///
 /// # Errors
 /// Fails if the store cannot be read.
@@ -182,7 +185,7 @@ pub async fn segments_below(
 pub struct TransactionOutcome {
     /// One document for each operation, in order.
     pub responses: Vec<Document>,
-    /// True if anything was written.
+    /// True if the transaction wrote anything.
     pub changed: bool,
 }
 
@@ -204,7 +207,7 @@ impl ConfigstoreSink {
         }
     }
 
-    /// Sets the lookup for partitions. Without it, a request that names a partition is refused.
+    /// Sets the lookup for partitions. Without it, the sink refuses a request that names a partition.
     #[must_use]
     pub fn partitions(self, partitions: Arc<dyn Partitions>) -> Self {
         Self { partitions, ..self }

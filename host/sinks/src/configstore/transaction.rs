@@ -1,4 +1,7 @@
 //! The operations of a request, as one transaction.
+//!
+//! A *partition* is the part of a store that belongs to the Configurators of one namespace, or to all ClusterConfigurators. A [`Fence`] is
+//! a key that names the host that may write.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +22,7 @@ pub struct ConfigTransaction {
     companion: Companion,
 }
 
-/// Raw keys that are written in the same transaction as the operations of a request. The keys already include the partition's prefix.
+/// Raw keys that the store writes in the same transaction as the operations of a request. The keys already include the partition's prefix.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Companion {
     /// Conditions for the whole transaction.

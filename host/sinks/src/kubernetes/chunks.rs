@@ -6,7 +6,7 @@ use std::str::from_utf8;
 use bytes::Bytes;
 use configurator_background::pause::pause_if_due;
 
-/// The size of the parts in which a response is read, in bytes.
+/// The size of the parts in which the sink reads a response, in bytes.
 const PART_SIZE: usize = 256 << 10;
 
 /// The chunks of a body, in order.
@@ -33,7 +33,7 @@ impl Chunks {
         self.size
     }
 
-    /// Returns the body in parts of at most 256 KiB. The memory of each chunk is freed when its last part is dropped.
+    /// Returns the body in parts of at most 256 KiB. Dropping the last part of a chunk frees the chunk's memory.
     pub(super) fn into_parts(self) -> impl Iterator<Item = Bytes> {
         self.chunks.into_iter().flat_map(|mut chunk| {
             iter::from_fn(move || {

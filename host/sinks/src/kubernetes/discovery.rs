@@ -18,7 +18,7 @@ use crate::response_budget::ResponseReservation;
 /// The resource names that a group and version serves, such as `pods` and `pods/status`.
 type Names = Arc<BTreeSet<String>>;
 
-/// A cache of discovered subresources. Only subresources that exist are cached.
+/// A cache of discovered subresources. It holds only subresources that exist.
 #[derive(Default)]
 pub(super) struct Subresources(Mutex<HashMap<String, Names>>);
 

@@ -34,7 +34,7 @@ pub(super) struct ListItems<P> {
     envelope: Vec<u8>,
     /// The offset in `envelope` of the last top-level string, which may be a field name.
     field_start: usize,
-    /// The item that is being read.
+    /// The current item.
     item: Vec<u8>,
     /// The number of items before the current one.
     items_read: usize,
@@ -54,7 +54,7 @@ enum StringState {
 }
 
 impl<P: Iterator<Item = Bytes>> ListItems<P> {
-    /// Creates a reader. Each part is dropped as soon as it is read.
+    /// Creates a reader. The reader drops each part as soon as it has read the part.
     pub(super) fn new(parts: P) -> Self {
         Self {
             parts,
@@ -91,12 +91,12 @@ impl<P: Iterator<Item = Bytes>> ListItems<P> {
         }
     }
 
-    /// Returns the text without the items that were read.
+    /// Returns the text without the items that the reader has extracted.
     pub(super) fn envelope(&self) -> Result<&str, NotUtf8> {
         text(&self.envelope)
     }
 
-    /// Returns the buffer that is currently being filled.
+    /// Returns the buffer that the reader is currently filling.
     fn text(&mut self) -> &mut Vec<u8> {
         match self.is_in_items {
             true => &mut self.item,

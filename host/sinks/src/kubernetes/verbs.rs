@@ -36,7 +36,7 @@ pub(super) struct Sender<'a> {
     pub(super) may_read: bool,
     /// The memory reservation for the response.
     pub(super) reservation: &'a ResponseReservation,
-    /// The owner to which background work is charged.
+    /// The owner whose CPU time the background work counts against.
     pub(super) owner: Owner,
     /// The ServiceAccount to impersonate. `None` sends the call as the host.
     pub(super) service_account: Option<&'a ServiceAccount>,

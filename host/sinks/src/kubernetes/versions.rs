@@ -7,7 +7,7 @@ use std::sync::Mutex;
 use configurator_core::request::KubernetesRequest;
 use serde::Deserialize;
 
-/// The maximum number of objects whose last version is cached.
+/// The maximum number of objects whose last version the sink caches.
 const MAX_CACHED: usize = 65_536;
 
 /// The last `resourceVersion` that the server returned for each object.

@@ -12,21 +12,21 @@ use serde::{Deserialize, Serialize};
 use super::{SealingKey, Secret, SecretStore, generic, version_conflict};
 use crate::cipher::Cipher;
 
-/// A secret store in one file, or in memory. Values are sealed with XChaCha20-Poly1305. Names are not secret, but a sealed value opens only
-/// under its own name.
+/// A secret store in one file, or in memory. The store seals (encrypts and authenticates) values with XChaCha20-Poly1305. Names are not
+/// secret, but a sealed value opens only under its own name.
 #[derive(Clone)]
 pub struct EmbeddedSecretStore {
     store: Store,
     cipher: Cipher,
 }
 
-/// The reason why an embedded secret store could not be opened.
+/// The reason why opening an embedded secret store failed.
 #[derive(Debug, thiserror::Error)]
 pub enum OpenSecretsError {
-    /// The file cannot be opened.
+    /// Opening the file failed.
     #[error(transparent)]
     Open(#[from] OpenError),
-    /// The file cannot be read or written.
+    /// Reading or writing the file failed.
     #[error(transparent)]
     Read(#[from] StoreError),
     /// The file was sealed with another key.
@@ -50,7 +50,7 @@ struct StoredSecret {
 /// therefore never share a version, and deleted names need no record.
 const DELETED_KEY: &str = "deleted";
 
-/// The store key of a sealed text that is used to check that the sealing key is correct.
+/// The store key of a sealed text. The store opens this text to check that the sealing key is correct.
 const CHECK_KEY: &str = "check";
 
 impl EmbeddedSecretStore {
@@ -84,7 +84,7 @@ impl EmbeddedSecretStore {
     /// # Errors
     /// Fails if the store cannot be read or written, or was sealed with another key.
     pub async fn from_store(store: Store, key: &SealingKey) -> Result<Self, OpenSecretsError> {
-        let this = Self::unchecked(store, key);
+        let this = Self::without_key_check(store, key);
         match this.store.get(CHECK_KEY.as_bytes())? {
             Some(sealed) => {
                 let sealed = String::from_utf8_lossy(&sealed);
@@ -114,10 +114,10 @@ impl EmbeddedSecretStore {
     /// Creates an in-memory store. Its data is lost when the last clone is dropped.
     #[must_use]
     pub fn memory(key: &SealingKey) -> Self {
-        Self::unchecked(Store::memory(), key)
+        Self::without_key_check(Store::memory(), key)
     }
 
-    fn unchecked(store: Store, key: &SealingKey) -> Self {
+    fn without_key_check(store: Store, key: &SealingKey) -> Self {
         Self {
             store,
             cipher: Cipher::new(&key.0),

@@ -1,4 +1,6 @@
 //! The secret store: its trait, implementations and sink.
+//!
+//! A *partition* is the part of a store that belongs to the Configurators of one namespace, or to all ClusterConfigurators.
 
 mod embedded;
 mod sealing_key;
@@ -87,14 +89,14 @@ pub trait SecretStore: Send + Sync + 'static {
     /// Removes every secret whose name starts with `folder`, which must end with `/`. After a failure, some secrets may remain.
     async fn delete_all(&self, folder: &str) -> Result<(), Fault>;
 
-    /// Returns the names of the direct subfolders of `folder`, which must end with `/`. Secrets directly in `folder` are not listed.
+    /// Returns the names of the direct subfolders of `folder`, which must end with `/`. Omits secrets that are directly in `folder`.
     async fn folders(&self, folder: &str) -> Result<BTreeSet<String>, Fault>;
 
     /// Checks that the store is reachable.
     async fn probe(&self) -> Result<(), Fault>;
 }
 
-/// A store that is chosen at run time.
+/// A store that the program chooses at run time.
 #[async_trait]
 impl SecretStore for Arc<dyn SecretStore> {
     async fn get(&self, name: &str) -> Result<Option<Secret>, Fault> {
@@ -169,7 +171,7 @@ impl SecretstoreSink {
         }
     }
 
-    /// Sets the lookup for partitions. Without it, a request that names a partition is refused.
+    /// Sets the lookup for partitions. Without it, the sink refuses a request that names a partition.
     #[must_use]
     pub fn partitions(self, partitions: Arc<dyn Partitions>) -> Self {
         Self { partitions, ..self }

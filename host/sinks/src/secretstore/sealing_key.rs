@@ -1,4 +1,6 @@
 //! The key that seals an embedded secret store.
+//!
+//! To *seal* a value is to encrypt and authenticate it.
 
 use std::fs;
 use std::io::Write as _;
@@ -38,7 +40,7 @@ pub enum KeyError {
         /// The file.
         path: PathBuf,
     },
-    /// The file could not be read or written.
+    /// Reading or writing the file failed.
     #[error("the key file {path} cannot be read or written: {source}", path = path.display())]
     Io {
         /// The file.
@@ -96,7 +98,7 @@ impl SealingKey {
         Self::from_text(&text, &path.display().to_string())
     }
 
-    /// Creates a random key that is never persisted, for an in-memory store.
+    /// Creates a random key that the host never persists, for an in-memory store.
     ///
     /// # Errors
     /// Fails if the operating system provides no random bytes.
@@ -135,7 +137,7 @@ fn create_key_file(
     {
         return Err(error);
     }
-    // A file's name is stored in its folder, and a new folder's name in its parent, so sync those too.
+    // A folder stores the names of its entries, so also sync the file's folder and the parent of each new folder.
     sync(&fs::File::open(folder)?)?;
     for folder in new_folders.iter().filter_map(|folder| folder.parent()) {
         sync(&fs::File::open(folder)?)?;

@@ -124,13 +124,13 @@ const FORBIDDEN: &[&str] = &[
     "[4000::1]",
 ];
 
-/// No connection is attempted. An attempt would show up as an outage, or as a response if the address is the server's.
+/// The sink attempts no connection. An attempt would show up as an outage, or as a response if the address is the server's.
 #[tokio::test]
 async fn every_spelling_of_a_forbidden_address_is_refused_before_a_connection_is_made() {
     let server = Server::ok().await;
     let port = server.port();
     let mut table = String::new();
-    // Even the widest network does not cover the addresses that must be listed individually.
+    // Even the widest network does not cover the addresses that the operator must list individually.
     let names = Arc::new(FakeResolver::default());
     names.set("localhost", &["127.0.0.1"]);
     names.set("localhost.", &["127.0.0.1"]);

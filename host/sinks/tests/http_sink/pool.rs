@@ -74,7 +74,7 @@ async fn a_name_is_checked_for_each_configurator_and_each_connection() {
     assert_eq!(server.connections(), 1);
 }
 
-/// Each port is checked separately, even if the name was already resolved for another port.
+/// The sink checks each port separately, even if it has already resolved the name for another port.
 #[tokio::test]
 async fn a_connection_to_one_port_does_not_permit_another_port() {
     let (server, other) = (Server::keep_alive().await, Server::keep_alive().await);

@@ -13,7 +13,7 @@ use expect_test::{Expect, expect};
 
 use crate::fixture::{Server, get, post, scope, send, sink, with_headers};
 
-/// Sends a request to a server that accepts everything. Checks how the request arrives, or why it is not sent.
+/// Sends a request to a server that accepts everything. Checks how the request arrives, or why the sink does not send it.
 async fn check_arrival(request: impl FnOnce(&Server) -> HttpRequest, expected: Expect) {
     let server = Server::ok().await;
     let response = send(&server.sink(), request(&server)).await;

@@ -95,7 +95,7 @@ async fn any_status_is_passed_to_the_next_handler_as_a_response() {
             abcde"#]],
     )
     .await;
-    // The request offered no encoding, so the body is not decompressed.
+    // The request offered no encoding, so the sink does not decompress the body.
     check_response(
         b"HTTP/1.1 200 OK\r\ncontent-encoding: gzip\r\ncontent-length: 3\r\n\r\n\x1f\x8b\x08",
         expect![[r#"
@@ -150,7 +150,7 @@ async fn an_unreachable_server_is_an_outage() {
     assert_eq!(fault.kind.reaction(), Reaction::Park);
     assert!(fault.message.contains("tcp connect error: "), "{fault}");
 
-    // The label is too long for a DNS name, so no query is sent.
+    // The label is too long for a DNS name, so the resolver sends no query.
     let name = format!("{}.invalid", "a".repeat(64));
     let fault = send(&local_sink(), get(format!("http://{name}/")))
         .await

@@ -18,7 +18,7 @@ fn constantly_changing_members_trigger_one_run_per_second() {
     harness.check(expect![[r#"
         start Phases a:Resync after 0 failures
     "#]]);
-    // A change of the object itself is not held back.
+    // The queue does not delay a change of the object itself.
     change_members(&mut harness, "a");
     harness.observe("a", 2).check(expect![[r#"
         start Phases a:Modified after 0 failures

@@ -1,4 +1,6 @@
 //! Tests of runs that a server refuses, and of unavailable servers.
+//!
+//! A *suspect* is an object that may slow down others, such as one whose last run failed.
 
 use super::*;
 
@@ -141,7 +143,7 @@ fn retry_after_outlasts_a_change_and_a_deletion() {
 }
 
 #[test]
-fn a_refused_member_leaves_its_batch_and_consumes_no_attempt() {
+fn a_refused_object_leaves_its_batch_and_consumes_no_attempt() {
     let mut declared = configurator();
     declared.batch = Some(BatchOptions {
         max_size: 2,

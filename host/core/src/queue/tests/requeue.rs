@@ -4,7 +4,7 @@ use super::*;
 use crate::related::AffectedObjects;
 
 /// Runs an object once. The run ends with `end`, and requests a requeue after five seconds.
-fn requeued(end: RunEnd) -> Harness {
+fn harness_with_requeue(end: RunEnd) -> Harness {
     let mut harness = Harness::listed(configurator());
     let ticket = harness.observe("a", 1).ticket_of("a");
     let outcome = RunOutcome {
@@ -27,7 +27,7 @@ fn a_requeue_starts_a_new_run_even_if_the_last_one_waits_for_members() {
         RunEnd::Finished(Finish::Succeeded),
         RunEnd::Paused(Pause::Members { after: None }),
     ] {
-        let mut harness = requeued(end);
+        let mut harness = harness_with_requeue(end);
         assert!(harness.queue.is_settled());
         assert!(!is_running(harness.wait(4999)));
         harness.wait(1).check(expect![[r#"
@@ -39,19 +39,19 @@ fn a_requeue_starts_a_new_run_even_if_the_last_one_waits_for_members() {
 
 #[test]
 fn a_later_run_cancels_the_requeue() {
-    let mut harness = requeued(RunEnd::Finished(Finish::Succeeded));
+    let mut harness = harness_with_requeue(RunEnd::Finished(Finish::Succeeded));
     assert!(!is_running(harness.observe("a", 2).succeed("a").wait(5000)));
 }
 
 #[test]
 fn a_deleted_object_leaves_no_timer() {
-    let mut harness = requeued(RunEnd::Finished(Finish::Succeeded));
+    let mut harness = harness_with_requeue(RunEnd::Finished(Finish::Succeeded));
     assert_eq!(harness.gone("a").queue.next_deadline(), None);
 }
 
 #[test]
 fn a_requeue_does_not_shorten_a_backoff() {
-    let mut harness = requeued(RunEnd::Finished(Finish::Restart {
+    let mut harness = harness_with_requeue(RunEnd::Finished(Finish::Restart {
         after: Duration::from_secs(9),
         failure: failure(FaultKind::ResourceConflict),
         attempts: Attempts::default(),
@@ -84,7 +84,7 @@ fn rerun_on_member_change_replaces_a_waiting_run_at_most_once_a_second() {
 }
 
 #[test]
-fn a_member_change_during_an_outage_gets_a_run_afterwards() {
+fn a_member_change_during_an_outage_starts_a_run_after_the_outage() {
     let mut harness = with_reruns();
     park_at_store(harness.observe("a", 1), "a");
     change_members(&mut harness, "a");
@@ -100,7 +100,7 @@ fn a_member_change_during_an_outage_gets_a_run_afterwards() {
 
 #[test]
 fn a_permanent_failure_cancels_the_requeue() {
-    let mut harness = requeued(RunEnd::Finished(Finish::Failed {
+    let mut harness = harness_with_requeue(RunEnd::Finished(Finish::Failed {
         failure: failure(FaultKind::ResourcePermission),
         failures: 1,
     }));
@@ -121,7 +121,7 @@ fn a_related_change_runs_only_the_affected_objects() {
         (AffectedObjects::Object(key("a")), true),
         (AffectedObjects::Object(key("b")), false),
     ] {
-        let mut harness = requeued(RunEnd::Finished(Finish::Succeeded));
+        let mut harness = harness_with_requeue(RunEnd::Finished(Finish::Succeeded));
         change_related(&mut harness, affected.clone());
         assert_eq!(is_running(&harness), runs, "{affected:?}");
     }

@@ -20,7 +20,7 @@ impl Harness {
         self.record(actions)
     }
 
-    fn awaited(&self) -> (u32, u32) {
+    fn canary_counts(&self) -> (u32, u32) {
         let counts = self.queue.canary_objects().unwrap();
         (counts.total, counts.awaited)
     }
@@ -169,7 +169,7 @@ fn a_batch_that_is_halved_is_split_when_a_canary_starts() {
 }
 
 #[test]
-fn each_canary_object_is_awaited_until_it_has_finished_a_run() {
+fn a_canary_waits_until_each_of_its_objects_has_finished_a_run() {
     let mut harness = Harness::listed(configurator());
     harness
         .observe("a", 1)
@@ -178,30 +178,30 @@ fn each_canary_object_is_awaited_until_it_has_finished_a_run() {
         .observe("d", 1);
     assert_eq!(harness.queue.canary_objects(), None);
     harness.start_canary(PERCENT);
-    assert_eq!(harness.awaited(), (2, 2));
+    assert_eq!(harness.canary_counts(), (2, 2));
     // The runs in progress use the previous module.
     harness.succeed("c").succeed("d");
-    assert_eq!(harness.awaited(), (2, 2));
+    assert_eq!(harness.canary_counts(), (2, 2));
     harness.succeed("c").end("d", restart(1));
-    assert_eq!(harness.awaited(), (2, 1));
+    assert_eq!(harness.canary_counts(), (2, 1));
     harness.wait(1000).succeed("d");
-    assert_eq!(harness.awaited(), (2, 0));
+    assert_eq!(harness.canary_counts(), (2, 0));
     // The canary waits for the run of a new object, but not for the second run of an object.
     harness.observe("c", 2).observe("e", 1);
-    assert_eq!(harness.awaited(), (3, 1));
+    assert_eq!(harness.canary_counts(), (3, 1));
     harness.gone("e");
-    assert_eq!(harness.awaited(), (2, 0));
+    assert_eq!(harness.canary_counts(), (2, 0));
     harness.queue.set_canary(None, harness.now);
     assert_eq!(harness.queue.canary_objects(), None);
 }
 
 #[test]
-fn an_object_that_has_no_run_is_not_awaited() {
+fn a_canary_does_not_wait_for_an_object_without_a_run() {
     let mut only_modified = configurator();
     only_modified.watch.events = vec![WatchEvent::Modified];
     let mut harness = Harness::listed(only_modified);
     harness.start_canary(PERCENT).observe("c", 1);
-    assert_eq!(harness.awaited(), (1, 0));
+    assert_eq!(harness.canary_counts(), (1, 0));
 }
 
 /// The previous module's set, or the objects that it requested, may never become ready.

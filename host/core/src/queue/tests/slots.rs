@@ -1,4 +1,6 @@
 //! Tests of how suspects and other objects share the slots for runs.
+//!
+//! A *suspect* is an object that may slow down others, such as one whose last run failed. A *slot* is the capacity for one run in progress.
 
 use super::*;
 

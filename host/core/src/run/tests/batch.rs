@@ -86,7 +86,7 @@ fn a_batch_finishes_when_all_objects_have_left() {
 }
 
 #[test]
-fn a_temporarily_refused_member_leaves_and_the_others_continue() {
+fn a_temporarily_refused_object_leaves_its_batch_and_the_others_continue() {
     let handler = |call: &Call| {
         Ok(match call.handler.as_str() {
             "root" => output_for_each(call, &["a", "b"]),
@@ -106,7 +106,7 @@ fn a_temporarily_refused_member_leaves_and_the_others_continue() {
 }
 
 #[test]
-fn a_batch_waits_as_a_whole_if_all_members_are_temporarily_refused() {
+fn a_batch_waits_as_a_whole_if_all_objects_are_temporarily_refused() {
     let handler = |call: &Call| {
         Ok(match call.handler.as_str() {
             "root" => output_for_each(call, &["a", "b"]),
@@ -255,7 +255,7 @@ fn a_batch_is_retried_without_the_object_whose_request_is_forbidden() {
 }
 
 #[test]
-fn the_culprit_of_a_batch_ends_up_alone() {
+fn splitting_a_batch_isolates_the_failing_object() {
     let names: Vec<String> = (0..100).map(|n| format!("m{n:02}")).collect();
     let mut waiting = vec![names.clone()];
     let (mut done, mut failed, mut runs) = (Vec::new(), Vec::new(), 0);

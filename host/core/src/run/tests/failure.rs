@@ -1,4 +1,6 @@
 //! Tests of a run's reactions to failures: resend, restart, park and fail.
+//!
+//! A resend calls the handler again with the same input. A parked run waits for a server and consumes no attempt.
 
 use super::*;
 use crate::capability::Capabilities;

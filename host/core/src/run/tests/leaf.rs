@@ -1,4 +1,6 @@
 //! Tests of runs that enter a machine's leaf.
+//!
+//! A *leaf* is a handler node in a machine's phase. An *entry* is one invocation of that handler, including all attempts.
 
 use super::*;
 use crate::handler::HandlerState;

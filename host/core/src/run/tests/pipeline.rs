@@ -1,4 +1,7 @@
 //! Tests of phases and leaves that are pipelines.
+//!
+//! A *pipeline* is a sequence of handlers (steps) that edit one plan before the host executes it. A leaf is a node of a machine that calls
+//! a handler or a pipeline.
 
 use super::sets::{set_of, with_sets};
 use super::*;
@@ -20,7 +23,7 @@ fn pipeline() -> HandlerRef {
     HandlerRef::Pipeline(["a", "b", "c"].map(step).to_vec())
 }
 
-fn declared() -> Configurator {
+fn configurator_with_pipeline() -> Configurator {
     let mut configurator = with_sets();
     configurator.phases[0].handler = pipeline();
     configurator
@@ -33,7 +36,7 @@ fn script(outputs: Vec<HandlerOutput>) -> impl FnMut(&Call) -> Result<HandlerOut
 }
 
 fn harness(outputs: impl Into<Vec<HandlerOutput>>) -> Harness<'static> {
-    Harness::new(declared(), &["a"], script(outputs.into()))
+    Harness::new(configurator_with_pipeline(), &["a"], script(outputs.into()))
 }
 
 fn with_outcome(outcome: Outcome) -> HandlerOutput {
@@ -43,7 +46,7 @@ fn with_outcome(outcome: Outcome) -> HandlerOutput {
     }
 }
 
-fn again(seconds: u64) -> HandlerOutput {
+fn output_with_requeue(seconds: u64) -> HandlerOutput {
     with_outcome(Outcome::Again(Some(Duration::from_secs(seconds))))
 }
 
@@ -61,7 +64,7 @@ fn output_with_set(name: &str) -> HandlerOutput {
     }
 }
 
-fn removes(name: &str) -> HandlerOutput {
+fn output_with_removal(name: &str) -> HandlerOutput {
     HandlerOutput {
         remove_from_plan: vec![name.into()],
         ..empty_output()
@@ -69,7 +72,7 @@ fn removes(name: &str) -> HandlerOutput {
 }
 
 /// Drives the run until it asks the host to reconcile a set.
-fn until_set(harness: &mut Harness<'_>) -> Arc<SetRequest> {
+fn run_until_reconcile(harness: &mut Harness<'_>) -> Arc<SetRequest> {
     loop {
         assert_eq!(harness.advance(), None);
         if let Some(Step::Reconcile(request)) = &harness.step {
@@ -95,7 +98,7 @@ fn steps_edit_one_plan_that_is_executed_at_the_end() {
         desired: set_of("web"),
         ..with_requests([put("x", "2")])
     };
-    let mut harness = harness([first, second, removes("y")]);
+    let mut harness = harness([first, second, output_with_removal("y")]);
     harness.check(expect![[r#"
         a (attempt 1)
         b (attempt 1)
@@ -128,7 +131,7 @@ fn a_later_set_keeps_the_settings_that_it_omits() {
         .clone_from(&order);
     let set = second.desired.as_mut().unwrap();
     set.orders.get_or_insert_default().update.clone_from(&order);
-    let request = until_set(&mut harness([first, second]));
+    let request = run_until_reconcile(&mut harness([first, second]));
     assert_eq!(request.set.termination_policy, policy);
     let orders = Orders {
         provision: order.clone(),
@@ -240,10 +243,10 @@ fn a_resend_keeps_successes_and_forgets_the_set_of_the_failed_attempt() {
 fn an_early_stop_keeps_the_plan_and_a_delayed_requeue() {
     let first = HandlerOutput {
         desired: set_of("web"),
-        ..again(30)
+        ..output_with_requeue(30)
     };
     let mut harness = harness([first, with_outcome(Outcome::Stop)]);
-    let request = until_set(&mut harness);
+    let request = run_until_reconcile(&mut harness);
     assert!(request.is_partial && request.set.allow_empty);
     harness.check(expect![[r#"
         a (attempt 1)
@@ -262,14 +265,14 @@ fn a_stop_in_the_last_step_does_not_make_the_set_partial() {
         empty_output(),
         with_outcome(Outcome::Stop),
     ]);
-    assert!(!until_set(&mut harness).is_partial);
+    assert!(!run_until_reconcile(&mut harness).is_partial);
 }
 
 #[test]
 fn the_shortest_requeue_delay_wins_and_is_at_least_a_second() {
     // The pipeline ends after three seconds.
     for (shortest, due) in [(5, 8_000), (0, 4_000)] {
-        let mut harness = harness([again(30), again(shortest), again(60)]);
+        let mut harness = harness([output_with_requeue(30), output_with_requeue(shortest), output_with_requeue(60)]);
         assert_eq!(harness.run_to_end(), Finish::Succeeded);
         assert_eq!(harness.run.requeue_at(), Some(at(due)));
     }
@@ -298,7 +301,7 @@ fn a_failed_step_discards_the_plan_and_publishes_only_its_own_status() {
 fn invalid_edits_fail_before_any_write() {
     let second = |output| harness([with_requests([put("x", "1")]), output]);
     check_refused(
-        &mut second(removes("absent")),
+        &mut second(output_with_removal("absent")),
         expect![[
             r#"step "b": the output is invalid: `remove-from-plan` names "absent", but the plan has no such request or entry"#
         ]],
@@ -337,7 +340,7 @@ fn invalid_edits_fail_before_any_write() {
 
 #[test]
 fn reads_need_capabilities() {
-    let mut configurator = declared();
+    let mut configurator = configurator_with_pipeline();
     configurator.capabilities.kubernetes.clear();
     let mut harness = Harness::new(configurator, &["a"], script(vec![reads(get("x"))]));
     check_refused(
@@ -362,7 +365,7 @@ fn rounds_of_reads_are_limited() {
 
 #[test]
 fn limits_hold_for_the_sum_of_all_steps() {
-    let mut configurator = declared();
+    let mut configurator = configurator_with_pipeline();
     configurator.max_requests = 1;
     configurator.limits.output_size = 1500;
     let limited = |outputs| Harness::new(configurator.clone(), &["a"], script(outputs));
@@ -406,7 +409,7 @@ fn a_leaf_ends_with_the_merged_outcome() {
     };
     let outputs = vec![
         with_outcome(Outcome::Wait(wake.clone())),
-        again(30),
+        output_with_requeue(30),
         with_outcome(Outcome::Stop),
     ];
     let entered = Run::enter_leaf(

@@ -1,4 +1,6 @@
 //! Tests of handlers that return a set.
+//!
+//! A *set* lists the Kubernetes objects, keys and secrets (its *members*) that should exist for an object.
 
 use super::*;
 use crate::desired::{Content, DesiredEntry, DesiredSet};

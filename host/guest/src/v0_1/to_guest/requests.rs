@@ -160,7 +160,7 @@ fn config_operation(operation: &req::ConfigOperation) -> wit_requests::ConfigOpe
                 verb: match request.verb {
                     req::ConfigVerb::Create => wit_requests::ConfigAppConfVerb::Create,
                     req::ConfigVerb::Delete => wit_requests::ConfigAppConfVerb::Delete,
-                    // `get` cannot occur for app-conf keys: a plan comes from a handler, and the contract does not offer that verb here.
+                    // `get` cannot occur for app-conf keys. A plan comes from a handler, and the contract does not offer that verb here.
                     req::ConfigVerb::Update | req::ConfigVerb::Get => {
                         wit_requests::ConfigAppConfVerb::Update
                     }
