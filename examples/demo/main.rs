@@ -1,8 +1,8 @@
 //! An end-to-end demo, from creation to deletion: `cargo xtask demo`.
 //!
 //! Runs a host on embedded stores in a folder, or on a cluster, etcd and Vault. It applies the manifests of a small shop, shows each run
-//! and its results, and then makes a change and a deletion. Next it shows a desired set, which comes up in order, has its drift corrected,
-//! changes, and is deleted. Finally, it shows a database Cluster, and previews each change with a plan.
+//! and its results, and then makes a change and a deletion. Next it shows a desired set through its ordered creation, drift correction,
+//! change and deletion. Finally, the demo shows a database Cluster, and previews each change with a plan.
 
 mod database;
 
@@ -66,7 +66,7 @@ async fn main() -> Result<()> {
         .await?;
     }
     let victim = demo.pods().await?;
-    demo.settled().await?;
+    demo.wait_until_settled().await?;
     demo.show().await?;
 
     title("The Pod orders-0 loses its log level, and inherits the level of its Namespace");
@@ -100,7 +100,7 @@ async fn main() -> Result<()> {
         Ok(!is_left && config_map.is_none())
     })
     .await?;
-    demo.settled().await?;
+    demo.wait_until_settled().await?;
     demo.show().await?;
     demo.desired_set(&workspace).await?;
     demo.stop().await?;
@@ -192,7 +192,7 @@ impl Demo {
         let report = host.report();
         let stop = CancellationToken::new();
         let demo = Self {
-            // The objects of a kind that was just defined cannot be listed immediately, so the client retries.
+            // The API server cannot immediately list the objects of a newly defined kind, so the client retries.
             client: cluster::with_retries(&client),
             has_controllers,
             config,
@@ -227,8 +227,8 @@ impl Demo {
         Ok(())
     }
 
-    /// Ensures that every workload has its Pods, scheduled on Nodes. Returns the name of a Pod that can be deleted, because its workload has
-    /// others.
+    /// Ensures that every workload has its Pods, scheduled on Nodes. Returns the name of a Pod that the demo can delete, because its
+    /// workload has other Pods.
     async fn pods(&self) -> Result<String> {
         let log_level = json!({"config.configurator.dev/log-level": "debug"});
         if !self.has_controllers {
@@ -346,7 +346,7 @@ impl Demo {
             .map(|(_, value)| value))
     }
 
-    async fn settled(&self) -> Result<()> {
+    async fn wait_until_settled(&self) -> Result<()> {
         let mut report = self.report.clone();
         let is_settled = |report: &HostReport| {
             report.is_ready() && report.is_settled() && report.reconcilers.len() == 2

@@ -24,12 +24,12 @@ pub type ExistingComponents = BTreeMap<String, Component>;
 #[serde(rename_all = "camelCase", default)]
 pub struct Group {
     pub name: String,
-    /// The spec of all its Components.
+    /// The spec of all Components in the group.
     pub spec: ComponentSpec,
     /// The planned Components. A component has one, and a sharding has one for each shard.
     pub components: Vec<PlannedComponent>,
     pub shared_accounts: Vec<String>,
-    /// The entries that must be ready before its Components are written.
+    /// The entries that must be ready before the host writes the group's Components.
     pub depends_on: Vec<String>,
 }
 
@@ -53,7 +53,7 @@ pub struct PlannedComponent {
 }
 
 impl PlannedComponent {
-    /// Returns the name of its entry in the set.
+    /// Returns the name of the Component's entry in the desired set.
     pub fn entry(&self) -> String {
         format!("Component {}", self.name)
     }

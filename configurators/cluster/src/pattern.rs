@@ -1,4 +1,4 @@
-//! Patterns for the names of definitions: regular expressions that must match the whole name.
+//! Patterns for the names of definitions. A pattern is a regular expression that must match the whole name.
 
 use configurator_sdk::HandlerError;
 use regex_lite::Regex;

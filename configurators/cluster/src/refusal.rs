@@ -1,4 +1,4 @@
-//! Reasons why a Cluster cannot be reconciled.
+//! The errors with which a step refuses a Cluster.
 
 use configurator_sdk::{HandlerError, Input, Json, Output};
 

@@ -46,7 +46,7 @@ impl Definitions {
             .find(|(definition, _)| Some(&definition.metadata.name) == in_use);
         match (kept, candidates.as_slice()) {
             (Some(only), _) | (None, [only]) => self.check_candidate(*only).map(|()| *only),
-            (None, [(first, _), (second, _), ..]) => Err(ambiguous(pattern, first, second)),
+            (None, [(first, _), (second, _), ..]) => Err(ambiguity_error(pattern, first, second)),
             (None, []) => Err(missing(format!(
                 "no ComponentDefinition that matches {pattern:?} has the version {}; add it to a ComponentVersion, or set another serviceVersion",
                 desired.map(Version::to_string).unwrap_or_default()
@@ -61,7 +61,7 @@ impl Definitions {
                 "no ShardingDefinition matches {pattern:?}"
             ))),
             [only] => check_available(&SHARDING_DEFINITION, only).map(|()| &only.spec),
-            [first, second, ..] => Err(ambiguous(pattern, first, second)),
+            [first, second, ..] => Err(ambiguity_error(pattern, first, second)),
         }
     }
 
@@ -121,7 +121,7 @@ pub fn check_available<S>(
     )))
 }
 
-fn ambiguous<S>(pattern: &str, first: &Definition<S>, second: &Definition<S>) -> HandlerError {
+fn ambiguity_error<S>(pattern: &str, first: &Definition<S>, second: &Definition<S>) -> HandlerError {
     let (first, second) = (&first.metadata.name, &second.metadata.name);
     invalid(format!(
         "{pattern:?} matches both {first} and {second}; name one of them"

@@ -1,4 +1,4 @@
-//! The phase table.
+//! Tests how a Cluster's phase follows from the phases of its components.
 
 use cluster::phase::Phase::{
     self, Abnormal, Creating, Failed, Running, Starting, Stopped, Stopping, Updating,

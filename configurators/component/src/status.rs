@@ -119,7 +119,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
             let Metadata { name, uid, .. } = &pod.metadata;
             match is_updated(pod) {
                 true => rollout = Rollout::Failing,
-                // The StatefulSet controller may wait forever for this Pod, although the spec has been corrected.
+                // The StatefulSet controller may wait forever for this Pod, even after the user corrects the spec.
                 false => output.push(Request::new(
                     format!("replace {name}"),
                     POD.delete((namespace, name)).uid(uid),
@@ -141,7 +141,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
 pub fn deleting(input: &Input) -> Result<Output, HandlerError> {
     let Component { metadata, .. } = input.object()?;
     Ok(match metadata.deletion_timestamp {
-        // The Component is no longer selected.
+        // The Configurator no longer selects the Component.
         None => Output::new(),
         Some(_) => Output::new()
             .status(json!({"phase": Phase::Deleting, "observedGeneration": metadata.generation})),

@@ -15,7 +15,7 @@ use crate::definition::{DEFINITION, Definition, PodSpec};
 pub const HASH: &str = "clusters.configurator.dev/template-hash";
 const RESTORE_TARGET: &str = "clusters.configurator.dev/restore-target";
 
-/// Plans the workload. The StatefulSet is created after all other members, and is deleted before them.
+/// Plans the workload. The host creates the StatefulSet after all other members, and deletes it before them.
 pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     let (component, mut definition): (Component, Definition) =
         (input.object()?, input.arg(DEFINITION)?);
@@ -89,8 +89,8 @@ fn services(component: &Component, pod: &PodSpec) -> Vec<DesiredEntry> {
     services
 }
 
-/// Returns the ConfigMap of environment variables. They are kept out of the Pod template, so that scaling or the end of a restore restarts
-/// no Pod.
+/// Returns the ConfigMap of environment variables. The Pod template omits the variables, so that Pods do not restart after scaling or at
+/// the end of a restore.
 fn environment(component: &Component) -> DesiredEntry {
     let mut data = BTreeMap::from([
         ("COMPONENT_NAME", component.metadata.name.clone()),

@@ -7,7 +7,7 @@ use expect_test::expect;
 use serde_json::json;
 
 #[test]
-fn a_deployment_gets_its_budget() {
+fn a_deployment_gets_a_pod_disruption_budget() {
     let deployment = json!({
         "metadata": {"namespace": "team-a", "name": "web", "uid": "1"},
         "spec": {"selector": {"matchLabels": {"app": "web"}}},

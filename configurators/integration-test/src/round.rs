@@ -18,7 +18,7 @@ pub struct Round {
     pub started_at: String,
     pub steps: Sequence,
     expectations: StepRun,
-    /// True once the baselines of the final expectations are taken.
+    /// True once the round has taken the baselines (initial measurements) of the final expectations.
     is_counting: bool,
     has_artifacts: bool,
     catch: Sequence,
@@ -42,7 +42,7 @@ impl Round {
     /// Advances the round. When the round is over, returns its first failure, if any.
     pub fn advance(&mut self, spec: &Spec, context: &mut Context<'_>) -> Poll<Option<Failure>> {
         if !self.is_counting {
-            // Handle only `Pending` here. Any other stall occurs again when the final expectations run, and is handled there.
+            // Handle only `Pending` here. Any other stall occurs again when the final expectations run, and the round handles it then.
             let expectations = context
                 .variables()
                 .render(&spec.expectations)

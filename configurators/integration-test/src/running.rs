@@ -21,7 +21,7 @@ pub struct Running {
     next_round: Millis,
     history: VecDeque<Value>,
     stats: Stats,
-    /// The most severe failure so far. Among equally severe failures, the first one is kept.
+    /// The most severe failure so far. Among equally severe failures, the first one wins.
     failure: Option<Conclusion>,
 }
 

@@ -38,13 +38,13 @@ pub struct Generator {
     batch: Option<Batch>,
     next_batch: Millis,
     next_measurement: Millis,
-    /// The number of objects that were ever created.
+    /// The number of objects that the generator has created in total.
     created: u64,
-    /// The objects that may be written again, oldest first.
+    /// The objects that the generator may write again, oldest first.
     ready: VecDeque<u64>,
     /// The acknowledged writes whose objects are not ready, by object.
     pending: BTreeMap<u64, PendingWrite>,
-    /// The number of writes that were skipped because no object was ready.
+    /// The number of writes that the generator skipped because no object was ready.
     skipped: u64,
     session: Option<String>,
     /// The number of host events processed so far.

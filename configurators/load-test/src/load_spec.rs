@@ -24,7 +24,7 @@ pub struct LoadSpec {
     /// The template of the objects. Each object's name starts with the template's name.
     pub manifest: Value,
     pub ready_when: Option<String>,
-    /// The Configurators whose requests and queues are measured.
+    /// The Configurators whose requests and queues the test measures.
     #[serde(default)]
     pub configurators: Vec<String>,
     #[serde(flatten)]

@@ -19,7 +19,7 @@ pub struct Refusals {
 }
 
 impl Refusals {
-    /// Returns whether the next attempt is due. If not, schedules a call for it.
+    /// Returns whether the next attempt is due. If it is not yet due, schedules a call for it.
     pub fn allows_attempt(&self, clock: &mut Clock) -> bool {
         clock.has_reached(self.next_attempt)
     }

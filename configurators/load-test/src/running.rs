@@ -20,7 +20,7 @@ pub struct Running {
     target: Option<Target>,
     values: Option<Values>,
     workload: Vec<StepRun>,
-    /// The instant at which the workload was applied.
+    /// The instant at which the test applied the workload.
     since: Option<Millis>,
     checks: Checks,
     refusals: Refusals,

@@ -48,7 +48,7 @@ impl Spec {
     }
 }
 
-/// The first phase. It ends an invalid test before anything is written.
+/// The first phase. It ends an invalid test before the test writes anything.
 #[derive(Default, Serialize, Deserialize)]
 pub struct Pending {}
 

@@ -9,9 +9,9 @@ use testplane::{Measurement, Millis, RequestClass};
 
 use crate::histogram::Histogram;
 
-/// The length of each window in which throughput is measured.
+/// The length of each window in which the test measures throughput.
 pub const WINDOW: Millis = 5_000;
-/// The maximum number of points in the series. Beyond it, adjacent points are merged.
+/// The maximum number of points in the series. Above this limit, adjacent points merge.
 const MAX_POINTS: usize = 64;
 /// The maximum number of request classes in the status.
 const MAX_CLASSES: usize = 40;
@@ -22,7 +22,7 @@ pub struct Statistics {
     pub latency: Histogram,
     /// The time from the intended start of a write until the object is ready.
     response: Histogram,
-    /// The time from the intended start of a write until it is sent.
+    /// The time from the intended start of a write until the host sends it.
     pub lag: Histogram,
     /// The number of objects that became ready per window. Only windows within the stages count.
     throughput: Histogram,
@@ -75,7 +75,7 @@ impl Statistics {
     pub fn observe(&mut self, time: Millis, measurements: Vec<Measurement>) {
         let cpu = |all: &[Measurement]| all.first().map(|one| one.cpu_millis);
         let used = cpu(&measurements).zip(cpu(&self.latest));
-        // The CPU time was used before the measurement, so a measurement on a boundary counts toward the earlier window.
+        // The host used the CPU time before the measurement, so a measurement on a boundary counts toward the earlier window.
         self.window(time - 1).merge(&Point {
             queue_depth: measurements.iter().map(|one| one.queue_depth).sum(),
             cpu_millis: used.map_or(0, |(now, before)| now.saturating_sub(before)),
@@ -120,7 +120,7 @@ impl Statistics {
         }
     }
 
-    /// Returns the requests of all Configurators since the start, without watches. `None` if they are unknown.
+    /// Returns the requests of all Configurators since the start, without watches. Returns `None` if they are unknown.
     fn requests(&self) -> Option<BTreeMap<RequestClass, u64>> {
         let mut counts = BTreeMap::new();
         for (latest, first) in self.latest.iter().zip(&self.first) {
@@ -132,7 +132,7 @@ impl Statistics {
         (!self.first.is_empty()).then_some(counts)
     }
 
-    /// Returns `status.measurements`. A metric that was not measured is null.
+    /// Returns `status.measurements`. A metric without measurements is null.
     pub fn status(&self) -> Value {
         let samples = self.latency.count();
         let per_object = |count: u64| (samples > 0).then(|| rounded(count as f64 / samples as f64));

@@ -18,7 +18,7 @@ pub struct Application {
 pub struct Metadata {
     /// The name.
     pub name: String,
-    /// The namespace; empty for a cluster-scoped object.
+    /// The namespace. It is empty for a cluster-scoped object.
     #[serde(default)]
     pub namespace: String,
 }
@@ -40,7 +40,7 @@ pub struct Spec {
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ObjectOptions {
-    /// The environment variables that dependencies are read from.
+    /// The environment variables from which the handler infers dependencies.
     pub addresses: Option<Addresses>,
     /// The rules. A later one overrides an earlier one.
     #[serde(default)]
@@ -100,7 +100,7 @@ pub struct Selector {
 }
 
 impl Selector {
-    /// Returns whether the object is selected.
+    /// Returns whether the selector matches the object.
     pub fn matches(&self, object: &Object) -> bool {
         let field_matches = |expected: &Option<String>, text: &str| {
             expected.as_deref().is_none_or(|expected| expected == text)

@@ -7,7 +7,7 @@
 //! | a role binding | the role |
 //! | an APIService, a webhook configuration | its Services, and the workloads behind them |
 //!
-//! Objects that the manifests lack are assumed to exist, except for a Service that an address names. The host itself applies
+//! The handler assumes that objects outside the manifests exist. The exception is a Service that an address names. The host itself applies
 //! CustomResourceDefinitions and Namespaces first. A workload does not wait for a PersistentVolumeClaim, because some claims are bound only
 //! when a Pod uses them.
 
@@ -50,7 +50,7 @@ impl Dependencies {
         Ok(dependencies)
     }
 
-    /// Makes an object depend on others. A dependency on itself is ignored.
+    /// Makes an object depend on others. Ignores a dependency of the object on itself.
     pub fn add(&mut self, from: usize, needed: impl IntoIterator<Item = usize>) {
         let needed = needed.into_iter().filter(|needed| *needed != from);
         self.needed.entry(from).or_default().extend(needed);
@@ -64,7 +64,8 @@ impl Dependencies {
 
 /// The objects by name, and the workloads by namespace.
 struct Index<'a> {
-    /// The objects, by kind, namespace and name. The kinds that are looked up exist in one group only.
+    /// The objects, by kind, namespace and name. The key omits the API group, because each kind that callers look up exists in only one
+    /// group.
     by_name: HashMap<(&'a str, &'a str, &'a str), usize>,
     /// The workloads, by namespace.
     workloads: HashMap<&'a str, Vec<(usize, Workload<'a>)>>,
@@ -172,7 +173,7 @@ impl<'a> Index<'a> {
     }
 
     /// Returns a Service and the workloads that it selects.
-    /// A Service of the type LoadBalancer is left out, because it may become ready late.
+    /// Omits a Service of the type LoadBalancer, because it may become ready late.
     fn with_backends(&self, service: usize) -> Vec<usize> {
         let Some(object) = self.objects.get(service) else {
             return Vec::new();

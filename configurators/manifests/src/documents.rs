@@ -1,4 +1,4 @@
-//! YAML and JSON texts, compressed or not.
+//! Reads plain or compressed YAML and JSON.
 
 use std::io::Read as _;
 

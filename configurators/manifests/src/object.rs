@@ -6,7 +6,7 @@ use serde_json::Value;
 /// An object with its identifying fields.
 #[derive(Debug, Clone)]
 pub struct Object {
-    /// The API group; empty for the core group.
+    /// The API group. It is empty for the core group.
     pub group: String,
     /// The kind.
     pub kind: String,
@@ -18,7 +18,7 @@ pub struct Object {
     pub name: String,
     /// The object.
     pub content: Value,
-    /// The place that the object was read from, for messages.
+    /// The object's location in the manifests. Messages include it.
     pub location: String,
 }
 

@@ -37,7 +37,7 @@ pub fn root(input: &Input) -> Result<Output, HandlerError> {
 /// Returns the objects of an Application as one set.
 ///
 /// # Errors
-/// Fails while a ConfigMap is missing, and the host retries after ten seconds. Fails fatally if the manifests cannot be read or contradict
+/// Fails while a ConfigMap is missing, and the host retries after ten seconds. Fails fatally if the manifests are malformed or contradict
 /// the spec.
 pub fn apply(input: &Input) -> Result<Output, HandlerError> {
     let application: Application = input.object()?;
@@ -92,7 +92,7 @@ struct Owner {
 /// `addresses` and `rules` are as in the spec of an Application.
 ///
 /// # Errors
-/// Fails fatally if the parameters cannot be read.
+/// Fails fatally if the parameters are malformed.
 pub fn parameters(input: &Input) -> Result<Output, HandlerError> {
     let owner: Owner = input.object()?;
     let Parameters { manifests, options } = input.parameters()?;

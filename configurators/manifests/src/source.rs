@@ -36,7 +36,7 @@ impl ConfigMap {
     /// Reads the objects in the ConfigMap, in the order of its keys.
     ///
     /// # Errors
-    /// Fails fatally at the first file that cannot be read. The message includes its location.
+    /// Fails fatally at the first malformed file. The message includes its location.
     pub fn objects(self) -> Result<Vec<Object>, HandlerError> {
         let Metadata { name, namespace } = &self.metadata;
         let mut files = BTreeMap::new();

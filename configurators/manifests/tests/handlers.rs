@@ -341,12 +341,12 @@ fn parameters_provide_the_objects_for_any_owner() {
 }
 
 /// Returns the path of real manifests stored next to the checkout, or `None` if they are missing.
-fn shared(name: &str) -> Option<PathBuf> {
+fn shared_manifests_path(name: &str) -> Option<PathBuf> {
     let workspace = Path::new(env!("CARGO_MANIFEST_DIR")).parent()?.parent()?;
     let found = workspace.parent()?.join("shared/data").join(name);
     let exists = found.exists();
     if !exists {
-        // Unlike `eprintln!`, a direct write is shown for a test that passes.
+        // Unlike `eprintln!`, a direct write appears in the output even if the test passes.
         let _ = writeln!(
             std::io::stderr(),
             "SKIPPED: a test needs {}, which is missing",
@@ -358,7 +358,7 @@ fn shared(name: &str) -> Option<PathBuf> {
 
 #[test]
 fn dependencies_are_derived_for_a_real_application() {
-    let Some(file) = shared("online-boutique.yaml") else {
+    let Some(file) = shared_manifests_path("online-boutique.yaml") else {
         return;
     };
     let config_map = config_map_with(&fs::read_to_string(file).unwrap());
@@ -397,7 +397,7 @@ fn dependencies_are_derived_for_a_real_application() {
 
 #[test]
 fn real_manifests_of_many_kinds_are_read() {
-    let Some(folder) = shared("kube-prometheus/manifests") else {
+    let Some(folder) = shared_manifests_path("kube-prometheus/manifests") else {
         return;
     };
     let mut files = Map::new();

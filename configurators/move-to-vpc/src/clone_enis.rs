@@ -14,7 +14,7 @@ use crate::subnets::matching;
 /// the step.
 ///
 /// # Errors
-/// Fails if the plan cannot be created. See also [`execute`].
+/// Fails if the handler cannot create the plan. See also [`execute`].
 pub fn clone_enis(input: &Input) -> Result<Output, HandlerError> {
     let cloud = Cloud::of(input)?;
     let mut notes = Notes::of(input)?;

@@ -1,5 +1,5 @@
-//! The client for the cloud API. An exchange spans several entries of a leaf, because a handler only returns requests and receives the
-//! responses in its next entry.
+//! The client for the cloud API. An exchange spans several entries (invocations) of a handler, because the handler only returns requests
+//! and receives the responses in its next entry.
 
 use std::time::Duration;
 
@@ -25,7 +25,7 @@ pub struct Cloud<'a> {
     pub spec: Spec,
     /// The parameters from the Configurator.
     pub parameters: Parameters,
-    /// The secret part of the access key, once it has been read.
+    /// The secret part of the access key, once the handler has read it.
     key: Option<String>,
 }
 
@@ -35,7 +35,7 @@ pub struct Cloud<'a> {
 pub struct Parameters {
     /// The base URL of the cloud API, without a trailing slash.
     pub endpoint: String,
-    /// The interval at which an operation is polled.
+    /// The interval between two polls of an operation.
     pub poll_milliseconds: u64,
     /// The number of network interfaces that `raiseQuota` requests.
     #[serde(default)]
@@ -69,8 +69,8 @@ impl<'a> Cloud<'a> {
     /// Creates the client for this call.
     ///
     /// # Errors
-    /// Fails fatally if the object or the parameters lack a field, or the secret is not text. Also fails if the key could not be read,
-    /// which a retry may fix.
+    /// Fails fatally if the object or the parameters lack a field, or the secret is not text. Also fails if the request for the key failed.
+    /// A retry may fix that failure.
     pub fn of(input: &'a Input) -> Result<Cloud<'a>, HandlerError> {
         #[derive(Deserialize)]
         struct StoredSecret {
@@ -87,7 +87,7 @@ impl<'a> Cloud<'a> {
         })
     }
 
-    /// Returns the interval at which an operation is polled.
+    /// Returns the interval between two polls of an operation.
     pub fn poll_interval(&self) -> Duration {
         Duration::from_millis(self.parameters.poll_milliseconds)
     }
@@ -113,7 +113,7 @@ impl<'a> Cloud<'a> {
         self.signed(name, Http::get(self.url(path)))
     }
 
-    /// Returns a signed POST request with an idempotency key, so that the cloud executes it only once even if it is repeated.
+    /// Returns a signed POST request with an idempotency key, so that the cloud executes it only once even if it arrives twice.
     ///
     /// # Errors
     /// Fails fatally if the body cannot be serialized as JSON.
@@ -220,7 +220,7 @@ impl<'a> CloudResponse<'a> {
     /// Parses the body of a successful response.
     ///
     /// # Errors
-    /// Returns the cloud's refusal with its code. The error is fatal if a retry would also be refused, or the body is not a `T`.
+    /// Returns the cloud's refusal with its code. The error is fatal if the cloud would also refuse a retry, or the body is not a `T`.
     pub fn read<T: Deserialize<'a>>(&self) -> Result<T, HandlerError> {
         match self.response.status {
             200..300 => self.response.json(),

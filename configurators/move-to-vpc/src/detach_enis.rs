@@ -6,7 +6,7 @@ use serde_json::json;
 use crate::operations::Job;
 use crate::plan::Plan;
 
-/// Detaches the old interfaces, so that the instances can be moved.
+/// Detaches the old interfaces, so that the cloud can move the instances.
 ///
 /// # Errors
 /// Fails like [`execute`](crate::operations::execute).

@@ -12,7 +12,7 @@ use crate::subnets::matching;
 /// Records in the status the account's identity, the instances to move, and the mapping from source subnets to target subnets.
 ///
 /// # Errors
-/// Fails if a network does not exist, or no instance is found to move.
+/// Fails if a network does not exist, or the handler finds no instance to move.
 pub fn initialize(input: &Input) -> Result<Output, HandlerError> {
     let cloud = Cloud::of(input)?;
     let spec = &cloud.spec;

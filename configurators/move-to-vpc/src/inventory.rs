@@ -42,7 +42,7 @@ pub struct Subnet {
 /// The response to a query for instances.
 #[derive(Debug, Deserialize)]
 pub struct Instances {
-    /// The instances that were found.
+    /// The matching instances.
     pub instances: Vec<Instance>,
 }
 

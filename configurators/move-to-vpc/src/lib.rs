@@ -1,4 +1,4 @@
-//! Moves cloud instances from one private network to another. The operation takes minutes, is supervised by people, and must not start
+//! Moves cloud instances from one private network to another. The operation takes minutes, runs under human supervision, and must not start
 //! twice.
 //!
 //! | phase | handlers |
@@ -7,9 +7,9 @@
 //! | PreFlight | checks of the [`account`], the [`instance`]s and the [`network`]s, in parallel |
 //! | InFlight | [`pause`](pause::pause), [`clone_enis`](clone_enis::clone_enis), [`detach_enis`](detach_enis::detach_enis), [`migrate_instances`](migrate_instances::migrate_instances), [`attach_enis`](attach_enis::attach_enis), [`unbind_eips`](unbind_eips::unbind_eips), [`bind_eips`](bind_eips::bind_eips), one after another |
 //!
-//! Every leaf [queries](cloud::Cloud) the cloud, is entered again, and evaluates the responses. A leaf applies its changes as one
-//! [operation](operations) per object, with an idempotency key, so it can safely repeat a request at any time. Only the public address
-//! service does not support such keys, so the step that binds the addresses is marked `once`.
+//! Every handler [queries](cloud::Cloud) the cloud, and evaluates the responses when the host calls it again. A handler applies its changes
+//! as one [operation](operations) per object, with an idempotency key, so it can safely repeat a request at any time. Only the public
+//! address service does not support such keys, so the step that binds the addresses is marked `once`.
 
 pub mod account;
 pub mod attach_enis;

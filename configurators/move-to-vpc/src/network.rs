@@ -60,7 +60,7 @@ pub fn cidr(input: &Input) -> Result<Output, HandlerError> {
     })
 }
 
-/// Checks that the addresses to keep are free in the target network. Passes at once if addresses are not kept.
+/// Checks that the addresses to keep are free in the target network. Passes at once if the move does not keep addresses.
 ///
 /// # Errors
 /// Fails fatally if an address is in use.

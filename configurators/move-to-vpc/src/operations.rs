@@ -1,8 +1,9 @@
-//! Cloud operations, one for each object of a step. Each operation is started, polled until it finishes, and restarted if it fails.
+//! Cloud operations, one for each object of a step. The handler starts each operation, polls it until it finishes, and restarts it if it
+//! fails.
 //!
-//! The handler's notes record the progress of each operation, so a restarted host continues where the previous one stopped. Each attempt
-//! has its own idempotency key, derived from the run. An attempt that is repeated because its response was lost reuses the key. An attempt
-//! after a failure gets a new key.
+//! The handler's notes (the data that the host stores between calls) record the progress of each operation, so a restarted host continues
+//! where the previous one stopped. Each attempt has its own idempotency key, derived from the run. The handler reuses the key when it
+//! repeats an attempt after a lost response. An attempt after a failure gets a new key.
 
 use std::collections::BTreeMap;
 
@@ -39,7 +40,7 @@ pub struct Notes {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 enum Stage {
-    /// The operation must be requested. Holds the number of failures so far.
+    /// The handler must request the operation. The value is the number of failures so far.
     Requested(u32),
     /// The cloud is executing the operation.
     Running(RunningOperation),

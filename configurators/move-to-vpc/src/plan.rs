@@ -40,7 +40,7 @@ pub struct Replacement {
     /// The private address that the new interface takes over.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ip: Option<String>,
-    /// The ID of the new interface, once it has been created.
+    /// The ID of the new interface, once the interface exists.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub new: Option<String>,
     /// The public address that is bound to the interface.
@@ -52,7 +52,7 @@ impl Plan {
     /// Returns the current plan.
     ///
     /// # Errors
-    /// Fails fatally if no plan has been created.
+    /// Fails fatally if no step has created a plan.
     pub fn of(input: &Input) -> Result<Plan, HandlerError> {
         input.output_of(PLANNING_STEP)
     }

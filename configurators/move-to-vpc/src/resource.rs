@@ -31,12 +31,12 @@ pub struct Spec {
     pub src_vpc_id: String,
     /// The target network.
     pub dst_vpc_id: String,
-    /// The instances to move. If empty, all instances of the source network are moved.
+    /// The instances to move. If empty, the move includes all instances of the source network.
     #[serde(default)]
     pub instances: Vec<String>,
     /// True if private addresses stay the same.
     pub keep_ips: bool,
-    /// True if a person must confirm the move before anything changes.
+    /// True if a person must approve the move before anything changes.
     #[serde(default)]
     pub manually_confirm: bool,
 }
@@ -56,7 +56,7 @@ impl MoveToVpc {
     /// Parses the object of the call.
     ///
     /// # Errors
-    /// Fails fatally if it lacks a field.
+    /// Fails fatally if the object lacks a field.
     pub fn of(input: &Input) -> Result<MoveToVpc, HandlerError> {
         input.object()
     }

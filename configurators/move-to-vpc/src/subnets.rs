@@ -8,7 +8,8 @@ use crate::inventory::{Subnet, Vpc};
 
 /// Returns the matching target subnet for each source subnet, by ID. The value is `None` if no subnet matches.
 ///
-/// A matching subnet is in the same zone. If addresses are kept, it must also contain the whole address range of the source subnet.
+/// A matching subnet is in the same zone. If the move keeps addresses, the subnet must also contain the whole address range of the source
+/// subnet.
 pub fn matching<'a>(
     from: &'a Vpc,
     to: &'a Vpc,

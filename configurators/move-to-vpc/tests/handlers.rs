@@ -1,4 +1,4 @@
-//! The handlers, called natively.
+//! Tests that call the handlers as plain functions.
 
 #![allow(
     clippy::unwrap_used,

@@ -18,12 +18,13 @@ pub fn cleanup(input: &Input) -> Result<Output, HandlerError> {
     Ok(Output::new().request(Request::new(results::ENTRY, entry).catch_error()))
 }
 
-/// Deletes the Pod's entry with its app-conf, the Pod's key in the index, and the Pod's secret. The ConfigMap is deleted with the Pod.
+/// Deletes the Pod's entry with its app-conf (one key per setting), the Pod's key in the index, and the Pod's secret. Kubernetes deletes
+/// the ConfigMap with the Pod.
 ///
-/// A newer Pod may have the same name, as in a StatefulSet. The stored data then belongs to the newer Pod and is kept.
+/// A newer Pod may have the same name, as in a StatefulSet. The stored data then belongs to the newer Pod, so the handler keeps it.
 ///
 /// # Errors
-/// Fails if the entry could not be read, which a retry may fix.
+/// Fails if the request for the entry failed. A retry may succeed.
 pub fn delete_config(input: &Input) -> Result<Output, HandlerError> {
     let pod: Pod<'_> = input.object()?;
     let metadata = &pod.metadata;
@@ -47,7 +48,7 @@ pub fn delete_config(input: &Input) -> Result<Output, HandlerError> {
         }
         output.push(Request::new("config", deletion));
     }
-    // The secret is created in parallel with the entry, so an interrupted run may have left a secret without an entry.
+    // The host creates the secret in parallel with the entry, so an interrupted run may have left a secret without an entry.
     output.push(Request::new(
         "secret",
         Secret::new(names::secret(metadata)).delete(),

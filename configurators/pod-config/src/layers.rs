@@ -10,10 +10,10 @@ use serde::{Deserialize, Serialize, Serializer};
 /// The key prefix that marks an annotation or label as configuration.
 pub const PREFIX: &str = "config.configurator.dev/";
 
-/// The maximum number of keys per Pod. All keys are written in one transaction.
+/// The maximum number of keys per Pod. One transaction writes all keys.
 pub const MAX_KEYS: usize = 96;
 
-/// The configuration in one map of annotations or labels, with the prefix removed. Keys without the prefix are skipped.
+/// The configuration in one map of annotations or labels, with the prefix removed. The layer omits keys without the prefix.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct Layer<'a>(Vec<(Text<'a>, Text<'a>)>);
 
@@ -60,7 +60,7 @@ pub enum Source {
     Pod,
 }
 
-/// An object that may carry a layer: a Node, a Namespace, a workload.
+/// An object that may carry a layer: a Node, a Namespace or a workload.
 #[derive(Debug, Default, Deserialize)]
 pub struct LayerSource<'a> {
     #[serde(borrow, default)]
@@ -91,7 +91,7 @@ impl<'a> LayerSource<'a> {
     }
 }
 
-/// The effective configuration: for each key its value, and the layer that it comes from.
+/// The effective configuration. It holds the value and the source layer of each key.
 #[derive(Debug, Default)]
 pub struct EffectiveConfig<'a> {
     keys: BTreeMap<&'a str, (&'a str, Source)>,

@@ -20,7 +20,7 @@ pub struct Workload<'a> {
 impl<'a> Workload<'a> {
     /// Returns the Pod's controller. For a ReplicaSet that a Deployment created, returns the Deployment.
     ///
-    /// The Deployment's name is derived without a request. The ReplicaSet's name consists of the Deployment's name, a dash, and the hash in
+    /// Derives the Deployment's name without a request. The ReplicaSet's name consists of the Deployment's name, a dash, and the hash in
     /// the Pod's label. This saves a request and a phase for the most common kind of Pod.
     pub fn of(pod: &'a Pod<'_>) -> Option<Workload<'a>> {
         let owners = pod.metadata.owner_references.as_deref()?;

@@ -29,7 +29,7 @@ pub struct Metadata<'a> {
     /// The uid.
     #[serde(borrow)]
     pub uid: Text<'a>,
-    /// The labels. Only `pod-template-hash` is read.
+    /// The labels. The handlers read only `pod-template-hash`.
     #[serde(borrow, default)]
     pub labels: Option<Labels<'a>>,
     /// The Pod's own layer.
@@ -52,7 +52,7 @@ pub struct Labels<'a> {
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct OwnerReference<'a> {
-    /// `group/version`.
+    /// The API version, as `group/version`.
     #[serde(borrow)]
     pub api_version: Text<'a>,
     /// The kind, such as `ReplicaSet`.

@@ -7,14 +7,14 @@ use serde::{Deserialize, Serialize};
 
 use crate::layers::{Sources, Values};
 
-/// The value of a Pod's entry in the config store, as it is written.
+/// The value of a Pod's entry in the config store, in the form that the handler writes.
 #[derive(Debug, Serialize)]
 pub struct Value<'a> {
-    /// The effective configuration. Each key is also stored as app-conf of the Pod.
+    /// The effective configuration. The handler also stores each setting under its own key, as the Pod's app-conf.
     pub config: Values<'a>,
     /// The layer that each key comes from.
     pub from: Sources<'a>,
-    /// The index under which the Pod is listed.
+    /// The index that lists the Pod.
     pub index: &'a str,
 }
 
@@ -43,8 +43,8 @@ impl<'a> Entry<'a> {
         self.uid.as_deref() == Some(uid)
     }
 
-    /// Returns the previous state for the Pod with this uid. For an entry of an older Pod, only the index is returned, because replacing
-    /// the entry deletes its keys. An entry from another writer yields an empty state, and is replaced.
+    /// Returns the previous state for the Pod with this uid. For an entry of an older Pod, returns only the index, because replacing
+    /// the entry deletes its keys. An entry from another writer yields an empty state, so the handler replaces it.
     pub fn previous(&self, uid: &str) -> PreviousEntry<'_> {
         let mut previous: PreviousEntry<'_> = serde_json::from_str(&self.value).unwrap_or_default();
         if !self.belongs_to(uid) {
@@ -54,13 +54,13 @@ impl<'a> Entry<'a> {
     }
 }
 
-/// The value of an entry, as it is read back.
+/// The value of an entry, in the form that the handler reads.
 #[derive(Debug, Default, Deserialize)]
 pub struct PreviousEntry<'a> {
     /// The configuration that was effective.
     #[serde(borrow)]
     pub config: BTreeMap<Text<'a>, Text<'a>>,
-    /// The index under which the Pod was listed.
+    /// The index that listed the Pod.
     #[serde(borrow)]
     pub index: Text<'a>,
 }

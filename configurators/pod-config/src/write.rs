@@ -17,13 +17,13 @@ const MAX_OPERATIONS: usize = 100;
 /// Writes the Pod's effective configuration.
 ///
 /// - One transaction in the config store with the Pod's entry, its configuration keys (app-conf), and its leaf in the index of its
-///   workload. New and changed keys are written, and removed keys are deleted. The transaction is omitted if the entry shows that nothing
+///   workload. It writes new and changed keys, and deletes removed keys. The handler omits the transaction if the entry shows that nothing
 ///   changed.
-/// - The Pod's secret. An existing secret is kept.
+/// - The Pod's secret. An existing secret keeps its value.
 /// - The ConfigMap `<pod>-config`, owned by the Pod.
 ///
 /// # Errors
-/// Fails if a layer could not be read, which a retry may fix. Fails fatally if the Pod has more keys than fit into a transaction.
+/// Fails if the request for a layer failed. A retry may succeed. Fails fatally if the Pod has more keys than fit into a transaction.
 pub fn write_config(input: &Input) -> Result<Output, HandlerError> {
     let pod: Pod<'_> = input.object()?;
     let metadata = &pod.metadata;
@@ -84,7 +84,7 @@ fn transaction(
         transaction.push(TwoLayers::new(&*previous.index, name).delete());
     }
     if removed.clone().count() + changed.clone().count() + 3 > MAX_OPERATIONS {
-        // Too many changes to apply key by key. Deleting the entry deletes all keys, and the remaining keys are then written again.
+        // There are too many changes to apply key by key. Delete the entry with all its keys, and then write the current keys again.
         transaction.push(entry().delete());
         transaction.push(entry().update(value));
         effective

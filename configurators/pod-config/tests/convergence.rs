@@ -1,4 +1,4 @@
-//! Whatever happens to a Pod, the config store ends with its effective configuration and nothing else.
+//! Tests that the config store holds exactly a Pod's effective configuration after any sequence of changes.
 #![allow(
     clippy::unwrap_used,
     clippy::expect_used,

@@ -1,4 +1,4 @@
-//! The phases of a Pod, called as the host calls them.
+//! Tests that call the handlers for a Pod as the host does.
 #![allow(
     clippy::unwrap_used,
     clippy::expect_used,
@@ -71,7 +71,7 @@ fn write(pod: Value, entry: RequestResult) -> InputBuilder {
 }
 
 /// Returns the value that a write phase stores.
-fn stored_by(output: &Output) -> String {
+fn stored_value(output: &Output) -> String {
     let line = output.to_string();
     let start = line
         .find("config update pod shop/web-7c4d-x (u-1) = ")
@@ -149,7 +149,7 @@ fn a_pod_that_has_not_changed_writes_nothing_to_the_config_store() {
     .unwrap();
     let second = call(
         "write-config",
-        write(object, entry("u-1", stored_by(&first))),
+        write(object, entry("u-1", stored_value(&first))),
     )
     .unwrap();
     let names: Vec<_> = second

@@ -1,4 +1,4 @@
-//! Checks whether the cluster must be created.
+//! Checks whether the cluster is new.
 
 use configurator_sdk::{HandlerError, Input, Output};
 

@@ -1,4 +1,4 @@
-//! Checks whether the cluster can be upgraded to a version.
+//! Checks whether the desired version is a valid upgrade.
 
 use configurator_sdk::{HandlerError, Input, Output};
 

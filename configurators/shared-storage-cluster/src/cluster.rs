@@ -42,13 +42,13 @@ pub struct Metadata {
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Spec {
-    /// The size class of its Pods.
+    /// The size class of the cluster's Pods.
     pub class_info: ClassInfo,
     /// The version of the database.
     pub version: String,
     /// The number of read-only Pods.
     pub ro_replicas: u32,
-    /// The size of its storage.
+    /// The size of the cluster's storage.
     pub storage: Storage,
 }
 
@@ -74,13 +74,13 @@ pub struct Status {
     /// The phase.
     #[serde(default)]
     pub cluster_status: String,
-    /// The size class of its Pods.
+    /// The size class of the cluster's Pods.
     pub class_info: Option<ClassInfo>,
     /// The version of the database.
     pub version: Option<String>,
     /// The number of read-only Pods.
     pub ro_replicas: Option<u32>,
-    /// The size of its storage.
+    /// The size of the cluster's storage.
     pub storage: Option<Storage>,
 }
 
@@ -105,7 +105,7 @@ impl Cluster {
     /// Parses the object of the call.
     ///
     /// # Errors
-    /// Fails fatally if it lacks a field.
+    /// Fails fatally if the object lacks a field.
     pub fn of(input: &Input) -> Result<Cluster, HandlerError> {
         input.object()
     }
@@ -142,7 +142,7 @@ impl Cluster {
         (&self.metadata.namespace, name)
     }
 
-    /// Returns the metadata for an object that the cluster owns, and that is deleted with the cluster.
+    /// Returns the metadata for an object that the cluster owns. Kubernetes deletes the object with the cluster.
     pub fn metadata_of(&self, name: &str, labels: Value) -> Value {
         let mut merged = json!({ CLUSTER: self.metadata.name });
         if let (Value::Object(merged), Value::Object(labels)) = (&mut merged, labels) {

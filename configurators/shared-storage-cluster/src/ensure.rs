@@ -1,4 +1,4 @@
-//! Applies objects and waits until they are ready, across several entries of a leaf. The wait keeps no state in memory. When an awaited
+//! Applies objects and waits until they are ready, across several calls of a handler. The wait keeps no state in memory. When an awaited
 //! object changes, the handler applies all objects again. That changes nothing, but returns their current state.
 
 use configurator_sdk::kubernetes::Resource;
@@ -15,7 +15,7 @@ pub struct DesiredObject {
     pub object: Value,
 }
 
-/// A function that returns whether an object is ready, or an error if it never will be.
+/// A function that returns whether an object is ready, or an error if the object can never become ready.
 pub type IsReady = fn(&Value) -> Result<bool, HandlerError>;
 
 /// The outcome of applying objects and checking their readiness.
@@ -105,7 +105,7 @@ pub fn step(
 ///
 /// # Errors
 /// Fails with the code `POD_FAILED` if the Pod has failed. The remediation handler then deletes the Pod, and the step creates it again.
-/// Fails with `IMAGE_PULL_FAILED` if the image cannot be pulled.
+/// Fails with `IMAGE_PULL_FAILED` if the kubelet cannot pull the image.
 pub fn pod_is_ready(pod: &Value) -> Result<bool, HandlerError> {
     let name = text(pod, "/metadata/name");
     if text(pod, "/status/phase") == "Failed" {

@@ -8,7 +8,7 @@ use crate::cluster::{Cluster, Parameters, ROLE};
 use crate::ensure::DesiredObject;
 use crate::plan::Plan;
 
-/// The annotation with the class and version that a Pod was created for. A Pod with another value is recreated.
+/// The annotation with the class and version that a Pod was created for. The flow RebuildPods recreates a Pod with another value.
 pub const CREATED_FOR: &str = "db.example.org/made-for";
 
 /// The inputs for building the Pods of a cluster.

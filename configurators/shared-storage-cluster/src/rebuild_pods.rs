@@ -1,4 +1,4 @@
-//! Recreates Pods to apply changes that cannot be made in place.
+//! Recreates Pods to apply changes that are impossible in place.
 
 use configurator_sdk::kubernetes::POD;
 use configurator_sdk::{HandlerError, Input, Output, Request};
@@ -8,7 +8,7 @@ use crate::ensure::{EnsureOutcome, ensure, pod_is_ready};
 use crate::field::text;
 use crate::pod::{Pods, created_for, created_for_annotation};
 
-/// Recreates the read-only Pods one at a time. Each must be ready before the next is deleted.
+/// Recreates the read-only Pods one at a time. Waits until each Pod is ready before deleting the next one.
 ///
 /// # Errors
 /// Fails like [`pod_is_ready`].

@@ -10,7 +10,7 @@ use crate::field::text;
 /// Deletes the cluster's failed Pods. The step that needs them creates them again.
 ///
 /// # Errors
-/// Fails if the Pods cannot be listed.
+/// Fails if the request that lists the Pods fails.
 pub fn recreate_pod(input: &Input) -> Result<Output, HandlerError> {
     let cluster = Cluster::of(input)?;
     let Some(result) = input.answer("pods") else {

@@ -10,7 +10,7 @@ use crate::plan::Plan;
 /// Deletes the read-only Pods that are not in the plan.
 ///
 /// # Errors
-/// Fails if the Pods cannot be listed.
+/// Fails if the request that lists the Pods fails.
 pub fn remove_ro_pods(input: &Input) -> Result<Output, HandlerError> {
     #[derive(Deserialize)]
     struct Pod {

@@ -1,4 +1,4 @@
-//! The handlers, called natively.
+//! Tests that call the handlers as plain functions.
 
 #![allow(
     clippy::unwrap_used,
@@ -162,7 +162,7 @@ fn pods_are_recreated_one_at_a_time() {
     );
     let created = rebuild(&creating, vec![pod("db-ro-0", "large 1.0.0", ready())]).unwrap();
     check(&created, expect!["Outcome::Again(None) 1"]);
-    // The host stopped before it recorded the replacement. The Pod is already new, so it is kept.
+    // The host stopped before it recorded the replacement. The Pod is already new, so the handler keeps it.
     let kept = rebuild(&reading, vec![pod("db-ro-0", "large 1.0.0", Value::Null)]).unwrap();
     assert_eq!(kept.requests, creating.requests);
     let last = Output::new().data(json!(2));

@@ -4,7 +4,7 @@ use configurator_sdk::{HandlerError, Input, Output, Request};
 
 use crate::deployment::PartialObject;
 
-/// Deletes the entry of each Deployment in the batch. The entry of a newer Deployment with the same name has another uid, and is kept.
+/// Deletes the entry of each Deployment in the batch. The entry of a newer Deployment with the same name has another uid, so it remains.
 ///
 /// # Errors
 /// Fails fatally if an object in the batch is not a valid Kubernetes object.

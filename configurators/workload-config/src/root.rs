@@ -25,7 +25,8 @@ pub fn namespace_request(name: &str) -> String {
 /// Failed results arrive in their groups like any other. An absent entry is normal for a new Deployment.
 ///
 /// # Errors
-/// Fails fatally if an object in the batch is not a valid Kubernetes object. The host then halves the batch until that object is isolated.
+/// Fails fatally if an object in the batch is not a valid Kubernetes object. The host then halves the batch until it has isolated that
+/// object.
 pub fn root(input: &Input) -> Result<Output, HandlerError> {
     let mut namespaces = BTreeSet::new();
     let mut entries = Vec::with_capacity(input.objects().len());

@@ -12,8 +12,8 @@ use crate::summary::Summary;
 /// Writes the entry of each Deployment in the batch whose summary differs from the stored one.
 ///
 /// # Errors
-/// Fails if a Namespace could not be read, because a Deployment would otherwise lose its Namespace's configuration. A retry may succeed.
-/// Fails fatally if an object in the batch is not a valid Deployment.
+/// Fails if the request for a Namespace failed, because a Deployment would otherwise lose its Namespace's configuration. A retry may
+/// succeed. Fails fatally if an object in the batch is not a valid Deployment.
 pub fn write(input: &Input) -> Result<Output, HandlerError> {
     let namespaces = by_name(input.group_opt(groups::NAMESPACES));
     let entries = by_name(input.group_opt(groups::ENTRIES));
@@ -32,7 +32,7 @@ pub fn write(input: &Input) -> Result<Output, HandlerError> {
         let summary = Json::of(&Summary::of(&deployment, namespace))?.into_string();
         let entry = entries.get(metadata.request_name("entry").as_str());
         if entry
-            .and_then(|result| stored(result))
+            .and_then(|result| stored_summary(result))
             .is_some_and(|stored| *stored == summary)
         {
             continue;
@@ -72,8 +72,8 @@ fn namespace_annotations(
     Ok(result.object::<Namespace<'_>>()?.metadata.annotations)
 }
 
-/// Returns the stored summary. Returns `None` if it cannot be read, so that it is written again.
-fn stored(result: &RequestResult) -> Option<Text<'_>> {
+/// Returns the stored summary. Returns `None` if the summary is unreadable, so that the handler writes it again.
+fn stored_summary(result: &RequestResult) -> Option<Text<'_>> {
     #[derive(Deserialize)]
     struct Entry<'a> {
         #[serde(borrow)]

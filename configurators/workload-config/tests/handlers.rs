@@ -1,4 +1,4 @@
-//! The phases of a batch, called as the host calls them.
+//! Tests that call the handlers for a batch as the host does.
 #![allow(
     clippy::unwrap_used,
     clippy::expect_used,
@@ -168,7 +168,7 @@ fn an_unreadable_namespace_is_not_treated_as_absent() {
 }
 
 #[test]
-fn an_entry_that_cannot_be_read_is_written() {
+fn an_unreadable_entry_is_written_again() {
     let failed = RequestResult::failed(
         "entry/shop/web",
         RequestSink::Configstore,
@@ -215,7 +215,7 @@ fn a_real_application_is_summarized() {
     // The path is relative to the package directory, where cargo runs tests.
     let path = "../../../shared/data/online-boutique.yaml";
     let Ok(text) = std::fs::read_to_string(path) else {
-        // Unlike `eprintln!`, a direct write is shown for a test that passes.
+        // Unlike `eprintln!`, a direct write appears in the output even if the test passes.
         let _ = writeln!(
             std::io::stderr(),
             "SKIPPED: a test needs {path}, which is missing"

@@ -113,7 +113,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
             &format!("{}-{}", metadata.name, due.as_second() / 60),
             job,
         );
-        // The Job may be deleted before the next reconcile sees it.
+        // Another client may delete the Job before the next reconcile sees it.
         let record = CRON_JOB.patch(metadata.key(), json!({"status": {"lastScheduleTime": due}}));
         reconcile.send("record", record.subresource("status"));
     }

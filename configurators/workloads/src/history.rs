@@ -10,7 +10,7 @@ use crate::reconcile::{Reconcile, items};
 
 pub const CONTROLLER_REVISION: Resource =
     Resource::new("apps", "v1", "controllerrevisions", "ControllerRevision");
-/// The label of a Pod that names its revision: by name for a StatefulSet, by hash for a DaemonSet.
+/// The label of a Pod that identifies its revision. A StatefulSet uses the revision's name, and a DaemonSet uses its hash.
 pub const REVISION_LABEL: &str = "controller-revision-hash";
 
 #[derive(Clone, Default, Deserialize)]

@@ -147,7 +147,7 @@ fn end_condition(
     Some(Condition::new(kind, true, reason, message))
 }
 
-/// Deletes the active Pods, which count as failed. Ends the Job once all Pods are counted.
+/// Deletes the active Pods, which count as failed. Ends the Job once the status has counted all Pods.
 fn finish(
     reconcile: &mut Reconcile,
     spec: &Spec,

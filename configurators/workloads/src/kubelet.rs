@@ -13,11 +13,11 @@ use crate::api::{Condition, Conditions, Container, Node, Object, PodSpec, after,
 use crate::node;
 use crate::reconcile::{Reconcile, read};
 
-/// Pods have addresses in `10.128.0.0/10`.
+/// The second octet of the Pod network, `10.128.0.0/10`.
 const NETWORK: u8 = 128;
 /// The interval in seconds between two reads of a Node that does not exist.
 const NODE_POLL: i64 = 5;
-/// The age in seconds at which a Pod is deleted if its Node does not exist. The Pod garbage collector of Kubernetes does the same.
+/// The age in seconds at which the handler deletes a Pod if its Node does not exist. The Pod garbage collector of Kubernetes does the same.
 const NODE_TIMEOUT: i64 = 40;
 
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -74,7 +74,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
         }
     }
     let started = *status.start_time.get_or_insert(reconcile.now);
-    let (state, restarts) = script.state(&mut reconcile, started, &old.reported());
+    let (state, restarts) = script.state(&mut reconcile, started, &old.reported_status());
     if state != State::Creating {
         status.set_address("podIP", metadata.address(NETWORK).into());
     }
@@ -112,8 +112,8 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
 }
 
 impl Status {
-    /// Reads the first container, because all containers have the same state.
-    fn reported(&self) -> ReportedStatus {
+    /// Returns the last reported status. Reads only the first container, because all containers have the same state.
+    fn reported_status(&self) -> ReportedStatus {
         let field = |pointer: &str| self.container_statuses.first()?.pointer(pointer);
         ReportedStatus {
             is_running: self.phase == "Running",

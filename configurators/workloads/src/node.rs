@@ -8,7 +8,7 @@ use serde_json::{Map, Value, json};
 use crate::api::{Condition, Conditions, Node, Object, Taint};
 use crate::reconcile::{Reconcile, items, list_where, read};
 
-/// Nodes have addresses in `10.0.0.0/10`.
+/// The second octet of the Node network, `10.0.0.0/10`.
 const NETWORK: u8 = 0;
 
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -69,7 +69,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
             taints.push(taint);
         }
     }
-    // Only the first write can have a resource version precondition. The taints are written first, because users edit them too.
+    // Only the first write can have a resource version precondition. Write the taints first, because users edit them too.
     if taints != spec.taints {
         reconcile.update(NODE, &metadata, json!({"spec": {"taints": taints}}));
     }

@@ -43,7 +43,7 @@ pub fn read(input: &Input, reads: impl IntoIterator<Item = Request>) -> Option<O
         .then(|| reads.into_iter().fold(Output::new(), Output::read))
 }
 
-/// Returns the objects of a kind that were read. The list is empty if the handler did not read this kind.
+/// Returns the objects of a kind that the handler has read. The list is empty if the handler did not read this kind.
 pub fn items<T: DeserializeOwned>(
     input: &Input,
     resource: Resource,
@@ -107,7 +107,7 @@ impl<'a> Reconcile<'a> {
         }
     }
 
-    /// Returns whether a time has been reached. If not, schedules a reconcile for that time.
+    /// Returns whether the clock has reached a time. If the time is in the future, schedules a reconcile for it.
     pub fn has_reached(&mut self, time: Timestamp) -> bool {
         if time > self.now {
             self.requeue_at = Some(self.requeue_at.map_or(time, |other| other.min(time)));
@@ -194,7 +194,7 @@ impl<'a> Reconcile<'a> {
         );
     }
 
-    /// Sends a merge patch that fails if the object has changed since it was read.
+    /// Sends a merge patch that fails if the object has changed since the handler read it.
     pub fn update(&mut self, resource: Resource, object: &Metadata, patch: Value) {
         self.send(
             "update",
@@ -252,7 +252,7 @@ impl<'a> Reconcile<'a> {
         true
     }
 
-    /// Returns the Pods that were read and that the reconciled object [claims](Self::claim).
+    /// Returns the Pods that the handler has read and that the reconciled object [claims](Self::claim).
     pub fn claim_pods(&mut self) -> Result<Vec<Pod>, HandlerError> {
         let mut pods: Vec<Pod> = items(self.input, POD)?;
         pods.retain(|pod| self.claim(POD, &pod.metadata));

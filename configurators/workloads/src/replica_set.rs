@@ -79,7 +79,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
         return Ok(reads);
     }
     let pods: Vec<Pod> = items(input, POD)?;
-    // A missing Pod may have lost its labels, and must then be released. Only a list of the whole namespace finds it.
+    // A missing Pod may have lost its labels. Its owner must then release it. Only a list of the whole namespace finds such a Pod.
     let controlled = count(
         pods.iter()
             .filter(|pod| pod.metadata.is_controlled_by(&metadata)),

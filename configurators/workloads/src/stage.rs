@@ -1,7 +1,7 @@
 //! Starts a player for the kind that a KWOK Stage names.
 //!
-//! A player is a ClusterConfigurator with the module `stages`. All Stages that name the kind own the player, so it is deleted with the last
-//! of them.
+//! A player is a ClusterConfigurator with the module `stages`. All Stages that name the kind own the player, so the garbage collector
+//! deletes it with the last of them.
 
 use configurator_sdk::kubernetes::{CUSTOM_RESOURCE_DEFINITION, Resource};
 use configurator_sdk::{HandlerError, Input, Output, Request};

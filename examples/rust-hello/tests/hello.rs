@@ -1,4 +1,4 @@
-//! The handler is called like any function.
+//! Tests that call the handler as a plain function.
 #![allow(clippy::unwrap_used, reason = "tests")]
 
 use configurator_sdk::Input;

@@ -1,6 +1,6 @@
 //! The bindings that `wit-bindgen` generates from the contract.
 //!
-//! The types are re-exported at the crate's root under shorter names, with builders and accessors added to them.
+//! The crate re-exports the types at its root under shorter names, and adds builders and accessors to them.
 #![allow(
     missing_docs,
     unsafe_code,

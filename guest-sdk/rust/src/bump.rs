@@ -1,7 +1,7 @@
 //! A bump allocator.
 //!
 //! A call is short, so freed memory is seldom worth reusing. The allocator hands out memory upward from the end of the module's data, and
-//! grows the memory in steps. Only the newest block can be resized in place or released, which covers most growing `Vec`s and `String`s.
+//! grows the memory in steps. It can resize in place or release only the newest block, which covers most growing `Vec`s and `String`s.
 //!
 //! The allocator starts over when all blocks are free. A reused instance therefore needs no more memory than its largest call, unless a
 //! global holds a block.
@@ -12,7 +12,7 @@ const PAGE: usize = 64 * 1024;
 /// The minimum number of pages to grow by. Each growth costs the host a system call, but untouched pages cost nothing.
 const MIN_GROWTH: usize = 16;
 
-/// The state of the allocator. It uses addresses instead of pointers, so that it can be tested as plain arithmetic.
+/// The state of the allocator. It uses addresses instead of pointers, so that tests can treat it as plain arithmetic.
 #[derive(Debug)]
 pub(crate) struct Bump {
     first: usize,
@@ -115,7 +115,7 @@ impl Bump {
         false
     }
 
-    /// Frees a block. Its memory is used again if it is the newest block, or the only one.
+    /// Frees a block. The allocator reuses the memory if the block is the newest or the only one.
     #[inline]
     pub(crate) fn release(&mut self, address: usize, size: usize) {
         self.blocks -= 1;
@@ -143,7 +143,7 @@ mod global {
 
     struct Global(UnsafeCell<Bump>);
 
-    // SAFETY: a module has one thread; the contract's world has no way to start another.
+    // SAFETY: a module has one thread, because the contract's world has no way to start another.
     unsafe impl Sync for Global {}
 
     unsafe extern "C" {

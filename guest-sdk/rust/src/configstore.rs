@@ -85,7 +85,7 @@ impl Entry {
         self
     }
 
-    /// Reads the entry: `{"key", "uid"?, "value"}`.
+    /// Reads the entry as `{"key", "uid"?, "value"}`.
     pub fn get(self) -> ConfigOperation {
         self.operation(ConfigVerb::Get, None)
     }
@@ -204,7 +204,7 @@ impl Basic {
         Basic { key: key.into() }
     }
 
-    /// Reads the key: `{"key", "value"}`.
+    /// Reads the key as `{"key", "value"}`.
     pub fn get(self) -> ConfigOperation {
         self.operation(ConfigBasicVerb::Get, None)
     }
@@ -250,7 +250,7 @@ impl TwoLayers {
         }
     }
 
-    /// Reads the leaf: `{"key", "value"}`.
+    /// Reads the leaf as `{"key", "value"}`.
     pub fn get(self) -> ConfigOperation {
         self.operation(ConfigTwoLayersVerb::Get, None)
     }
@@ -297,7 +297,7 @@ fn content(key: ConfigKey, value: impl Into<String>) -> ConfigContent {
     }
 }
 
-/// A list of operations that is applied atomically.
+/// A list of operations that the config store applies atomically.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[must_use]
 pub struct Transaction {

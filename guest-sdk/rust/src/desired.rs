@@ -86,21 +86,21 @@ impl DesiredSet {
     /// between the entries that it names.
     #[must_use]
     pub fn provision(mut self, groups: &[&[&str]]) -> DesiredSet {
-        self.orders().provision = owned(groups);
+        self.orders().provision = to_owned_groups(groups);
         self
     }
 
     /// Sets the order of updates, like [`provision`](DesiredSet::provision).
     #[must_use]
     pub fn update(mut self, groups: &[&[&str]]) -> DesiredSet {
-        self.orders().update = owned(groups);
+        self.orders().update = to_owned_groups(groups);
         self
     }
 
-    /// Sets the order of deletion: the first group is deleted first.
+    /// Sets the order of deletion. The host deletes the first group first.
     #[must_use]
     pub fn terminate(mut self, groups: &[&[&str]]) -> DesiredSet {
-        self.orders().terminate = owned(groups);
+        self.orders().terminate = to_owned_groups(groups);
         self
     }
 
@@ -146,7 +146,7 @@ impl DesiredEntry {
         }
     }
 
-    /// Adds a dependency: the entry with this name must be ready first.
+    /// Adds a dependency. The entry with this name must be ready first.
     #[must_use]
     pub fn depends_on(mut self, name: impl Into<String>) -> DesiredEntry {
         self.depends_on.push(name.into());
@@ -160,7 +160,7 @@ impl DesiredEntry {
         self
     }
 
-    /// Sets a CEL expression over `object`. The entry has failed while it is true.
+    /// Sets a CEL expression over `object`. The entry counts as failed while the expression is true.
     #[must_use]
     pub fn failed_when(mut self, expression: impl Into<String>) -> DesiredEntry {
         self.failed_when = Some(expression.into());
@@ -254,7 +254,7 @@ impl From<SecretContent> for Content {
     }
 }
 
-fn owned(groups: &[&[&str]]) -> Vec<Vec<String>> {
+fn to_owned_groups(groups: &[&[&str]]) -> Vec<Vec<String>> {
     let owned = |group: &&[&str]| group.iter().map(|name| (*name).to_owned()).collect();
     groups.iter().map(owned).collect()
 }

@@ -124,7 +124,7 @@ impl Registry {
         Registry { handlers }
     }
 
-    /// Returns the handlers in the order in which they were given.
+    /// Returns the handlers in registration order.
     pub const fn handlers(&self) -> &'static [Handler] {
         self.handlers
     }
@@ -216,7 +216,7 @@ mod tests {
     }
 
     #[test]
-    fn a_handler_gets_only_what_it_accepts() {
+    fn a_call_fails_if_the_handler_does_not_accept_the_input() {
         let one = Input::builder().object("{}").build();
         let batch = Input::builder().batch(["{}", "{}"]).build();
         assert!(HANDLERS.call("root", &one).is_ok());

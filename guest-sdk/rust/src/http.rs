@@ -53,7 +53,7 @@ impl Http {
         Http::new("POST", url)
     }
 
-    /// Adds a header. The header `host` is refused, because the URL determines it. `content-length` must match the body.
+    /// Adds a header. The host refuses the `Host` header, because the URL determines it. `content-length` must match the body.
     pub fn header(mut self, name: impl Into<String>, value: impl Into<String>) -> Http {
         self.request.headers.push((name.into(), value.into()));
         self

@@ -139,7 +139,8 @@ impl Input {
     }
 
     /// Returns the result of a request from the previous entry of a machine, or of a read that a pipeline step requested. Returns `None` in
-    /// the first entry, if the request was not sent, or if the host no longer has the result. In these cases, send the request again.
+    /// the first entry, if the host did not send the request, or if the host no longer has the result. In these cases, send the request
+    /// again.
     pub fn answer(&self, request_name: &str) -> Option<&RequestResult> {
         match find(&self.last.as_ref()?.request_results, request_name)? {
             ResultEntry::One(result) => Some(result),
@@ -338,7 +339,7 @@ mod tests {
     }
 
     #[test]
-    fn a_group_is_not_a_result() {
+    fn reading_a_group_as_a_result_or_a_result_as_a_group_fails() {
         let input = input();
         check(
             input.result("pods"),

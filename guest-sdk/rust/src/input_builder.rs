@@ -59,7 +59,7 @@ impl InputBuilder {
     /// Sets the object of the run.
     #[must_use]
     pub fn object(mut self, object: impl Into<Json>) -> InputBuilder {
-        self.input.resource_object = ResourceObject::One(watched(object));
+        self.input.resource_object = ResourceObject::One(watched_object(object));
         self
     }
 
@@ -67,7 +67,7 @@ impl InputBuilder {
     #[must_use]
     pub fn batch<J: Into<Json>>(mut self, objects: impl IntoIterator<Item = J>) -> InputBuilder {
         self.input.resource_object =
-            ResourceObject::Batch(objects.into_iter().map(watched).collect());
+            ResourceObject::Batch(objects.into_iter().map(watched_object).collect());
         self
     }
 
@@ -203,7 +203,7 @@ impl Default for HandlerState {
     }
 }
 
-fn watched(object: impl Into<Json>) -> WatchedObject {
+fn watched_object(object: impl Into<Json>) -> WatchedObject {
     WatchedObject {
         object: object.into().into_string(),
         event: WatchEvent::Modified,

@@ -18,7 +18,7 @@ use crate::HandlerError;
 /// assert_eq!(Json::from(serde_json::json!({"a": 1})).as_str(), r#"{"a":1}"#);
 /// assert_eq!(Json::from("null").as_str(), "null");
 ///
-/// // Inside a serialized value, the text is written unchanged.
+/// // Inside a serialized value, the text stays unchanged.
 /// let part = Json::from(r#"{ "n": 1E400 }"#);
 /// assert_eq!(Json::of(&[part])?.as_str(), r#"[{ "n": 1E400 }]"#);
 /// # Ok::<(), configurator_sdk::HandlerError>(())

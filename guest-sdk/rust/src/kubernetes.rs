@@ -126,7 +126,7 @@ impl Resource {
         self.request(KubernetesVerb::Delete, location, None)
     }
 
-    /// Creates an object. The request also succeeds if the object exists, unless [`Kubernetes::must_not_exist`] is set.
+    /// Creates an object. The request also succeeds if the object exists, unless you set [`Kubernetes::must_not_exist`].
     pub fn create(
         &self,
         location: impl Into<Location>,
@@ -238,19 +238,19 @@ macro_rules! verbs {
 }
 
 verbs! {
-    /// Verb of [`Resource::get`].
+    /// The verb of [`Resource::get`].
     Get,
-    /// Verb of [`Resource::list`].
+    /// The verb of [`Resource::list`].
     List,
-    /// Verb of [`Resource::patch`].
+    /// The verb of [`Resource::patch`].
     Patch,
-    /// Verb of [`Resource::delete`].
+    /// The verb of [`Resource::delete`].
     Delete,
-    /// Verb of [`Resource::create`].
+    /// The verb of [`Resource::create`].
     Create,
-    /// Verb of [`Resource::replace`].
+    /// The verb of [`Resource::replace`].
     Replace,
-    /// Verb of [`Resource::apply`].
+    /// The verb of [`Resource::apply`].
     Apply,
 }
 
@@ -343,7 +343,7 @@ impl Kubernetes<Apply> {
 }
 
 impl Kubernetes<Delete> {
-    /// Sets what happens to the object's dependents. Default: they are deleted in the background.
+    /// Sets what happens to the object's dependents. By default, Kubernetes deletes them in the background.
     pub fn propagation(mut self, policy: PropagationPolicy) -> Self {
         self.request.propagation_policy = Some(policy);
         self
@@ -430,7 +430,7 @@ mod tests {
     }
 
     #[test]
-    fn the_core_group_has_no_slash() {
+    fn api_version_omits_the_core_group() {
         assert_eq!(POD.api_version(), "v1");
         assert_eq!(DEPLOYMENT.api_version(), "apps/v1");
     }

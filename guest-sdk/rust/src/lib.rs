@@ -46,8 +46,8 @@
 //!
 //! In a chain, the phases of a Configurator run in order, and each phase receives the results of the previous one. In a machine, a handler
 //! is a leaf of a phase's tree, and the host enters it until it returns [`Outcome::Done`]. The handler sends requests with
-//! [`Output::again`]. In its next entry, it reads their results with [`Input::answer`] and its own notes with [`Input::notes`]. With
-//! [`Output::wait`], it waits without occupying memory in the host.
+//! [`Output::again`]. In its next entry, it reads their results with [`Input::answer`] and its own notes (the data that it stored) with
+//! [`Input::notes`]. With [`Output::wait`], it waits without occupying memory in the host.
 //!
 //! ```
 //! use configurator_sdk::kubernetes::POD;
@@ -83,17 +83,17 @@
 //! [`Request::depends_on`] and [`Request::ready_when`] need [`Output::graph`], and make any other output invalid.
 //!
 //! In a chain, the host validates [`Output::data`], [`Output::progress`], [`Output::output`] and [`Output::details`], and then ignores them.
-//! The input's `last` and `outputs` are absent or empty. The exception is a step of a pipeline: after the step's reads, `last` has the read
+//! The input's `last` and `outputs` are absent or empty. The exception is a step of a pipeline. After the step's reads, `last` has the read
 //! results and the step's `data`.
 //!
 //! # Numbers, time and randomness
 //!
 //! The precision of a number depends on the type that you parse it into. In a [`serde_json::Value`], an integer outside the range of `u64`
 //! and `i64` becomes an `f64`, and a number outside the range of `f64` is an error. Text that you pass on with [`Input::object_json`] or
-//! [`Output::pass_json`] loses no precision. A [`Json`] inside a serialized struct is written unchanged.
+//! [`Output::pass_json`] loses no precision. A [`Json`] inside a serialized struct keeps its exact text.
 //!
 //! Use [`Context::now`], the start of this entry, as the current time. Use [`Context::seed`] for randomness. Both stay the same when the
-//! host repeats a call. A module has no other source of randomness, and no clock: `std::time` panics.
+//! host repeats a call. A module has no other source of randomness, and no clock. `std::time` panics.
 //!
 //! # Features
 //!

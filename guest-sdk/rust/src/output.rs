@@ -77,7 +77,7 @@ impl Output {
         self
     }
 
-    /// Sets how the host handles failed requests that have a `groupBy` and no `onError`. Default: the failures are caught.
+    /// Sets how the host handles failed requests that have a `groupBy` and no `onError`. By default, the host catches the failures.
     #[must_use]
     pub fn batch_error_strategy(mut self, strategy: BatchErrorStrategy) -> Output {
         self.requests.batch_error_strategy = Some(strategy);
@@ -128,7 +128,7 @@ impl Output {
     }
 
     /// Adds a Kubernetes Event about the object. The host publishes it once the requests of this phase have succeeded. In a batch, each
-    /// Event must name its object: see [`Output::event_of`].
+    /// Event must name its object. See [`Output::event_of`].
     #[must_use]
     pub fn event(
         mut self,
@@ -171,21 +171,21 @@ impl Output {
         self
     }
 
-    /// Stores a value for later steps of the same flow. Ignored in a chain.
+    /// Stores a value for later steps of the same flow. In a chain, the host ignores this part of the output.
     #[must_use]
     pub fn output(mut self, output: impl Into<Json>) -> Output {
         self.output = Some(output.into().into_string());
         self
     }
 
-    /// Sets the details that the view `ObjectDetail` displays. Ignored in a chain.
+    /// Sets the details that the view `ObjectDetail` displays. In a chain, the host ignores this part of the output.
     #[must_use]
     pub fn details(mut self, details: impl Into<Json>) -> Output {
         self.details = Some(details.into().into_string());
         self
     }
 
-    /// Reports the handler's progress. The percentage is capped at 100. Ignored in a chain.
+    /// Reports the handler's progress. Caps the percentage at 100. In a chain, the host ignores this part of the output.
     #[must_use]
     pub fn progress(mut self, percent: u8, message: impl Into<String>) -> Output {
         self.progress = Some(Progress {
@@ -195,23 +195,24 @@ impl Output {
         self
     }
 
-    /// Enters this handler again immediately, with the results of the requests. Refused in a chain phase without a pipeline, because the
-    /// next phase receives the results.
+    /// Asks the host to enter this handler again immediately, with the results of the requests. The host refuses this outcome in a chain
+    /// phase without a pipeline, because the next phase receives the results.
     #[must_use]
     pub fn again(mut self) -> Output {
         self.outcome = Outcome::Again(None);
         self
     }
 
-    /// Enters this handler again after a delay, with the results of the requests. Refused in a chain phase without a pipeline: use
-    /// [`HandlerError::retry`] with [`after`](HandlerError::after) to restart the run instead.
+    /// Asks the host to enter this handler again after a delay, with the results of the requests. The host refuses this outcome in a chain
+    /// phase without a pipeline. There, use [`HandlerError::retry`] with [`after`](HandlerError::after) to restart the run instead.
     #[must_use]
     pub fn again_after(mut self, delay: Duration) -> Output {
         self.outcome = Outcome::Again(Some(milliseconds(delay)));
         self
     }
 
-    /// Waits without occupying memory in the host. The host enters this handler again at the first event in `wake`. Refused in a chain.
+    /// Waits without occupying memory in the host. The host enters this handler again at the first event in `wake`. The host refuses this
+    /// outcome in a chain.
     ///
     /// ```
     /// use configurator_sdk::{Output, Wake};
@@ -226,7 +227,7 @@ impl Output {
         self
     }
 
-    /// Fails, but keeps statuses, events, data and progress. Requests and reads are dropped, because the contract allows none in a failed
+    /// Fails, but keeps statuses, events, data and progress. Drops requests and reads, because the contract allows none in a failed
     /// output. In a chain, this is a handler error whose statuses and events the host still publishes.
     #[must_use]
     pub fn failed(mut self, error: HandlerError) -> Output {
@@ -236,22 +237,22 @@ impl Output {
         self
     }
 
-    /// Stops a pipeline: the host skips the remaining handlers, executes the plan, and prunes nothing.
+    /// Stops a pipeline. The host skips the remaining handlers, executes the plan, and prunes nothing.
     #[must_use]
     pub fn stop(mut self) -> Output {
         self.outcome = Outcome::Stop;
         self
     }
 
-    /// Moves to this phase, regardless of the transitions. Refused in a chain, whose phases run in order.
+    /// Moves to this phase, regardless of the transitions. The host refuses such a move in a chain, whose phases run in order.
     #[must_use]
     pub fn next_phase(mut self, phase: impl Into<String>) -> Output {
         self.next = Some(phase.into());
         self
     }
 
-    /// Sets the complete desired set of the owner. The host deletes members that the set omits. In a pipeline, the entries are added to the
-    /// plan.
+    /// Sets the complete desired set of the owner. The host deletes members that the set omits. In a pipeline, the host adds the entries to
+    /// the plan.
     #[must_use]
     pub fn desired(mut self, desired: DesiredSet) -> Output {
         self.desired = Some(desired);
@@ -265,7 +266,7 @@ impl Output {
         self
     }
 
-    /// Adds a read-only request. Allowed only in a pipeline. The host enters this handler again with the result, which
+    /// Adds a read-only request. Only a pipeline step may use this method. The host enters this handler again with the result, which
     /// [`Input::answer`](crate::Input::answer) returns.
     #[must_use]
     pub fn read(mut self, request: Request) -> Output {
@@ -280,7 +281,7 @@ impl Default for Output {
     }
 }
 
-/// Writes one line per request, then the set, then one line per argument. Intended for golden tests. The format is not stable.
+/// Writes one line per request, then the set, then one line per argument. Use it in golden tests. The format is not stable.
 impl fmt::Display for Output {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for request in &self.requests.resource_requests {

@@ -33,7 +33,7 @@ impl Request {
     }
 
     /// Marks the request as declarative. The phase does not wait for it, and the host retries it until a later request for the same target
-    /// replaces it. Allowed only for requests that change something.
+    /// replaces it. Only a request that changes something can be declarative.
     #[must_use]
     pub fn declarative(mut self) -> Request {
         self.is_declarative = true;
@@ -71,45 +71,46 @@ impl Request {
 
     /// Passes a failure to the next handler as a result with `error` set. In the last phase, a caught failure fails the run.
     ///
-    /// An outage of the Kubernetes API or of a store is not caught, because the server sent no response. The run waits instead.
+    /// This option does not catch an outage of the Kubernetes API or of a store, because the server sent no response. The run waits
+    /// instead.
     #[must_use]
     pub fn catch_error(self) -> Request {
         self.on_error(OnError::CatchError)
     }
 
-    /// Ignores a failure, so the next handler gets no result for the request. An outage of the Kubernetes API or of a store is not ignored.
-    /// The run waits instead.
+    /// Ignores a failure, so the next handler gets no result for the request. This option does not apply to an outage of the Kubernetes API
+    /// or of a store. The run waits instead.
     #[must_use]
     pub fn drop_error(self) -> Request {
         self.on_error(OnError::DropError)
     }
 
-    /// Adds a dependency: the request with this name must be ready first. Allowed only with [`Output::graph`](crate::Output::graph), and in
-    /// pre-terminate requests.
+    /// Adds a dependency. The request with this name must be ready first. You can use dependencies only with
+    /// [`Output::graph`](crate::Output::graph), and in pre-terminate requests.
     #[must_use]
     pub fn depends_on(mut self, request_name: impl Into<String>) -> Request {
         self.depends_on.push(request_name.into());
         self
     }
 
-    /// Sets when dependent requests may proceed. Default: observed. Allowed in the same places as [`depends_on`](Self::depends_on). The
-    /// request must read or write one Kubernetes object, and must not delete it. The Configurator needs a rule for `get`, except with
-    /// [`Readiness::Exists`].
+    /// Sets when dependent requests may proceed. Default: [`Readiness::Observed`]. You can use this option in the same places as
+    /// [`depends_on`](Self::depends_on). The request must read or write one Kubernetes object, and must not delete it. The Configurator
+    /// needs a rule for `get`, except with [`Readiness::Exists`].
     #[must_use]
     pub fn ready_when(mut self, readiness: Readiness) -> Request {
         self.ready_when = Some(readiness);
         self
     }
 
-    /// Requires that the request is never sent twice, even if the response was lost. The host refuses it unless the handler runs in a node
-    /// with `once: true`, which gives that guarantee.
+    /// Requires that the host never sends the request twice, even after a lost response. The host refuses the request unless the handler
+    /// runs in a node with `once: true`, which gives that guarantee.
     #[must_use]
     pub fn once(mut self) -> Request {
         self.once = true;
         self
     }
 
-    /// Sets the timeout of one attempt. It is truncated to milliseconds, and must be greater than zero. Default: the sink's timeout, which
+    /// Sets the timeout of one attempt, truncated to milliseconds. It must be greater than zero. Default: the sink's timeout, which
     /// is 30 s.
     #[must_use]
     pub fn timeout(mut self, timeout: Duration) -> Request {

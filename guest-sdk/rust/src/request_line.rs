@@ -14,20 +14,20 @@ impl Display for Request {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         write!(f, "{}: ", self.request_name)?;
         match &self.operation {
-            Operation::Kubernetes(request) => kubernetes(f, request)?,
-            Operation::ConfigResource(request) => resource(f, request)?,
-            Operation::ConfigAppConf(request) => app_conf(f, request)?,
-            Operation::ConfigBasic(request) => basic(f, request)?,
-            Operation::ConfigTwoLayers(request) => two_layers(f, request)?,
+            Operation::Kubernetes(request) => write_kubernetes(f, request)?,
+            Operation::ConfigResource(request) => write_resource(f, request)?,
+            Operation::ConfigAppConf(request) => write_app_conf(f, request)?,
+            Operation::ConfigBasic(request) => write_basic(f, request)?,
+            Operation::ConfigTwoLayers(request) => write_two_layers(f, request)?,
             Operation::ConfigTransaction(transaction) => {
                 f.write_str("config transaction")?;
                 for operation in &transaction.operations {
                     f.write_str("\n  ")?;
                     match operation {
-                        ConfigOperation::Resource(request) => resource(f, request)?,
-                        ConfigOperation::AppConf(request) => app_conf(f, request)?,
-                        ConfigOperation::Basic(request) => basic(f, request)?,
-                        ConfigOperation::TwoLayers(request) => two_layers(f, request)?,
+                        ConfigOperation::Resource(request) => write_resource(f, request)?,
+                        ConfigOperation::AppConf(request) => write_app_conf(f, request)?,
+                        ConfigOperation::Basic(request) => write_basic(f, request)?,
+                        ConfigOperation::TwoLayers(request) => write_two_layers(f, request)?,
                     }
                 }
             }
@@ -55,7 +55,7 @@ impl Display for Request {
                 }
             }
         }
-        option(f, "group-by", &self.group_by)?;
+        write_option(f, "group-by", &self.group_by)?;
         if let Some(of) = &self.of {
             write!(f, ", of {}/{}", of.namespace, of.name)?;
         }
@@ -72,10 +72,10 @@ impl Display for Request {
         if let Some(timeout) = self.timeout {
             write!(f, ", timeout {timeout} ms")?;
         }
-        option(f, "partition", &self.partition)?;
-        flag(f, "declarative", self.is_declarative)?;
-        flag(f, "bootstrap-dep", self.bootstrap_dep)?;
-        flag(f, "once", self.once)
+        write_option(f, "partition", &self.partition)?;
+        write_flag(f, "declarative", self.is_declarative)?;
+        write_flag(f, "bootstrap-dep", self.bootstrap_dep)?;
+        write_flag(f, "once", self.once)
     }
 }
 
@@ -90,7 +90,7 @@ pub(crate) fn ready_when(f: &mut Formatter<'_>, readiness: Option<&Readiness>) -
     write!(f, ", ready-when {text}")
 }
 
-fn kubernetes(f: &mut Formatter<'_>, request: &KubernetesResourceRequest) -> fmt::Result {
+fn write_kubernetes(f: &mut Formatter<'_>, request: &KubernetesResourceRequest) -> fmt::Result {
     let verb = match request.verb {
         KubernetesVerb::Get => "get",
         KubernetesVerb::List => "list",
@@ -119,24 +119,24 @@ fn kubernetes(f: &mut Formatter<'_>, request: &KubernetesResourceRequest) -> fmt
     if let Some(body) = &request.resource_body {
         write!(f, " {body}")?;
     }
-    option(f, "fields", &request.field_selector)?;
-    option(f, "labels", &request.label_selector)?;
-    flag(f, "cached", request.cached == Some(true))?;
-    flag(f, "forced", request.force == Some(true))?;
-    flag(f, "no precheck", request.precheck_exist == Some(false))?;
+    write_option(f, "fields", &request.field_selector)?;
+    write_option(f, "labels", &request.label_selector)?;
+    write_flag(f, "cached", request.cached == Some(true))?;
+    write_flag(f, "forced", request.force == Some(true))?;
+    write_flag(f, "no precheck", request.precheck_exist == Some(false))?;
     match request.propagation_policy {
         Some(PropagationPolicy::Foreground) => f.write_str(", propagation foreground")?,
         Some(PropagationPolicy::Orphan) => f.write_str(", propagation orphan")?,
         Some(PropagationPolicy::Background) | None => {}
     }
     if let Some(precondition) = &request.precondition {
-        option(f, "uid", &precondition.uid)?;
-        option(f, "resource-version", &precondition.resource_version)?;
+        write_option(f, "uid", &precondition.uid)?;
+        write_option(f, "resource-version", &precondition.resource_version)?;
     }
     Ok(())
 }
 
-fn resource(f: &mut Formatter<'_>, request: &ConfigResourceRequest) -> fmt::Result {
+fn write_resource(f: &mut Formatter<'_>, request: &ConfigResourceRequest) -> fmt::Result {
     let verb = match request.config_verb {
         ConfigVerb::Get => "get",
         ConfigVerb::Delete => "delete",
@@ -160,10 +160,10 @@ fn resource(f: &mut Formatter<'_>, request: &ConfigResourceRequest) -> fmt::Resu
     if let Some(uid) = &request.resource_uid {
         write!(f, " ({uid})")?;
     }
-    value(f, &request.value)
+    write_value(f, &request.value)
 }
 
-fn app_conf(f: &mut Formatter<'_>, request: &ConfigAppConfRequest) -> fmt::Result {
+fn write_app_conf(f: &mut Formatter<'_>, request: &ConfigAppConfRequest) -> fmt::Result {
     let verb = match request.verb {
         ConfigAppConfVerb::Create => "create",
         ConfigAppConfVerb::Delete => "delete",
@@ -174,20 +174,20 @@ fn app_conf(f: &mut Formatter<'_>, request: &ConfigAppConfRequest) -> fmt::Resul
         write!(f, "{namespace}/")?;
     }
     write!(f, "{} {}", request.pod_name, request.key)?;
-    value(f, &request.value)
+    write_value(f, &request.value)
 }
 
-fn basic(f: &mut Formatter<'_>, request: &ConfigBasicRequest) -> fmt::Result {
+fn write_basic(f: &mut Formatter<'_>, request: &ConfigBasicRequest) -> fmt::Result {
     let verb = match request.verb {
         ConfigBasicVerb::Get => "get",
         ConfigBasicVerb::Put => "put",
         ConfigBasicVerb::Delete => "delete",
     };
     write!(f, "config {verb} basic {}", request.key)?;
-    value(f, &request.value)
+    write_value(f, &request.value)
 }
 
-fn two_layers(f: &mut Formatter<'_>, request: &ConfigTwoLayersRequest) -> fmt::Result {
+fn write_two_layers(f: &mut Formatter<'_>, request: &ConfigTwoLayersRequest) -> fmt::Result {
     let verb = match request.verb {
         ConfigTwoLayersVerb::Get => "get",
         ConfigTwoLayersVerb::Create => "create",
@@ -199,21 +199,21 @@ fn two_layers(f: &mut Formatter<'_>, request: &ConfigTwoLayersRequest) -> fmt::R
         "config {verb} two-layers {} {}",
         request.second_path, request.third_path
     )?;
-    value(f, &request.value)
+    write_value(f, &request.value)
 }
 
-fn value(f: &mut Formatter<'_>, value: &Option<String>) -> fmt::Result {
+fn write_value(f: &mut Formatter<'_>, value: &Option<String>) -> fmt::Result {
     value
         .as_ref()
         .map_or(Ok(()), |value| write!(f, " = {value}"))
 }
 
-fn option(f: &mut Formatter<'_>, name: &str, value: &Option<String>) -> fmt::Result {
+fn write_option(f: &mut Formatter<'_>, name: &str, value: &Option<String>) -> fmt::Result {
     value
         .as_ref()
         .map_or(Ok(()), |value| write!(f, ", {name} {value}"))
 }
 
-fn flag(f: &mut Formatter<'_>, name: &str, set: bool) -> fmt::Result {
+fn write_flag(f: &mut Formatter<'_>, name: &str, set: bool) -> fmt::Result {
     if set { write!(f, ", {name}") } else { Ok(()) }
 }

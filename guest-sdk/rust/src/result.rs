@@ -85,7 +85,7 @@ impl RequestResult {
         }
     }
 
-    /// Creates the result of a successful request, as the host would. For tests.
+    /// Creates the result of a successful request, as the host would. Use it in tests.
     pub fn answered<J: Into<Json>>(
         request_name: impl Into<String>,
         sink: RequestSink,
@@ -106,7 +106,7 @@ impl RequestResult {
         }
     }
 
-    /// Creates the result of an HTTP request with a JSON body, as the host would. For tests.
+    /// Creates the result of an HTTP request with a JSON body, as the host would. Use it in tests.
     pub fn responded(
         request_name: impl Into<String>,
         status: u16,
@@ -123,7 +123,7 @@ impl RequestResult {
         }
     }
 
-    /// Creates the result of a request whose failure was caught, as the host would. For tests.
+    /// Creates the result of a request with a caught failure, as the host would. Use it in tests.
     pub fn failed(
         request_name: impl Into<String>,
         sink: RequestSink,
@@ -217,7 +217,7 @@ mod tests {
     }
 
     #[test]
-    fn a_list_may_be_empty_but_an_object_may_not() {
+    fn an_empty_response_parses_as_a_list_but_not_as_an_object() {
         let nothing: [Json; 0] = [];
         let result = RequestResult::answered("pods", RequestSink::Kubernetes, nothing);
         assert!(result.objects::<Value>().unwrap().is_empty());

@@ -25,8 +25,8 @@ impl Secret {
         Secret { name: name.into() }
     }
 
-    /// Reads the secret: `{"name", "version", "value"}`. Keep the value out of log lines, Events and statuses. As a second line of defense,
-    /// the host redacts it there and in fault messages.
+    /// Reads the secret as `{"name", "version", "value"}`. Keep the value out of log lines, Events and statuses. As a second line of
+    /// defense, the host redacts it there and in fault messages.
     pub fn get(self) -> SecretRequest {
         self.request(SecretVerb::Get, None)
     }

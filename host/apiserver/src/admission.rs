@@ -188,7 +188,7 @@ pub(crate) fn prepare_create(
     Ok(())
 }
 
-/// Applies the default admission plugins to a Pod: sets its priority and adds tolerations for short node failures.
+/// Applies the default admission plugins to a Pod. Sets its priority and adds tolerations for short node failures.
 fn admit_pod(pod: &mut Value) {
     let spec = object::child_mut(pod, "spec");
     if !spec.contains_key("priorityClassName") {
@@ -403,7 +403,7 @@ fn free_address(server: &Inner) -> Result<String> {
     for _ in 0..MAX_ATTEMPTS {
         let host = random(server) & 0x000f_ffff;
         let address = Ipv4Addr::from(0x0a60_0000 | host);
-        // The first ten addresses are reserved for the cluster. The network and broadcast addresses are never allocated.
+        // The first ten addresses are reserved for the cluster. The server never allocates the network and broadcast addresses.
         if host > 10 && host < 0x000f_ffff {
             let address = address.to_string();
             if server
@@ -474,7 +474,7 @@ pub(crate) fn generated_name(server: &Inner, prefix: &str) -> String {
     name
 }
 
-/// Validates a `generateName` prefix. A trailing dash is allowed, because the generated suffix completes the name.
+/// Validates a `generateName` prefix. Allows a trailing dash, because the generated suffix completes the name.
 pub(crate) fn generate_name_errors(resource: &Resource, prefix: &str) -> Vec<FieldError> {
     let probe = format!("{prefix}x");
     match names::name_error(resource.rules.names, &probe) {

@@ -1,4 +1,5 @@
-//! Converts HorizontalPodAutoscalers between `autoscaling/v2`, which is stored, and `autoscaling/v1`, which has only CPU utilization.
+//! Converts HorizontalPodAutoscalers between `autoscaling/v2`, which the server stores, and `autoscaling/v1`, which has only CPU
+//! utilization.
 
 use serde_json::{Value, json};
 

@@ -25,7 +25,7 @@ impl ApiBody {
         Self(Content::Stream(Box::pin(lines)))
     }
 
-    /// Returns the complete body. A stream is returned unchanged as the error.
+    /// Returns the complete body. If the body is a stream, returns it unchanged as the error.
     pub(crate) fn into_bytes(self) -> Result<Bytes, Self> {
         match self.0 {
             Content::Full(chunks) => Ok(chunks.into_bytes()),

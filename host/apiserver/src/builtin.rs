@@ -4,7 +4,7 @@ use std::sync::{Arc, OnceLock};
 
 use crate::resource::{NameRule, Resource, Rules, ScalePaths, SelectableField};
 
-/// All built-in resources, in the order of discovery.
+/// Returns all built-in resources, in the order of discovery.
 pub(crate) fn resources() -> Vec<Arc<Resource>> {
     let core = |kind, plural| ResourceBuilder::new("", "v1", kind, plural);
     let apps = |kind, plural| ResourceBuilder::new("apps", "v1", kind, plural);
@@ -284,7 +284,7 @@ pub(crate) fn resources() -> Vec<Arc<Resource>> {
         )
         .cluster()
         .review(),
-        // The same objects as in the core group, with different field names.
+        // This group serves the same objects as the core group, with different field names.
         ResourceBuilder::new("events.k8s.io", "v1", "Event", "events")
             .short("ev")
             .stored_as("/events", "v1")

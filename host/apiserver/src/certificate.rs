@@ -1,4 +1,4 @@
-//! The certificate authority of the served API. It is persisted in the store, so that a kubeconfig stays valid after a restart.
+//! The certificate authority of the served API. The server keeps it in the store, so that a kubeconfig stays valid after a restart.
 
 use configurator_store::{Read, Store, WriteError};
 use rcgen::{
@@ -49,7 +49,7 @@ impl Identity {
         serde_json::from_slice(&stored).map_err(|error| ServeError::Certificate(error.to_string()))
     }
 
-    /// Creates an identity that is not stored.
+    /// Creates an identity without storing it.
     pub(crate) fn generate(options: &ApiServerOptions) -> Result<Self, ServeError> {
         let key = KeyPair::generate()?;
         let certificate = ca_params()?.self_signed(&key)?;

@@ -1,11 +1,11 @@
-//! A text stored in chunks, so that large chunks are shared instead of copied.
+//! A text stored in chunks, which avoids copying large chunks.
 
 use std::collections::VecDeque;
 use std::mem;
 
 use bytes::{Bytes, BytesMut};
 
-/// The minimum size in bytes of a chunk that is kept separate. Smaller chunks are joined.
+/// The minimum size in bytes of a chunk that stays separate. [`Chunks`] joins smaller chunks.
 const LARGE: usize = 64 << 10;
 
 /// The chunks of a text, in order. No chunk is empty.
@@ -17,7 +17,7 @@ pub(crate) struct Chunks {
 }
 
 impl Chunks {
-    /// Appends a chunk. A large chunk is shared instead of copied.
+    /// Appends a chunk. Shares a large chunk instead of copying it.
     pub(crate) fn push(&mut self, chunk: &Bytes) {
         if chunk.len() < LARGE {
             self.push_slice(chunk);

@@ -38,7 +38,7 @@ pub(crate) async fn enqueue(server: &Inner, tasks: Vec<String>) -> Result<()> {
     result.map_err(status_of)
 }
 
-/// Removes a completed cleanup task, unless it was queued again in the meantime.
+/// Removes a completed cleanup task, unless the server queued it again in the meantime.
 pub(crate) async fn finish(server: &Inner, key: Bytes, revision: Bytes) -> Result<()> {
     let result = server
         .store
@@ -82,7 +82,7 @@ pub(crate) fn defaults_task(namespace: &str) -> String {
     format!("defaults {namespace}")
 }
 
-/// Returns the cleanup tasks for an object that was written.
+/// Returns the cleanup tasks that follow a write to an object.
 pub(crate) fn tasks_for(resource: &Resource, key: &str, object: &Value) -> Vec<String> {
     let mut tasks = Vec::new();
     if !object::is_terminating(object) {
@@ -100,7 +100,7 @@ pub(crate) fn tasks_for(resource: &Resource, key: &str, object: &Value) -> Vec<S
     tasks
 }
 
-/// Returns the task to queue if a namespace was created, or if one of its default objects was changed or deleted.
+/// Returns the task to queue if a write created a namespace, or changed or deleted one of its default objects.
 pub(crate) fn defaults_task_for(target: &Target, is_new: bool, is_removed: bool) -> Option<String> {
     let resource = &target.resource;
     if resource.is("", "namespaces") {

@@ -18,7 +18,7 @@ const EXPIRED: &str = "The provided continue parameter is too old to display a c
                        token results in an inconsistent list - objects that were created, modified, or deleted between the time the first chunk was \
                        returned and now may show up in the list.";
 
-/// The start of a page and the revision of its list. Opaque to clients.
+/// The start of a page and the revision of its list. The token is opaque to clients.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct Continuation {
     #[serde(default)]
@@ -43,17 +43,17 @@ impl Continuation {
         }
     }
 
-    /// The last key of the previous page.
+    /// Returns the last key of the previous page.
     pub(crate) fn after(&self) -> &str {
         &self.start
     }
 
-    /// The revision of the list, or `None` for the newest revision.
+    /// Returns the revision of the list, or `None` for the newest revision.
     pub(crate) fn revision(&self) -> Option<u64> {
         u64::try_from(self.rv).ok()
     }
 
-    /// The time of the first page, or `None` if this page starts a list of the newest state.
+    /// Returns the time of the first page, or `None` if this page starts a list of the newest state.
     pub(crate) fn started_at(&self) -> Option<Timestamp> {
         self.revision()
             .and_then(|_| Timestamp::from_second(self.at).ok())

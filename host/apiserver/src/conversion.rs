@@ -1,4 +1,4 @@
-//! Converts the built-in kinds that are served in two forms and stored in one.
+//! Converts the built-in kinds that the API serves in two forms and stores in one form.
 
 use serde_json::Value;
 
@@ -14,7 +14,7 @@ pub(crate) fn is_converted(resource: &Resource) -> bool {
         )
 }
 
-/// Returns the group and version in which a built-in resource is stored. Defaults and validation use this version.
+/// Returns the group and version in which the server stores a built-in resource. Defaults and validation use this version.
 pub(crate) fn stored_version(resource: &Resource) -> (&str, &str) {
     let stored = resource.stored_api_version.as_str();
     stored.split_once('/').unwrap_or(("", stored))

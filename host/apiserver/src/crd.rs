@@ -14,7 +14,7 @@ pub(crate) const STORAGE: &str = "apiextensions.k8s.io/customresourcedefinitions
 /// The finalizer that keeps a CRD until its objects are deleted.
 pub(crate) const CLEANUP_FINALIZER: &str = "customresourcecleanup.apiextensions.k8s.io";
 
-/// Sets the defaults, finalizer and status of a new CRD. The CRD is established immediately, without waiting for a controller.
+/// Sets the defaults, finalizer and status of a new CRD. The server establishes the CRD immediately, without waiting for a controller.
 pub(crate) fn prepare_create(server: &Inner, definition: &mut Value, now: Timestamp) {
     set_defaults(definition);
     object::set_meta(definition, "finalizers", {

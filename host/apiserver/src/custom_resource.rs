@@ -46,7 +46,7 @@ fn served_resource(
         .pointer("/schema/openAPIV3Schema")
         .cloned()
         .unwrap_or_else(|| json!({"type": "object", "x-kubernetes-preserve-unknown-fields": true}));
-    // A stored CRD has already been validated.
+    // The server validated the CRD before storing it.
     let table = Table::from_crd(version.get("additionalPrinterColumns")).ok()?;
     let list = |pointer: &str| -> Vec<String> {
         let values = definition.pointer(pointer).and_then(Value::as_array);

@@ -1,4 +1,4 @@
-//! DELETE: deletes one object, or all selected objects.
+//! Handles DELETE requests for one object or for all selected objects.
 
 use std::sync::Arc;
 
@@ -39,12 +39,12 @@ struct Preconditions {
     resource_version: Option<String>,
 }
 
-/// The propagation policy, which determines how the dependents of a deleted object are handled.
+/// The propagation policy, which determines what happens to the dependents of a deleted object.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Propagation {
-    /// No policy was requested. The policy of an earlier deletion stays in effect.
+    /// The request names no policy. The policy of an earlier deletion stays in effect.
     Unspecified,
-    /// `orphanDependents: false`. Like `Unspecified`, but dependents are not orphaned.
+    /// The request sets `orphanDependents: false`. This works like `Unspecified`, but never orphans dependents.
     NotOrphan,
     Background,
     Foreground,
@@ -91,7 +91,7 @@ pub(crate) struct Deletion {
 }
 
 impl Deletion {
-    fn of(call: &Call) -> Result<Self> {
+    fn from_call(call: &Call) -> Result<Self> {
         let options: DeleteOptions = if call.body.is_empty() {
             DeleteOptions::default()
         } else {
@@ -126,7 +126,7 @@ impl Deletion {
             grace_period_seconds,
             ..
         } = &call.query;
-        // The grace period is ignored, because no Pod actually runs.
+        // Ignore the grace period, because no Pod actually runs.
         let _ = grace_period_seconds;
         if let Some(other) = options.dry_run.iter().find(|value| *value != "All") {
             let error =
@@ -226,7 +226,7 @@ impl Deletion {
         Ok(())
     }
 
-    /// Adds the warning that Kubernetes gives when a Job is deleted without a policy.
+    /// Adds the warning that Kubernetes gives when a client deletes a Job without a policy.
     fn warn(&self, resource: &Resource, mut reply: VerbResponse) -> VerbResponse {
         if self.propagation == Propagation::Unspecified && resource.is("batch", "jobs") {
             reply.warnings.push(JOB_WARNING.to_owned());
@@ -274,7 +274,7 @@ pub(crate) fn deletion(resource: &Resource, live: &Value, now: Timestamp) -> Wri
     if has_finalizers {
         mark_terminating(resource, live.clone(), now)
     } else if resource.is("", "pods") {
-        // A Pod is marked as terminating before it is removed.
+        // Mark a Pod as terminating before removing it.
         WriteAction::Remove(with_deletion_timestamp(resource, live.clone(), now))
     } else {
         WriteAction::Remove(live.clone())
@@ -312,7 +312,7 @@ fn with_deletion_timestamp(resource: &Resource, mut object: Value, now: Timestam
 }
 
 pub(crate) async fn by_name(server: &Arc<Inner>, call: &Call, name: &str) -> Result<VerbResponse> {
-    let deletion = Deletion::of(call)?;
+    let deletion = Deletion::from_call(call)?;
     let outcome = delete(server, call, &deletion, &call.target(name)).await?;
     let resource = &call.resource;
     if outcome.removed && !resource.rules.returns_deleted {
@@ -354,7 +354,7 @@ pub(crate) async fn collection(server: &Arc<Inner>, call: &Call) -> Result<VerbR
     if call.resource.namespaced && call.path.namespace.is_none() {
         return Err(Status::method_not_allowed());
     }
-    let deletion = Deletion::of(call)?;
+    let deletion = Deletion::from_call(call)?;
     let selector = Selector::parse(
         &call.query.label_selector,
         &call.query.field_selector,

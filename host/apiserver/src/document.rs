@@ -162,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn other_media_types_are_refused() {
+    fn unsupported_media_types_are_refused() {
         assert_eq!(read("application/cbor", b"", 100).unwrap_err().code, 415);
     }
 }

@@ -11,7 +11,7 @@ pub enum OpenServerError {
     /// The API to fork keeps its objects in a file.
     #[error("only an in-memory API can be forked")]
     NotInMemory,
-    /// The store could not be read or written.
+    /// The server could not read or write the store.
     #[error(transparent)]
     Store(#[from] StoreError),
     /// The store contains data that is not an object of this API.
@@ -24,7 +24,7 @@ pub enum OpenServerError {
 /// An error from serving the API.
 #[derive(Debug, thiserror::Error)]
 pub enum ServeError {
-    /// The address can be reached from other machines.
+    /// Other machines can reach the address.
     #[error(
         "{0} is not a loopback address. This API serves only local clients: use 127.0.0.1 or [::1]"
     )]
@@ -40,13 +40,13 @@ pub enum ServeError {
         /// The error from the operating system.
         source: io::Error,
     },
-    /// The certificate could not be created or read.
+    /// The server could not create or read the certificate.
     #[error("the certificate of the API cannot be used: {0}")]
     Certificate(String),
-    /// The bearer token could not be generated.
+    /// The server could not generate the bearer token.
     #[error("cannot generate the bearer token, because the source of randomness failed: {0}")]
     Token(String),
-    /// The store could not be read or written.
+    /// The server could not read or write the store.
     #[error(transparent)]
     Store(#[from] StoreError),
 }

@@ -1,4 +1,4 @@
-//! Events. Two groups serve the same objects with different field names, and the number of stored events is limited.
+//! Events. Two groups serve the same objects with different field names. The server limits the number of stored events.
 
 use std::collections::VecDeque;
 use std::ops::ControlFlow;
@@ -11,7 +11,7 @@ use serde_json::Value;
 use crate::object;
 use crate::{keys, names, object::stored_revision};
 
-/// The storage name of events. They are stored with the field names of the core group.
+/// The storage name of events. The server stores them with the field names of the core group.
 pub(crate) const STORAGE: &str = "/events";
 
 /// Pairs of field names: the name in the core group, and the name in `events.k8s.io`.
@@ -115,7 +115,7 @@ impl EventLimit {
         })
     }
 
-    /// Records a new event. Returns whether the limit is now exceeded.
+    /// Records a new event. Returns whether the number of events now exceeds the limit.
     pub(crate) fn add(&self, name: &str, namespace: &str) -> bool {
         let mut names = self.names.lock().unwrap_or_else(PoisonError::into_inner);
         names.push_back((namespace.to_owned(), name.to_owned()));

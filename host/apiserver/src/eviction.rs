@@ -1,4 +1,4 @@
-//! `pods/x/eviction`: deletes a Pod unless a PodDisruptionBudget forbids it. The responses match those of kube-apiserver.
+//! Handles `pods/x/eviction`, which deletes a Pod unless a PodDisruptionBudget forbids it. The responses match those of kube-apiserver.
 
 use std::sync::Arc;
 
@@ -28,7 +28,7 @@ pub(crate) async fn evict(server: &Arc<Inner>, call: &Call, name: &str) -> Resul
     )?)?;
     deletion.pin(&call.resource, &pod)?;
     if let Some(budget) = budget_of(server, call, &pod)? {
-        // The budget is charged first, so that concurrent evictions cannot exceed it.
+        // Charge the budget first, so that concurrent evictions cannot exceed it.
         let charged = server.commit(&budget, deletion.dry_run, |live| match live {
             Some(live) => charge(call, &live.value, &pod),
             None => Err(refusal(

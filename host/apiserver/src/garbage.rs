@@ -1,8 +1,8 @@
-//! Garbage collection after a deletion: deletes dependents, and the contents of namespaces and CRDs.
+//! The garbage collector. After a deletion, it deletes dependents, and the contents of namespaces and CRDs.
 //!
 //! A deletion writes a cleanup task in the same transaction, so a crash loses no task. One background task processes the queue. A
-//! cleanup task is complete when nothing more can be done now. If an object still waits for a finalizer, the task is queued again when that
-//! object is deleted.
+//! cleanup task is complete when the collector can make no more progress on it. If an object still waits for a finalizer, the removal of
+//! that object queues the task again.
 
 mod contents;
 mod dependents;

@@ -22,11 +22,11 @@ pub(crate) struct Change {
     pub(crate) revision: u64,
     /// The encoded watch event that most watchers receive.
     pub(crate) line: Bytes,
-    /// The object after the change. For a deletion, its last state with the revision of the deletion. This is a slice of `line`, so the
-    /// object is in memory only once.
+    /// The object after the change. For a deletion, it is the last state with the revision of the deletion. This is a slice of `line`, so
+    /// the object is in memory only once.
     pub(crate) object: Bytes,
     pub(crate) selectable: SelectableFields,
-    /// The labels and selectable fields before the change. `None` if the object was created.
+    /// The labels and selectable fields before the change. `None` if the change created the object.
     pub(crate) before: Option<SelectableFields>,
     /// The previous object with the revision of the change, if its labels or selectable fields changed. A watcher receives it when the
     /// object stops matching the watcher's selector.
@@ -84,7 +84,7 @@ pub(crate) struct CompactedError {
 
 pub(crate) struct History {
     channels: RwLock<HashMap<Arc<str>, Arc<Channel>>>,
-    /// The revision at which the server was opened. Changes up to this revision are unavailable.
+    /// The revision at which the server started. Changes up to this revision are unavailable.
     start_revision: u64,
     published: AtomicU64,
     max_events: usize,
@@ -129,7 +129,7 @@ impl History {
             .write()
             .unwrap_or_else(PoisonError::into_inner);
         let make = || {
-            // No change of this resource has been published yet, so any position since the server was opened is valid.
+            // This resource has no published change yet, so any position since the server started is valid.
             let ring = Ring {
                 changes: VecDeque::new(),
                 bytes: 0,
@@ -166,12 +166,12 @@ impl History {
         channel.head.send_replace(revision);
     }
 
-    /// Returns the revision up to which every change has been published.
+    /// Returns the revision up to which the server has published every change.
     pub(crate) fn published(&self) -> u64 {
         self.published.load(Ordering::Acquire)
     }
 
-    /// Ends the watches of a resource that is no longer served.
+    /// Ends the watches of a resource that the API no longer serves.
     pub(crate) fn close(&self, storage: &str) {
         let channel = self
             .channels
@@ -221,7 +221,7 @@ impl Channel {
             .closed
     }
 
-    /// Returns a receiver that is notified of new changes.
+    /// Returns a receiver that signals new changes.
     pub(crate) fn subscribe(&self) -> watch::Receiver<u64> {
         self.head.subscribe()
     }

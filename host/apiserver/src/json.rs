@@ -1,4 +1,4 @@
-//! Parses JSON as a Kubernetes server does: with Go's error messages, and with detection of duplicate fields.
+//! Parses JSON as a Kubernetes server does, with Go's error messages, and with detection of duplicate fields.
 
 use std::collections::BTreeSet;
 use std::fmt::{self, Write as _};
@@ -7,11 +7,11 @@ use serde::de::{DeserializeSeed, Deserializer, Error as _, MapAccess, SeqAccess,
 use serde_json::map::Entry;
 use serde_json::{Map, Number, Value};
 
-/// The maximum total size in bytes of the paths that [`parse`] returns. The first path is returned even if it is longer.
+/// The maximum total size in bytes of the paths that [`parse`] returns. The result includes the first path even if it is longer.
 const MAX_PATH_BYTES: usize = 16 << 10;
 
-/// Parses a document, and returns it with the paths of its duplicate fields. The last value of a duplicate field wins, except that two
-/// objects are merged.
+/// Parses a document, and returns it with the paths of its duplicate fields. The last value of a duplicate field wins, except that the
+/// parser merges two objects.
 pub(crate) fn parse(body: &[u8]) -> Result<(Value, Vec<String>), String> {
     let mut duplicates: Vec<String> = Vec::new();
     let mut remaining_bytes = MAX_PATH_BYTES;
@@ -25,8 +25,8 @@ pub(crate) fn parse(body: &[u8]) -> Result<(Value, Vec<String>), String> {
     Ok((value, duplicates))
 }
 
-/// Reads a document. Calls `on_field` for each field, in order, with its path and whether it is repeated in its object. If `on_field`
-/// returns false, it is not called for the content of this field.
+/// Reads a document. Calls `on_field` for each field, in order, with its path and whether it is a duplicate in its object. If `on_field`
+/// returns false, the reader does not call it for the content of this field.
 pub(crate) fn walk(
     body: &[u8],
     on_field: &mut dyn FnMut(&str, bool) -> bool,
@@ -50,9 +50,9 @@ pub(crate) fn walk(
 struct Reader<'a> {
     /// The path of the value. All readers share it, because a copy for each field would take quadratic time.
     path: &'a mut String,
-    /// Called with the path of each field, and whether it is repeated.
+    /// The callback that receives the path of each field, and whether the field is a duplicate.
     on_field: &'a mut dyn FnMut(&str, bool) -> bool,
-    /// True if `on_field` is not called for the content of this value.
+    /// True if the reader does not call `on_field` for the content of this value.
     is_ignored: bool,
     /// The earlier value of a duplicate field.
     before: Option<Value>,
@@ -128,7 +128,7 @@ impl<'de> Visitor<'de> for Reader<'_> {
             Some(Value::Object(before)) => before,
             _ => Map::new(),
         };
-        // A repeated object is merged into the earlier one.
+        // Merge a duplicate object into the earlier one.
         // A field of the earlier object may appear once more without counting as a duplicate.
         let mut inherited: BTreeSet<String> = map.keys().cloned().collect();
         let length = self.path.len();

@@ -5,7 +5,7 @@ use serde_json::Value;
 use crate::json;
 use crate::status::{Result, Status};
 
-/// The purpose of a body, which determines the error message if it is rejected.
+/// The purpose of a body, which determines the error message if the server rejects the body.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Purpose<'a> {
     /// An object of this kind.

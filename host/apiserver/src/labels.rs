@@ -1,4 +1,4 @@
-//! Label selectors: matching, and parsing with the error messages of Kubernetes.
+//! Parses and matches label selectors, with the error messages of Kubernetes.
 
 use serde_json::{Value, json};
 
@@ -125,7 +125,7 @@ impl<'a> Token<'a> {
     }
 }
 
-/// The symbols, longest first, so that `==` is not read as two `=`.
+/// The symbols, longest first, so that the parser does not read `==` as two `=`.
 const SYMBOLS: [&str; 9] = ["==", "!=", "=", "!", "(", ")", ",", "<", ">"];
 
 fn tokens(text: &str) -> Result<Vec<Token<'_>>, String> {

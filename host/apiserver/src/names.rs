@@ -97,7 +97,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_follow_their_rule() {
+    fn names_are_validated_by_their_naming_rule() {
         assert_eq!(name_error(NameRule::Subdomain, "a.b-c.0"), None);
         assert!(name_error(NameRule::Subdomain, "A").is_some());
         assert!(name_error(NameRule::Subdomain, "a..b").is_some());

@@ -20,7 +20,7 @@ const NAMESPACES: &str = "/namespaces";
 const SERVICE_ACCOUNTS: &str = "/serviceaccounts";
 const CONFIG_MAPS: &str = "/configmaps";
 
-/// Queues the `defaults` task for every namespace, because some may have been created before `namespace_defaults` was enabled.
+/// Queues the `defaults` task for every namespace, because some namespaces may date from a time when `namespace_defaults` was off.
 pub(crate) async fn enqueue_all(server: &Inner) -> Result<()> {
     let mut tasks = Vec::new();
     server.store.read(|state| {

@@ -9,12 +9,12 @@ use crate::resource::Resource;
 use crate::status::{Result, Status};
 use crate::stored_labels;
 
-/// The finalizer that keeps an object until its dependents are deleted.
+/// The finalizer that keeps an object until the garbage collector has deleted its dependents.
 pub(crate) const FOREGROUND: &str = "foregroundDeletion";
-/// The finalizer that keeps an object until its dependents are orphaned.
+/// The finalizer that keeps an object until the garbage collector has orphaned its dependents.
 pub(crate) const ORPHAN: &str = "orphan";
 
-/// A stored object, parsed.
+/// The parsed form of a stored object.
 #[derive(Debug, Clone)]
 pub(crate) struct LiveObject {
     pub(crate) bytes: Bytes,
@@ -32,7 +32,7 @@ pub(crate) fn parse_stored(bytes: &[u8]) -> Result<Value> {
     serde_json::from_slice(bytes).map_err(damaged)
 }
 
-/// Returns the status for a stored object that cannot be parsed.
+/// Returns the status for a malformed stored object.
 pub(crate) fn damaged(error: serde_json::Error) -> Status {
     Status::internal(format!("a stored object is damaged: {error}"))
 }
@@ -101,7 +101,7 @@ fn as_map_mut(value: &mut Value) -> &mut Map<String, Value> {
     }
     match value {
         Value::Object(map) => map,
-        // The line above made it an object.
+        // The line above made the value an object.
         _ => unreachable!("not an object"),
     }
 }
@@ -243,7 +243,7 @@ impl EncodedObject {
         })
     }
 
-    /// Returns the bytes without a `resourceVersion`, for an object that is not stored.
+    /// Returns the bytes without a `resourceVersion`, for an object that the server does not store.
     pub(crate) fn without_revision(&self) -> Bytes {
         const EMPTY: &[u8] = br#""resourceVersion":"""#;
         let start = self.revision_offset.saturating_sub(EMPTY.len() - 1);
@@ -341,7 +341,7 @@ impl SelectableFields {
         })
     }
 
-    /// The value of a label.
+    /// Returns the value of a label.
     pub(crate) fn label(&self, key: &str) -> Option<&str> {
         self.labels
             .iter()

@@ -21,12 +21,12 @@ pub struct ApiServerOptions {
     pub document_depth: usize,
     /// The maximum size of a request's path and query in bytes. Default: 16 KiB.
     pub uri_bytes: usize,
-    /// The maximum number of open watches. Further watches are rejected with 429. Default: 1,000.
+    /// The maximum number of open watches. The server rejects further watches with 429. Default: 1,000.
     pub watches: usize,
-    /// The number of changes per resource that are kept for resuming watches. A watcher that falls further behind must list again. Default:
-    /// 16,384.
+    /// The number of changes per resource that the server keeps for resuming watches. A watcher that falls further behind must list again.
+    /// Default: 16,384.
     pub history_events: usize,
-    /// The maximum total size in bytes of the changes that are kept for resuming watches, per resource. Default: 8 MiB.
+    /// The maximum total size in bytes of the changes that the server keeps for resuming watches, per resource. Default: 8 MiB.
     pub history_bytes: usize,
     /// The interval between bookmarks for watchers that request them. Default: 1 minute.
     pub bookmark_interval: Duration,
@@ -36,9 +36,9 @@ pub struct ApiServerOptions {
     /// from the newest state. Default: 5 minutes, the interval at which a kube-apiserver compacts etcd.
     pub continue_age: Duration,
     /// Creates the ServiceAccount `default` and the ConfigMap `kube-root-ca.crt` in each namespace, as the controllers of a cluster do.
-    /// Both appear shortly after the namespace, and are restored when they are deleted or changed. Default: false.
+    /// Both appear shortly after the namespace. The server restores them if a client deletes or changes them. Default: false.
     pub namespace_defaults: bool,
-    /// The maximum number of stored Event objects. The oldest are deleted first. Default: 10,000.
+    /// The maximum number of stored Event objects. The server deletes the oldest first. Default: 10,000.
     pub events: usize,
     /// The background workers that encode large lists, unless the store is in memory. Default: [`Background::default`], which all hosts in
     /// this process share.

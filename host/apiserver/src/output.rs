@@ -32,7 +32,7 @@ pub(crate) enum Include {
 }
 
 impl Output {
-    /// Returns whether objects are sent in their stored form, which most watchers receive.
+    /// Returns whether the server sends objects in their stored form, which most watchers receive.
     pub(crate) fn is_native(&self, resource: &Resource) -> bool {
         self.form == Form::Object
             && !conversion::is_converted(resource)
@@ -83,7 +83,7 @@ impl Output {
         }))
     }
 
-    /// Encodes a list. Large items that are sent in their stored form share memory with `items`.
+    /// Encodes a list. Large items that keep their stored form share memory with `items`.
     pub(crate) fn list(
         &self,
         resource: &Resource,

@@ -1,4 +1,4 @@
-//! PATCH: merge, JSON, strategic and apply.
+//! Handles PATCH requests: merge patch, JSON Patch, strategic merge patch and server-side apply.
 
 use std::sync::Arc;
 
@@ -167,7 +167,7 @@ fn merged(call: &Call, live: &LiveObject, kind: Kind, patch: &Value) -> Result<V
     Ok(object)
 }
 
-/// Reports an invalid patch if the patched object cannot be decoded.
+/// Reports an invalid patch if the server cannot decode the patched object.
 fn invalid_patch(call: &Call, quoted: &str, status: Status) -> Status {
     let reason = status
         .message

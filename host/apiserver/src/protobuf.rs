@@ -14,10 +14,10 @@ use crate::wire;
 /// The media type of a watch in protobuf.
 pub(crate) const PROTOBUF_WATCH: &str = "application/vnd.kubernetes.protobuf;stream=watch";
 
-/// Converts a JSON response to protobuf. Watch streams, and kinds without a protobuf message, are returned unchanged.
+/// Converts a JSON response to protobuf. Leaves watch streams and kinds without a protobuf message unchanged.
 ///
 /// # Errors
-/// Fails if a large response cannot be encoded in the background.
+/// Fails if the background job that encodes a large response fails.
 pub(crate) async fn in_protobuf(
     server: &Inner,
     response: Response<ApiBody>,
@@ -53,7 +53,7 @@ pub(crate) async fn in_protobuf(
     ))
 }
 
-/// Converts a watch line to a protobuf frame. Returns `None` if its kind has no protobuf message and therefore cannot be watched in
+/// Converts a watch line to a protobuf frame. Returns `None` if its kind has no protobuf message. Clients cannot watch such a kind in
 /// protobuf.
 pub(crate) fn frame(line: &Bytes) -> Option<Bytes> {
     wire::encode_event(line).ok().flatten().map(Bytes::from)

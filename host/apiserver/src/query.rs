@@ -5,7 +5,7 @@ use http::Method;
 
 use crate::status::{Result, Status};
 
-/// The query parameters that the API supports. As in Kubernetes, other parameters are ignored.
+/// The query parameters that the API supports. As in Kubernetes, the server ignores other parameters.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Query {
     pub(crate) watch: bool,

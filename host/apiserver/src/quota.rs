@@ -28,7 +28,7 @@ pub(crate) fn applies_to(server: &Inner, call: &Call, name: &str) -> Result<bool
 pub(crate) async fn admit(server: &Arc<Inner>, call: &Call, name: &str) -> Result<()> {
     let quotas = read::list_in_namespace(server, call, "v1", "ResourceQuota")?;
     let active = active_pods(server, call)?;
-    // Check all quotas first, so that none is charged for a Pod that another quota rejects.
+    // Check all quotas first, to avoid charging one quota for a Pod that another quota rejects.
     for (_, quota) in &quotas {
         charge(call, quota, name, active)?;
     }
@@ -67,7 +67,7 @@ fn charge(call: &Call, quota: &Value, pod: &str, active: i64) -> Result<WriteAct
         let (Some(hard), Some(used)) = (number("/status/hard"), number("/status/used")) else {
             continue;
         };
-        // The controller's count misses a Pod that was charged but not yet stored.
+        // The controller's count misses a Pod that the server has charged but not yet stored.
         let used = used.max(active);
         if used >= hard {
             let quota = object::name(quota);

@@ -1,4 +1,4 @@
-//! GET: reads one object or a paginated list.
+//! Handles GET requests for one object or a paginated list.
 
 use std::cell::Cell;
 use std::collections::{BTreeMap, HashMap};
@@ -66,9 +66,9 @@ pub(crate) fn list_all(
 
 /// Returns one page of a list.
 ///
-/// Later pages list the objects that existed at the revision of the first page. An object that was modified since then appears in its
+/// Later pages list the objects that existed at the revision of the first page. An object that has changed since then appears in its
 /// current state, and a watch from the list's revision repeats that change. After [`continue_age`](crate::ApiServerOptions::continue_age),
-/// or when the history no longer covers that revision, a later page is refused with a token that continues from the newest state.
+/// or when the history no longer covers that revision, the server refuses a later page with a token that continues from the newest state.
 ///
 /// Returns `None` if the scan would read at least `limit` bytes of objects.
 pub(crate) fn list(
@@ -80,7 +80,7 @@ pub(crate) fn list(
     limit: usize,
 ) -> Result<Option<Chunks>> {
     let selector = Selector::parse(&query.label_selector, &query.field_selector, resource)?;
-    let start = Start::of(query)?;
+    let start = Start::from_query(query)?;
     let now = server.now();
     let started_at = match &start.page {
         Some(page) => {
@@ -343,7 +343,7 @@ enum RevisionMatch {
 }
 
 impl Start {
-    fn of(query: &Query) -> Result<Self> {
+    fn from_query(query: &Query) -> Result<Self> {
         let invalid = |errors: &[FieldError]| {
             Err(Status::invalid_kind(
                 "meta.k8s.io",

@@ -148,7 +148,7 @@ impl Registry {
     }
 }
 
-/// Returns the sort key of a version in discovery: stable before beta before alpha, newer before older.
+/// Returns the sort key of a version in discovery. The order is stable, beta, alpha. Within each level, newer versions come first.
 fn version_priority(version: &str) -> (u8, u64, u64, std::cmp::Reverse<String>) {
     let lowest_priority = || (0, 0, 0, std::cmp::Reverse(version.to_owned()));
     let Some(rest) = version.strip_prefix('v') else {

@@ -1,4 +1,4 @@
-//! One resource of the API: its names, where it is stored, and which rules it follows.
+//! One resource of the API: its names, its storage location and its rules.
 
 use std::sync::{Arc, OnceLock};
 
@@ -26,12 +26,12 @@ pub(crate) struct Resource {
     pub(crate) status: bool,
     /// The `scale` subresource, if there is one.
     pub(crate) scale: Option<ScalePaths>,
-    /// The storage name, `group/plural`. All versions are stored in the same place.
+    /// The storage name, `group/plural`. All versions share it.
     pub(crate) storage: Arc<str>,
-    /// The `apiVersion` that new objects are stored with.
+    /// The `apiVersion` with which the server stores new objects.
     pub(crate) stored_api_version: String,
     pub(crate) rules: Rules,
-    /// True for a review resource, which supports only `create` and is never stored.
+    /// True for a review resource, which supports only `create`. The server never stores a review.
     pub(crate) review: bool,
     /// The fields that field selectors support, besides name and namespace.
     pub(crate) fields: Vec<SelectableField>,
@@ -47,7 +47,7 @@ pub(crate) struct Rules {
     pub(crate) generation: bool,
     /// True if a PUT creates an object that does not exist.
     pub(crate) create_on_update: bool,
-    /// True if a PUT without a `resourceVersion` is allowed.
+    /// True if the server allows a PUT without a `resourceVersion`.
     pub(crate) unconditional_update: bool,
     /// True if the response to a DELETE contains the object.
     pub(crate) returns_deleted: bool,
@@ -85,9 +85,9 @@ pub(crate) struct SelectableField {
 /// The settings that a CRD specifies for one version.
 #[derive(Debug)]
 pub(crate) struct CrdVersion {
-    /// The schema, which is compiled on first use. See [`CrdVersion::schema`].
+    /// The schema, which [`CrdVersion::schema`] compiles on first use.
     pub(crate) compiled: OnceLock<Option<Arc<Schema>>>,
-    /// The OpenAPI document that the schema is compiled from.
+    /// The OpenAPI document that defines the schema.
     pub(crate) openapi: Arc<Value>,
     /// True for the storage version of a definition that has changed. Its objects may lack newer defaults.
     pub(crate) defaults_on_read: bool,
@@ -165,7 +165,7 @@ impl Resource {
         self.group == group && self.plural == plural
     }
 
-    /// The subresources that discovery lists.
+    /// Returns the subresources that discovery lists.
     pub(crate) fn subresources(&self) -> Vec<&'static str> {
         let mut names = Vec::new();
         if self.is("", "pods") {

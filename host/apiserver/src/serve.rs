@@ -46,7 +46,7 @@ const GRACE_PERIOD: Duration = Duration::from_secs(5);
 pub struct ServeOptions {
     /// A loopback address. Port 0 selects a free port.
     pub addr: SocketAddr,
-    /// The bearer token that clients must present. If `None`, a token is generated once and kept in the store.
+    /// The bearer token that clients must present. If `None`, the server generates a token once and keeps it in the store.
     pub token: Option<String>,
 }
 
@@ -55,7 +55,7 @@ pub struct ServeOptions {
 pub struct Endpoint {
     /// The URL, such as `https://127.0.0.1:6443`.
     pub url: String,
-    /// The address, with the port that was bound.
+    /// The address, with the bound port.
     pub addr: SocketAddr,
     /// The CA certificate, which stays the same for the lifetime of the store.
     pub ca_pem: String,
@@ -81,7 +81,7 @@ impl ApiServer {
     /// Starts listening. Returns the address and credentials, and a future that serves until `shutdown` completes.
     ///
     /// When `shutdown` completes, the server stops accepting connections, ends watches, and gives in-flight requests a few seconds to
-    /// finish. Requests without the token are rejected with 401.
+    /// finish. The server rejects requests without the token with 401.
     ///
     /// # Errors
     /// Fails with a [`ServeError`] whose message explains what to do.
@@ -90,7 +90,7 @@ impl ApiServer {
         options: ServeOptions,
         shutdown: S,
     ) -> Result<(Endpoint, impl Future<Output = ()> + Send + 'static), ServeError> {
-        // Bind first, so that no new identity is stored if the port is in use.
+        // Bind first, so that the server stores no new identity if the port is in use.
         let bound = bind(options.addr).await?;
         let identity = Identity::load_or_create(&self.inner.store, &self.inner.options).await?;
         let server = self.clone();
@@ -144,7 +144,7 @@ where
     type Body = B;
 }
 
-/// Returns a listener and its address, including the port that was bound.
+/// Returns a listener and its address, including the bound port.
 async fn bind(addr: SocketAddr) -> Result<(TcpListener, SocketAddr), ServeError> {
     if !addr.ip().is_loopback() {
         return Err(ServeError::NotLoopback(addr));

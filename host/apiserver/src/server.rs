@@ -49,7 +49,7 @@ impl ApiServer {
     /// Call this inside a Tokio runtime, because it spawns a garbage collection task that runs for the lifetime of the server.
     ///
     /// # Errors
-    /// Fails if the store cannot be read or written, or if it contains other data.
+    /// Fails if the server cannot read or write the store, or if the store contains other data.
     pub async fn open(store: Store, options: ApiServerOptions) -> Result<Self, OpenServerError> {
         let registry = Arc::new(bootstrap::registry(&store)?);
         Self::start(store, registry, options).await
@@ -307,7 +307,7 @@ async fn dispatch(server: &Arc<Inner>, method: &Method, call: &Call) -> Result<V
     Ok(reply)
 }
 
-/// Returns a list. A large one is scanned and encoded in the background.
+/// Returns a list. Scans and encodes a large list in the background.
 async fn list(server: &Arc<Inner>, call: &Call) -> Result<Chunks> {
     let Call {
         resource,

@@ -20,11 +20,11 @@ pub(crate) struct Inner {
     pub(crate) history: History,
     pub(crate) watches: Arc<Semaphore>,
     pub(crate) events: EventLimit,
-    /// Wakes the garbage collector.
+    /// The signal that wakes the garbage collector.
     pub(crate) collector: Arc<Notify>,
-    /// Ends the watches when the server stops.
+    /// The signal that ends the watches when the server stops.
     pub(crate) stopping: watch::Sender<bool>,
-    /// Encodes large lists.
+    /// The executor that encodes large lists.
     pub(crate) background: Background,
 }
 

@@ -17,7 +17,7 @@ pub(crate) struct Status {
     pub(crate) retry_after_seconds: Option<u32>,
     /// The replacement for an expired continue token, or empty.
     pub(crate) continue_token: String,
-    /// True if only the message is sent, as plain text.
+    /// True if the server sends only the message, as plain text.
     pub(crate) is_text: bool,
 }
 
@@ -63,7 +63,7 @@ impl Status {
         status
     }
 
-    /// A failure that Kubernetes does not classify.
+    /// Returns the status for a failure that Kubernetes does not classify.
     pub(crate) fn unclassified(message: impl Into<String>) -> Self {
         Self::new(StatusCode::INTERNAL_SERVER_ERROR, "", message)
     }
@@ -126,7 +126,7 @@ impl Status {
     }
 
     pub(crate) fn invalid(resource: &Resource, name: &str, errors: &[FieldError]) -> Self {
-        // Events are checked in the form of the core group, in which they are stored.
+        // The server checks and stores Events in the form of the core group.
         let group = if resource.group == EVENTS_GROUP {
             ""
         } else {

@@ -1,4 +1,4 @@
-//! Messages about unknown and repeated fields of a document, in the order in which a real server reports them.
+//! Messages about unknown and duplicate fields of a document, in the order in which a real server reports them.
 
 use std::collections::HashSet;
 
@@ -12,8 +12,8 @@ const JSON_PATCH: &str = "json patch ";
 
 /// Returns a message for each of these paths.
 ///
-/// A real server decodes JSON of a built-in kind in one pass: it reports unknown and repeated fields in the order of the document, and
-/// ignores the content of unknown fields. In all other cases it reports repeated fields first. For a custom kind, unknown metadata fields
+/// A real server decodes JSON of a built-in kind in one pass. It reports unknown and duplicate fields in the order of the document, and
+/// ignores the content of unknown fields. In all other cases it reports duplicate fields first. For a custom kind, unknown metadata fields
 /// precede other unknown fields.
 pub(crate) fn messages(call: &Call, duplicates: &[String], unknown: &[String]) -> Vec<String> {
     let is_custom = call.resource.custom.is_some();
@@ -28,7 +28,7 @@ pub(crate) fn messages(call: &Call, duplicates: &[String], unknown: &[String]) -
     }
 }
 
-/// Returns the messages about repeated fields, each with `prefix`, followed by the messages about unknown fields.
+/// Returns the messages about duplicate fields, each with `prefix`, followed by the messages about unknown fields.
 fn duplicates_first(prefix: &str, duplicates: &[String], unknown: &[String]) -> Vec<String> {
     let mut seen = HashSet::new();
     let duplicates = duplicates.iter().filter(|path| seen.insert(path.as_str()));
@@ -60,7 +60,7 @@ fn in_document_order(body: &[u8], unknown: &[String]) -> Vec<String> {
         }
         !is_unknown
     });
-    // The body has been parsed before.
+    // The server has already parsed this body.
     debug_assert!(walked.is_ok());
     messages
 }
@@ -111,7 +111,7 @@ mod tests {
     }
 
     #[test]
-    fn messages_are_limited() {
+    fn the_number_of_messages_is_limited() {
         let names: Vec<String> = (0..200).map(|number| format!("n{number}")).collect();
         let fields: Vec<String> = names.iter().map(|name| format!("{name:?}:1")).collect();
         let body = format!("{{{}}}", fields.join(","));

@@ -46,7 +46,7 @@ pub(crate) fn owner_keys(
         .collect()
 }
 
-/// Returns the store key of an owner, or `None` if its kind is not served.
+/// Returns the store key of an owner, or `None` if the API does not serve its kind.
 pub(crate) fn owner_key(
     registry: &Registry,
     namespace: &str,

@@ -1,4 +1,4 @@
-//! PUT: replaces an object or one part of it. Also contains the rules that apply to every update.
+//! Handles PUT requests, which replace an object or one part of it. Also contains the rules that apply to every update.
 
 use std::sync::Arc;
 
@@ -84,7 +84,7 @@ pub(crate) fn check_name(document: &Value, name: &str) -> Result<()> {
     }
 }
 
-/// Returns the response to a PUT or PATCH, with the object as it was written.
+/// Returns the response to a PUT or PATCH, with the written object.
 pub(crate) fn response(
     call: &Call,
     outcome: &Outcome,
@@ -104,7 +104,8 @@ pub(crate) fn response(
 
 /// Computes the write that updates a stored object to `desired`.
 ///
-/// `desired` is a whole object, but only `part` is taken from it. Nothing is written if only the timestamps of managed fields would change.
+/// `desired` is a whole object, but the update takes only `part` from it. The server writes nothing if only the timestamps of managed
+/// fields would change.
 pub(crate) fn change(
     server: &Inner,
     call: &Call,
@@ -233,7 +234,7 @@ fn registry_key(call: &Call, name: &str) -> String {
     format!("/registry/{group}{}/{namespace}{name}", resource.plural)
 }
 
-/// Returns the write for an object: a removal if it is terminating and has no finalizers left, otherwise a put.
+/// Returns the write for an object. The write removes a terminating object that has no finalizers left, and stores any other object.
 pub(crate) fn put_or_finish(resource: &Resource, object: Value) -> WriteAction {
     let held_by_spec = resource.is("", "namespaces")
         && object

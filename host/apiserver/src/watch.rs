@@ -44,7 +44,7 @@ pub(crate) fn start(
             Status::too_many_requests("too many watches are open; close some, or try again later")
         })?;
     let selector = Selector::parse(&query.label_selector, &query.field_selector, resource)?;
-    let initial = WatchStart::of(query)?;
+    let initial = WatchStart::from_query(query)?;
     let channel = server.history.channel(&resource.storage);
     let timeout = query
         .timeout_seconds
@@ -110,7 +110,7 @@ enum WatchStart {
 }
 
 impl WatchStart {
-    fn of(query: &Query) -> Result<Self> {
+    fn from_query(query: &Query) -> Result<Self> {
         // Unlike a list, a watch reports this error without a reason.
         let revision = read::parse_revision(&query.resource_version).map_err(|_| {
             let given = &query.resource_version;
@@ -174,7 +174,7 @@ struct Watcher {
     output: Output,
     channel: Arc<Channel>,
     head: watch::Receiver<u64>,
-    /// The revision up to which all changes have been processed.
+    /// The revision up to which the watcher has processed all changes.
     cursor: u64,
     pending: VecDeque<Bytes>,
     columns_sent: bool,
@@ -201,7 +201,7 @@ impl Watcher {
             match self.channel.since(self.cursor, BATCH_SIZE) {
                 Err(compacted) => self.expire(&compacted),
                 Ok(changes) if changes.is_empty() => {
-                    // Every change that is published later has a higher revision.
+                    // Every change that the server publishes later has a higher revision.
                     self.cursor = self.cursor.max(published);
                     if self.channel.is_closed() {
                         return None;

@@ -1,6 +1,6 @@
 //! Writes a change of one object to the store.
 //!
-//! The new object is computed outside the transaction, from the object as it was read. The transaction only checks that the object is
+//! The server reads the stored object and computes the new one outside the transaction. The transaction only checks that the object is
 //! unchanged, and writes it. If the object has changed, the write starts over. Writers of different objects therefore do not wait for each
 //! other's computations.
 
@@ -139,7 +139,7 @@ impl Inner {
             Some(live) => (Some(live.value), Some(live.bytes)),
             None => (None, None),
         };
-        // Without conversion, an object does not record the version in which it was written.
+        // Without conversion, an object does not record the version in which the client wrote it.
         let encoded = EncodedObject::new(value, &resource.stored_api_version)?;
         let old_owners = old.as_ref().map(object::owners).unwrap_or_default();
         let new_owners = if remove {
@@ -233,7 +233,7 @@ impl Inner {
     }
 }
 
-/// A change that has been written to the store.
+/// A change that the server has written to the store.
 struct StoredChange {
     change: Arc<Change>,
     has_tasks: bool,
@@ -242,7 +242,7 @@ struct StoredChange {
 /// Publishes a change once it is durable. The store runs publishers in revision order.
 struct Publisher {
     server: Arc<Inner>,
-    /// The CRD as it was written, if the change wrote one.
+    /// The new CRD, if the change wrote one.
     definition: Option<Value>,
 }
 
@@ -275,10 +275,10 @@ impl Publisher {
     }
 }
 
-/// The reason why a transaction was not written.
+/// The reason why a transaction did not commit.
 #[derive(Debug)]
 enum Refusal {
-    /// The object has changed since it was read.
+    /// The object has changed since the server read it.
     Stale,
     Status(Box<Status>),
 }
@@ -310,7 +310,7 @@ struct Plan {
     index_remove: Vec<String>,
     claims_add: Vec<admission::Claim>,
     claims_remove: Vec<admission::Claim>,
-    /// The expected keys and uids of the added owners. `None` for an owner whose kind is not served.
+    /// The expected keys and uids of the added owners. `None` for an owner whose kind the API does not serve.
     owner_keys: Vec<Option<(String, String)>>,
     /// The owners of a removed object. Any of them may be waiting for its removal.
     waiting_owners: Vec<String>,
@@ -318,7 +318,7 @@ struct Plan {
 }
 
 impl Plan {
-    /// Performs a dry run: returns the object as it would be stored.
+    /// Performs a dry run. Returns the object as the server would store it.
     fn dry_run_write(&self, state: &dyn Read) -> Result<Bytes> {
         self.check(state)?;
         Ok(match &self.expected {
@@ -420,7 +420,7 @@ impl Plan {
                     .get(key.as_bytes())?
                     .is_some_and(|owner| stored_metadata::has_uid(&owner, uid));
             }
-            // An owner's kind may be served later. Queue the task only if the kinds of all added owners are served.
+            // The API may serve an owner's kind later. Queue the task only if the API serves the kinds of all added owners.
             if has_absent_owner && self.owner_keys.iter().all(Option::is_some) {
                 tasks.push(cleanup::absent_owner_task(&self.key));
             }

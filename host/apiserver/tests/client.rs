@@ -1,4 +1,4 @@
-//! The API as kube-rs uses it.
+//! Tests that use the API through kube-rs.
 
 use std::collections::BTreeMap;
 

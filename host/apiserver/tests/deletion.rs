@@ -260,7 +260,7 @@ async fn interrupted_garbage_collection_resumes_at_the_next_start() {
     let api = Api::with_store(store.clone()).await;
     let a = create(&api, config_map("a", json!({}))).await;
     create(&api, owned("child", &[("a", &a)], false)).await;
-    // The server is dropped before the collector has run.
+    // The test drops the server before the collector has run.
     api.delete(&format!("{MAPS}/a")).await.ok();
     assert_eq!(api.get(&format!("{MAPS}/child")).await.code, 200);
     drop(api);
@@ -340,7 +340,7 @@ async fn jobs_and_replication_controllers_orphan_by_default() {
 }
 
 #[tokio::test]
-async fn a_held_namespace_reports_that_its_content_is_gone() {
+async fn a_namespace_held_by_a_finalizer_reports_that_its_content_is_gone() {
     const SHOP: &str = "/api/v1/namespaces/shop";
     let api = Api::new().await;
     let next_version = async |namespace: &Value| {

@@ -1,4 +1,4 @@
-//! kubectl against the served API, with a real application. It needs `kubectl` on the PATH.
+//! Tests that run kubectl against the served API, with a real application. They need `kubectl` on the PATH.
 
 use std::io::Write as _;
 use std::path::PathBuf;
@@ -101,7 +101,7 @@ fn data(name: &str) -> Option<PathBuf> {
     // The path is relative to the package directory, where cargo runs tests.
     let path = PathBuf::from("../../../shared/data").join(name);
     if !path.exists() {
-        // Unlike `eprintln!`, a direct write is shown for a test that passes.
+        // Unlike `eprintln!`, a direct write appears in the output even if the test passes.
         let _ = writeln!(
             std::io::stderr(),
             "SKIPPED: a test needs {}, which is missing",
@@ -221,7 +221,7 @@ async fn a_real_application_is_inspected_edited_and_deleted() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_usual_commands_work() {
+async fn common_kubectl_commands_succeed() {
     let cluster = Cluster::start().await;
     let c = &cluster;
     assert!(c.kubectl("api-resources").await.contains("deployments"));

@@ -1,4 +1,4 @@
-//! Arbitrary requests always get a response and never cause an internal server failure.
+//! Tests that arbitrary requests always get a response and never cause an internal server failure.
 
 use proptest::prelude::*;
 use serde_json::{Value, json};

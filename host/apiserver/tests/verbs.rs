@@ -1,4 +1,4 @@
-//! Every verb, with the responses that clients see.
+//! Tests the responses of every verb.
 
 mod discovery;
 mod kinds;

@@ -49,7 +49,7 @@ async fn a_watch_resumes_from_a_revision() {
         DELETED b"#]],
     );
     assert_eq!(events[1]["object"], last);
-    // A deleted object is reported in its last state, with the revision of its deletion.
+    // The watch reports a deleted object in its last state, with the revision of its deletion.
     let (deletion_revision, last_revision) = (
         &events[2]["object"]["metadata"]["resourceVersion"],
         &last["metadata"]["resourceVersion"],
@@ -270,7 +270,7 @@ async fn a_watch_accepts_the_largest_timeout() {
 }
 
 #[tokio::test]
-async fn watches_are_bounded() {
+async fn the_number_of_open_watches_is_limited() {
     let mut options = support::options();
     options.watches = 1;
     let api = Api {

@@ -11,12 +11,12 @@ use tokio::sync::oneshot;
 /// The number of reservations that may overtake one that waits for more memory than is free.
 const MAX_OVERTAKES: u32 = 32;
 
-/// A number of bytes that reservations are taken from. Clones share the budget.
+/// A pool of bytes from which callers reserve memory. Clones share the budget.
 ///
 /// # Guarantees
 /// - All reservations together never exceed the budget.
-/// - Reservations that do not fit wait in order. A smaller one may overtake a larger one that waits. After 32 overtakes, no more are
-///   allowed until the larger one is granted.
+/// - Reservations that do not fit wait in order. A smaller one may overtake a larger one that waits. After 32 overtakes, the budget must
+///   grant the larger one before any later one.
 /// - A dropped [`Wait`] leaves the queue, and a dropped reservation returns its bytes.
 #[derive(Debug, Clone)]
 pub struct MemoryBudget {
@@ -103,7 +103,7 @@ impl MemoryBudget {
         Some(self.reservation(bytes))
     }
 
-    /// Queues for this many bytes. The place in the queue is taken at once, not when the wait is first polled.
+    /// Queues for this many bytes. The wait joins the queue at once, before its first poll.
     ///
     /// # Errors
     /// Fails if `bytes` exceeds the whole budget.
@@ -134,7 +134,7 @@ impl MemoryBudget {
         })
     }
 
-    /// Grants the reservations that fit now. They are sent outside the lock, because a reservation whose wait was dropped returns its bytes
+    /// Grants the reservations that fit now. Sends them outside the lock, because a reservation whose wait was dropped returns its bytes
     /// immediately.
     fn grant(&self) {
         let granted = self.state().take_grantable();
@@ -166,7 +166,7 @@ impl MemoryBudget {
 }
 
 impl State {
-    /// Returns whether a reservation behind the first `ahead` waits may be taken now.
+    /// Returns whether the budget can now grant a reservation that is behind the first `ahead` waits.
     fn may_take(&self, ahead: usize, bytes: u64) -> bool {
         let mut ahead = self.waiting.iter().take(ahead);
         bytes <= self.free && ahead.all(|waiting| waiting.overtaken < MAX_OVERTAKES)
@@ -205,14 +205,14 @@ pub struct Wait {
 }
 
 impl Wait {
-    /// Returns whether the memory has not been granted yet.
+    /// Returns whether the wait is still pending.
     #[must_use]
     pub fn is_waiting(&self) -> bool {
         let state = self.budget.state();
         state.waiting.iter().any(|waiting| waiting.id == self.id)
     }
 
-    /// Blocks this thread until the memory is granted. Do not call it on a thread of an async runtime.
+    /// Blocks this thread until the budget grants the memory. Do not call it on a thread of an async runtime.
     #[must_use]
     pub fn blocking(self) -> Reservation {
         let mut wait = pin!(self);
@@ -233,7 +233,7 @@ impl Future for Wait {
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Reservation> {
         match Pin::new(&mut self.granted).poll(context) {
             Poll::Ready(Ok(reservation)) => Poll::Ready(reservation),
-            // The sender cannot be dropped early: it stays in the budget's queue until it sends, and this wait keeps the budget alive.
+            // The channel cannot close early. The sender stays in the budget's queue until it sends, and this wait keeps the budget alive.
             Poll::Ready(Err(_)) | Poll::Pending => Poll::Pending,
         }
     }
@@ -316,7 +316,7 @@ impl Drop for Reservation {
 mod tests {
     use super::*;
 
-    /// Returns the indexes of the waits that have been granted.
+    /// Returns the indexes of the waits that the budget has granted.
     fn granted(waits: &[Wait]) -> Vec<usize> {
         let waits = waits.iter().enumerate();
         waits

@@ -1,4 +1,4 @@
-//! A queue that shares turns fairly among owners.
+//! A queue that shares turns fairly among owners. A turn is the opportunity to run one job.
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -63,7 +63,7 @@ impl FairQueue {
         Some(self.turn(owner))
     }
 
-    /// Returns whether another owner was scheduled recently.
+    /// Returns whether another owner started a turn recently.
     #[must_use]
     pub fn is_contended(&self, owner: Owner) -> bool {
         self.state().owners.is_contended(owner)
@@ -81,7 +81,7 @@ impl FairQueue {
     pub async fn take(self: &Arc<Self>, owner: impl Into<Owner>, expected: Duration) -> Turn {
         let owner = owner.into();
         loop {
-            // A released turn is granted to waiters first, so no turn is free while there are waiters.
+            // The queue grants a released turn to waiters first, so no turn is free while there are waiters.
             if let Some(turn) = self.try_take(owner) {
                 return turn;
             }
@@ -111,7 +111,7 @@ impl FairQueue {
                 return;
             };
             let turn = self.turn(next.owner);
-            // If the waiter was dropped, the turn is released and granted to the next waiter.
+            // If the waiter no longer exists, dropping the turn passes it to the next waiter.
             drop(next.grant.send(turn));
         }
     }

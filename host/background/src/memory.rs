@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-/// The memory that is assumed if neither a limit nor the machine's memory is known, in bytes.
+/// The memory size to assume if neither a limit nor the machine's memory is known, in bytes.
 const FALLBACK_MEMORY: u64 = 1 << 30;
 /// The mount point of control groups.
 const MOUNT: &str = "/sys/fs/cgroup";
@@ -12,13 +12,13 @@ const NO_LIMIT: u64 = 1 << 60;
 /// A share of the memory available to the process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Share {
-    /// The divisor: the share is `1 / parts` of the total.
+    /// The divisor. The share is `1 / parts` of the total.
     parts: u64,
     /// The minimum size, in bytes.
     min_bytes: u64,
 }
 
-/// The share for module instances: a quarter, but at least the default memory limit of one call.
+/// The share for module instances. It is a quarter of the total, but at least the default memory limit of one call.
 pub const GUEST_MEMORY: Share = Share {
     parts: 4,
     min_bytes: 64 << 20,

@@ -7,17 +7,17 @@ use std::time::Duration;
 const MAX_TRACKED: usize = 1024;
 /// The number of turns for which another owner still counts as active after its last turn.
 const RECENT_TURNS: u64 = 64;
-/// The minimum time charged for a turn. It is charged when the turn starts, because the duration is not known yet.
+/// The minimum time charged for a turn. The scheduler charges it when the turn starts, because the duration is not known yet.
 const MIN_CHARGE: Duration = Duration::from_micros(10);
 
 /// The owner of a job.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Owner {
-    /// Identifies the owner.
+    /// The ID of the owner.
     pub id: u128,
-    /// Identifies the owner's group, such as the Configurators of a namespace. The owners in a group share its CPU time.
+    /// The ID of the owner's group, such as the Configurators of a namespace. The owners in a group share its CPU time.
     pub group: u128,
-    /// The share of the group relative to other waiting groups. At least 1.
+    /// The share of the group relative to other waiting groups. The minimum is 1.
     pub weight: u32,
 }
 
@@ -28,7 +28,7 @@ impl Default for Owner {
 }
 
 impl From<u128> for Owner {
-    /// An owner in a group of its own, with the weight 1.
+    /// Creates an owner in a group of its own, with the weight 1.
     fn from(id: u128) -> Self {
         Self {
             id,
@@ -65,7 +65,7 @@ impl Owners {
         (self.used_by(owner), last_turn)
     }
 
-    /// Returns whether another owner was scheduled recently.
+    /// Returns whether another owner started a turn recently.
     #[must_use]
     pub fn is_contended(&self, owner: Owner) -> bool {
         match self.latest_owner {
@@ -171,7 +171,7 @@ mod tests {
             scheduler.end(short, Duration::from_millis(1));
         }
         scheduler.end(long, Duration::from_millis(5));
-        // `long` is charged only its own 5 ms, which is less than the 10 ms of `short`.
+        // The scheduler charges `long` only its own 5 ms, which is less than the 10 ms of `short`.
         assert!(scheduler.rank(long) < scheduler.rank(short));
     }
 

@@ -12,7 +12,7 @@ use crate::owners::Owner;
 use crate::pause;
 use crate::priority::{CpuShare, lower_priority};
 
-/// The size in bytes at or above which a document is processed in the background. Parsing such a document takes several times as long as
+/// The size in bytes at or above which a background thread processes a document. Parsing such a document takes several times as long as
 /// handing it to another thread.
 pub const LARGE_DOCUMENT_BYTES: usize = 256 << 10;
 
@@ -91,7 +91,8 @@ impl Background {
         self.turns.waiting()
     }
 
-    /// Processes a document of this size: in the background if it is [large](LARGE_DOCUMENT_BYTES), otherwise at once.
+    /// Processes a document of this size. The job runs in the background if the document is [large](LARGE_DOCUMENT_BYTES). Otherwise it
+    /// runs at once.
     ///
     /// # Errors
     /// See [`run`](Self::run).
@@ -108,10 +109,10 @@ impl Background {
     }
 
     /// Runs a job on a thread of low priority, when its owner gets a turn. Owners alternate. A job that has started runs to its end
-    /// even if the future is dropped.
+    /// even if the caller drops the future.
     ///
     /// # Errors
-    /// Fails if no thread can be started, or if the job panics.
+    /// Fails if the system cannot start the threads, or if the job panics.
     pub async fn run<T: Send + 'static>(
         &self,
         owner: impl Into<Owner>,

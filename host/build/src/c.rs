@@ -1,4 +1,4 @@
-//! Modules in C: sources with a `module.toml`.
+//! Builds C modules from sources with a `module.toml`.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -35,8 +35,8 @@ const GLUE: [(&str, &str); 9] = [
     ),
     ("component_text.c", include_str!("c/component_text.c")),
 ];
-/// The files that are compiled before the sources. The linker takes the first definition that it finds, so replacements for the C library
-/// come before the code that uses them.
+/// The files that the build compiles before the sources. The linker takes the first definition that it finds, so replacements for the C
+/// library come before the code that uses them.
 const COMPILED: [&str; 10] = [
     "libc.c",
     "component.c",
@@ -78,7 +78,7 @@ pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, Bu
     let bindings = bindings(context)?;
     let core = context.work.join("core.wasm");
     command
-        // Keep assertions: they are cheap, and explain why a module traps.
+        // Keep assertions, because they are cheap and explain why a module traps.
         .args(["-mexec-model=reactor", "-O2", "-UNDEBUG", "-g0"])
         .args(["-Wall", "-Wextra", "-Wno-missing-field-initializers"])
         .arg(format!("-Wl,-z,stack-size={STACK}"))
@@ -163,7 +163,7 @@ fn sources(folder: &Path, sdk: &Path) -> Result<Vec<PathBuf>, BuildError> {
     Ok(sources)
 }
 
-/// Returns the C sources in a subfolder. They are sorted, so that every machine builds the same component.
+/// Returns the C sources in a subfolder. Sorts them, so that every machine builds the same component.
 fn c_files(folder: &Path, subfolder: &Path) -> Vec<PathBuf> {
     let files = folder
         .join(subfolder)

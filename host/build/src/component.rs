@@ -18,7 +18,7 @@ const WASI: &str = "wasi:";
 /// The name of the WASI module that core modules from Go and C import.
 const ADAPTER: &str = "wasi_snapshot_preview1";
 
-/// The imports that are allowed besides logging.
+/// The imports that a module may have besides logging.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Imports {
     /// No other imports.
@@ -27,7 +27,7 @@ pub enum Imports {
     Wasi,
 }
 
-/// The provenance metadata that is embedded in a component.
+/// The provenance metadata that the build embeds in a component.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Metadata {
     /// The name of the module.
@@ -147,11 +147,11 @@ impl Metadata {
     }
 }
 
-/// Writes a component to a temporary file and renames it, so that a host that reloads the file never sees a partial write. An existing
-/// identical file is left untouched.
+/// Writes a component to a temporary file and renames it, so that a host that reloads the file never sees a partial write. Leaves an
+/// existing identical file untouched.
 ///
 /// # Errors
-/// Fails if the file cannot be written.
+/// Fails if it cannot write the file.
 pub fn write(path: &Path, bytes: &[u8]) -> Result<(), BuildError> {
     if fs::read(path).is_ok_and(|old| old == bytes) {
         return Ok(());

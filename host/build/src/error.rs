@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use crate::language::Language;
 
-/// An error from building a module. Each message explains how to fix it.
+/// An error from building a module. Each message explains how to fix the problem.
 #[derive(Debug, thiserror::Error)]
 pub enum BuildError {
     /// The folder has no manifest of a supported language.
@@ -12,7 +12,7 @@ pub enum BuildError {
         "{folder} is not a module: no manifest found; expected one of {manifests}. Create a module with `configurator new LANGUAGE NAME`"
     )]
     NoModule {
-        /// The folder that was inspected.
+        /// The folder that the build inspected.
         folder: PathBuf,
         /// The names of the supported manifests.
         manifests: String,
@@ -20,7 +20,7 @@ pub enum BuildError {
     /// The folder has manifests of several languages.
     #[error("{folder} has manifests of several languages: {found}. Choose one with `--language`")]
     Ambiguous {
-        /// The folder that was inspected.
+        /// The folder that the build inspected.
         folder: PathBuf,
         /// The manifests.
         found: String,
@@ -51,7 +51,7 @@ pub enum BuildError {
         /// The folder.
         folder: PathBuf,
     },
-    /// A manifest cannot be used.
+    /// A manifest is unusable.
     #[error("{path}: {message}")]
     Manifest {
         /// The file.
@@ -68,13 +68,13 @@ pub enum BuildError {
         subject: String,
         /// The reason why the program counts as missing.
         reason: String,
-        /// Commands that install it.
+        /// The commands that install the program.
         install: String,
     },
-    /// A program has failed. Its output is in [`output`](Self::Failed::output), and was also reported as progress.
+    /// A program has failed. Its output is in [`output`](Self::Failed::output). The build has also reported that output as progress.
     #[error("`{command}` failed ({status})")]
     Failed {
-        /// The command that was run.
+        /// The command that failed.
         command: String,
         /// The exit status.
         status: String,
@@ -84,12 +84,12 @@ pub enum BuildError {
     /// The compiler's output is not a valid module.
     #[error("cannot build a module from {subject}: {message}")]
     Component {
-        /// The name of the input that was compiled.
+        /// The name of the compiler's input.
         subject: String,
         /// The problem, and how to fix it.
         message: String,
     },
-    /// A file or folder cannot be read or written.
+    /// The build cannot read or write a file or folder.
     #[error("cannot {operation} {path}: {source}")]
     File {
         /// The operation that failed.
@@ -102,7 +102,7 @@ pub enum BuildError {
     /// The disk is full, or the user's quota is exhausted.
     #[error("no space is left for {path}: {source}. Free some space and try again")]
     NoSpace {
-        /// The path that could not be written.
+        /// The path that the build could not write.
         path: PathBuf,
         /// The I/O error.
         source: std::io::Error,

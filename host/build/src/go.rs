@@ -1,4 +1,4 @@
-//! Modules in Go: a Go module whose root package declares handlers.
+//! Builds a module from a Go module whose root package declares handlers.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -59,7 +59,7 @@ const SDK: &str = "configurator.dev/sdk";
 /// The oldest Go version that the generated support code compiles with.
 const MIN_GO_VERSION: &str = "1.24";
 
-/// The export that prepares a module for a memory snapshot, and returns whether a snapshot is safe. Defined in `go/pkg/ready.go.in`.
+/// The export that prepares a module for a memory snapshot, and returns whether a snapshot is safe. `go/pkg/ready.go.in` defines it.
 const READY: &str = "configurator_ready";
 
 /// The package that generated code imports to keep memory alive. Its replacement is in `go/pkg/memory.go.in`.
@@ -90,7 +90,7 @@ pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, Bu
     )?;
     let version = stdout_of(&go, &["env", "GOVERSION"], &folder).unwrap_or_default();
     let installed = version.trim_start_matches("go");
-    if version.starts_with("go1") && later(installed, MIN_GO_VERSION) != installed {
+    if version.starts_with("go1") && later_version(installed, MIN_GO_VERSION) != installed {
         return Err(BuildError::MissingTool {
             language: Language::Go,
             subject: format!("Go {MIN_GO_VERSION} or newer"),
@@ -107,7 +107,7 @@ pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, Bu
     let path = manifest.module.path;
     let name = name_of(&path).to_owned();
 
-    // Remove files from other versions of this program, which would otherwise be compiled too.
+    // Remove files from other versions of this program, which Go would otherwise compile too.
     let _ = fs::remove_dir_all(context.work.join("go"));
     let (mut resolve, world) = contract::resolve(&context.contract()?)?;
     let mut files = Files::default();
@@ -125,7 +125,7 @@ pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, Bu
             context.write(&format!("go/{file}"), content.as_bytes())?;
         }
     }
-    let language = later(manifest.go.as_deref().unwrap_or_default(), MIN_GO_VERSION);
+    let language = later_version(manifest.go.as_deref().unwrap_or_default(), MIN_GO_VERSION);
     for (file, content) in FILES {
         let content = content
             .replace("MODULE", &path)
@@ -209,7 +209,7 @@ fn name_of(path: &str) -> &str {
 }
 
 /// Returns the later of two Go versions.
-fn later<'v>(left: &'v str, right: &'v str) -> &'v str {
+fn later_version<'v>(left: &'v str, right: &'v str) -> &'v str {
     let numbers = |version: &str| -> Vec<u32> {
         let parts = version.split('.');
         // A part may have a suffix, as in `25rc1`.
@@ -242,9 +242,9 @@ mod tests {
 
     #[test]
     fn versions_are_compared_by_their_numbers() {
-        assert_eq!(later("1.9", "1.24"), "1.24");
-        assert_eq!(later("1.25.3", "1.25"), "1.25.3");
-        assert_eq!(later("", "1.24"), "1.24");
-        assert_eq!(later("1.25rc1", "1.24"), "1.25rc1");
+        assert_eq!(later_version("1.9", "1.24"), "1.24");
+        assert_eq!(later_version("1.25.3", "1.25"), "1.25.3");
+        assert_eq!(later_version("", "1.24"), "1.24");
+        assert_eq!(later_version("1.25rc1", "1.24"), "1.25rc1");
     }
 }

@@ -1,4 +1,4 @@
-//! Modules in JavaScript and TypeScript: an npm package.
+//! Builds a JavaScript or TypeScript module from an npm package.
 
 use std::collections::HashMap;
 use std::fs;
@@ -92,7 +92,7 @@ pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, Bu
     })
 }
 
-/// Returns whether a version such as `v18.20.4` is older than this major version. Returns false if the version cannot be parsed.
+/// Returns whether a version such as `v18.20.4` is older than this major version. Returns false if the version is malformed.
 fn is_older(version: &str, oldest: u32) -> bool {
     let major = version.trim_start_matches('v').split('.').next();
     major
@@ -100,8 +100,8 @@ fn is_older(version: &str, oldest: u32) -> bool {
         .is_some_and(|major| major < oldest)
 }
 
-/// Returns the version of the SDK package that gets bundled: the package that Node.js resolves, or else the one in the folder that the
-/// manifest names, or else the one in `fallback`.
+/// Returns the version of the SDK package that the build bundles. Tries the package that Node.js resolves, then the folder that the
+/// manifest names, and then `fallback`.
 fn sdk_version(
     folder: &Path,
     dependencies: &HashMap<String, String>,

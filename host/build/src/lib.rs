@@ -1,4 +1,4 @@
-//! Builds handler modules: compiles sources in any supported language to a component.
+//! Builds handler modules by compiling sources in any supported language to a component.
 //!
 //! A module's folder has the manifest of its language ([`Language::of`]). `Build::run` finds and runs the compilers, or reports the command
 //! that installs them. It encodes their output as a component, and checks that the component exports handlers and imports only what the

@@ -17,11 +17,12 @@ use crate::{c, component, contract, git, go, javascript, name, python, rust, too
 pub struct Build {
     /// The folder of the sources.
     pub folder: PathBuf,
-    /// The language. By default, it is detected from the folder's manifest.
+    /// The language. By default, the build detects it from the folder's manifest.
     pub language: Option<Language>,
-    /// The file to write, or an existing folder for it. By default, the file is named after the module and written to the module's folder.
+    /// The file to write, or an existing folder for it. By default, the build names the file after the module and writes it to the module's
+    /// folder.
     pub output: Option<PathBuf>,
-    /// The folder in which intermediate files are kept for the next build.
+    /// The folder in which a build keeps intermediate files for the next build.
     pub cache: PathBuf,
     /// True to embed the repository and revision of the sources in the component. Each revision then has its own digest.
     pub with_revision: bool,
@@ -59,7 +60,7 @@ pub enum Progress<'p> {
     Output(&'p str),
 }
 
-/// A module that was built.
+/// The result of a successful build.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct BuiltModule {
     /// The component.
@@ -94,11 +95,11 @@ pub(crate) struct BuildContext<'w> {
 }
 
 impl Build {
-    /// Builds the module. The compiler may skip unchanged sources. The output file is written atomically, and only if its content
+    /// Builds the module. The compiler may skip unchanged sources. The build writes the output file atomically, and only if its content
     /// changed.
     ///
     /// # Errors
-    /// Fails if the folder is not a module, a tool is missing, or the sources do not compile. Each error explains how to fix it.
+    /// Fails if the folder is not a module, a tool is missing, or the sources do not compile. Each error explains how to fix the problem.
     pub fn run(&self, progress: &mut dyn FnMut(Progress<'_>)) -> Result<BuiltModule, BuildError> {
         let folder = self
             .folder
@@ -185,7 +186,7 @@ impl BuildContext<'_> {
         Ok(folder)
     }
 
-    /// Writes an intermediate file. An identical file is left untouched, so that compilers that compare timestamps do not rebuild.
+    /// Writes an intermediate file. Leaves an identical file untouched, so that compilers that compare timestamps do not rebuild.
     pub(crate) fn write(&self, name: &str, content: &[u8]) -> Result<PathBuf, BuildError> {
         let path = self.work.join(name);
         if let Some(parent) = path.parent() {

@@ -4,7 +4,7 @@ use std::ffi::OsStr;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-/// Runs a program and returns its standard output, which may be empty. Returns `None` if the program cannot be run or fails.
+/// Runs a program and returns its standard output, which may be empty. Returns `None` if the program cannot start or fails.
 pub(crate) fn stdout_of<P: AsRef<OsStr>>(
     program: P,
     arguments: &[&str],

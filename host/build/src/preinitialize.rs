@@ -1,4 +1,5 @@
-//! Pre-initializes a module. The module runs at build time up to the point of the host's first call, and a snapshot of its memory is kept.
+//! Pre-initializes a module. The module runs at build time up to the point of the host's first call. The build then takes a snapshot of the
+//! module's memory.
 //!
 //! The runtime sees the same environment at every start, so that the same sources yield the same module. It gets no arguments, environment
 //! variables or files. Its clock reads the start of 1970, and its random bytes are deterministic.
@@ -21,7 +22,7 @@ use crate::segments;
 const START: &str = "_initialize";
 /// The time limit for the initialization.
 const TIMEOUT: Duration = Duration::from_secs(60);
-/// The maximum number of output bytes that are kept.
+/// The maximum number of output bytes to keep.
 const MAX_OUTPUT: usize = 64 << 10;
 /// The WASI error code for a bad file descriptor.
 const BAD_FILE: i32 = 8;
@@ -92,7 +93,7 @@ fn text(error: wasmtime::Error) -> String {
     format!("{error:#}")
 }
 
-/// Runs a closure, and interrupts the guest if it exceeds the time limit.
+/// Runs a closure, and interrupts the module if it exceeds the time limit.
 fn with_timeout<T>(engine: &Engine, run: impl FnOnce() -> T) -> T {
     let (done, is_done) = mpsc::channel::<()>();
     let engine = engine.clone();

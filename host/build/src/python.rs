@@ -1,4 +1,4 @@
-//! Modules in Python: a project with a `pyproject.toml`.
+//! Builds a Python module from a project with a `pyproject.toml`.
 
 mod immortal;
 
@@ -117,7 +117,7 @@ pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, Bu
     })
 }
 
-/// Returns the version of the SDK package that Python would import: from one of the paths, or from an environment.
+/// Returns the version of the SDK package that Python would import from one of the paths or from an environment.
 fn sdk_version(paths: &[PathBuf], venvs: &[PathBuf]) -> String {
     let libraries = venvs.iter().map(|venv| venv.join("lib"));
     let versions = libraries.filter_map(|lib| lib.read_dir().ok()).flatten();

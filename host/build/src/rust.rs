@@ -1,4 +1,4 @@
-//! Modules in Rust: a crate with the library type `cdylib`.
+//! Builds a Rust module from a crate with the library type `cdylib`.
 
 use std::fs;
 use std::path::PathBuf;

@@ -42,8 +42,8 @@ impl Toolchain {
     /// Fails if no toolchain has the target. The error includes the commands that install it.
     pub fn find(folder: &Path) -> Result<Self, BuildError> {
         let found = match (has_target(folder), missing_debian_files().is_empty()) {
-            (true, _) => Self::of(Kind::Ordinary, folder),
-            (false, true) => Self::of(Kind::Debian, folder),
+            (true, _) => Self::from_kind(Kind::Ordinary, folder),
+            (false, true) => Self::from_kind(Kind::Debian, folder),
             (false, false) => None,
         };
         found.ok_or_else(|| {
@@ -53,7 +53,7 @@ impl Toolchain {
         })
     }
 
-    fn of(kind: Kind, folder: &Path) -> Option<Self> {
+    fn from_kind(kind: Kind, folder: &Path) -> Option<Self> {
         let rustc = match kind {
             Kind::Ordinary => rustc(),
             Kind::Debian => DEBIAN_RUSTC.into(),
@@ -78,7 +78,7 @@ impl Toolchain {
                 let mut command = Command::new(DEBIAN_CARGO);
                 command
                     .env("RUSTC", DEBIAN_RUSTC)
-                    // The sources of the standard library are built with the stable compiler that they came with.
+                    // Build the sources of the standard library with the stable compiler that they came with.
                     .env("RUSTC_BOOTSTRAP", "1")
                     .env("CARGO_TARGET_WASM32_UNKNOWN_UNKNOWN_LINKER", DEBIAN_LINKER)
                     .env_remove("RUSTUP_TOOLCHAIN")

@@ -1,6 +1,6 @@
-//! Creates a new module: a renamed copy of a template in its language, with a copy of the SDK.
+//! Creates a new module as a renamed copy of a template in its language, with a copy of the SDK.
 //!
-//! The SDKs are embedded in this crate, so a new module matches the host that created it, and nothing has to be published or fetched.
+//! This crate embeds the SDKs. A new module therefore matches the host that created it, and needs no published SDK or download.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -71,11 +71,11 @@ impl Scaffold {
         }
     }
 
-    /// Creates the module, and returns the sorted paths of its files, relative to the folder. A non-empty folder is left untouched. After a
+    /// Creates the module, and returns the sorted paths of its files, relative to the folder. Leaves a non-empty folder untouched. After a
     /// failure, no files remain.
     ///
     /// # Errors
-    /// Fails if the name is invalid, the folder is not empty, or a file cannot be written.
+    /// Fails if the name is invalid, the folder is not empty, or writing a file fails.
     pub fn create(&self) -> Result<Vec<PathBuf>, BuildError> {
         name::check(&self.name, self.language)?;
         let is_taken = fs::read_dir(&self.folder).is_ok_and(|mut entries| entries.next().is_some());
@@ -160,7 +160,7 @@ impl Scaffold {
         let mut files = embedded::<Sdks>(self.language.name());
         for (name, content) in &mut files {
             if name.as_str() == "Cargo.toml" {
-                *content = standalone(content).into_bytes();
+                *content = standalone_manifest(content).into_bytes();
             }
             *name = format!("{SDK}/{name}");
         }
@@ -220,7 +220,7 @@ fn embedded<E: Embed>(folder: &str) -> Vec<(String, Vec<u8>)> {
 }
 
 /// Returns the manifest of a crate of this workspace with inherited values resolved, and without lints and dev-dependencies.
-fn standalone(manifest: &[u8]) -> String {
+fn standalone_manifest(manifest: &[u8]) -> String {
     let text = String::from_utf8_lossy(manifest);
     let (Ok(mut table), Ok(workspace)) = (text.parse::<Table>(), WORKSPACE.parse::<Table>()) else {
         return text.into_owned();
@@ -270,7 +270,7 @@ mod tests {
     #[test]
     fn a_standalone_manifest_inherits_nothing_from_the_workspace() {
         let sdk = Sdks::get("rust/Cargo.toml").unwrap();
-        let text = standalone(&sdk.data);
+        let text = standalone_manifest(&sdk.data);
         assert!(!text.contains("workspace"), "{text}");
         assert!(text.contains("optional = true"), "{text}");
     }

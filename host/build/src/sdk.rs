@@ -1,4 +1,4 @@
-//! Finds the version of the SDK that a module uses. The version is empty if it cannot be found.
+//! Finds the version of the SDK that a module uses. The version is empty if the search finds nothing.
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -15,7 +15,7 @@ pub(crate) struct Segment {
     pub(crate) bytes: Vec<u8>,
 }
 
-/// Returns the module with nearby segments merged. Passive segments are dropped, so code that uses them fails validation afterward.
+/// Returns the module with nearby segments merged. Drops passive segments, so code that uses them fails validation afterward.
 ///
 /// # Errors
 /// Fails if the input is not a core module with one memory.

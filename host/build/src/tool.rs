@@ -10,7 +10,7 @@ use std::thread;
 use crate::error::BuildError;
 use crate::language::Language;
 
-/// The maximum number of output bytes that are kept for the error.
+/// The maximum number of output bytes to keep for the error.
 const MAX_OUTPUT: usize = 1 << 20;
 
 /// A callback that receives progress line by line.
@@ -51,7 +51,7 @@ pub(crate) fn require(
 /// Runs a command to completion, and returns its standard output. Passes each line of standard error to the callback.
 ///
 /// # Errors
-/// Fails if the command cannot be run, or exits with an error.
+/// Fails if the command cannot start, or exits with an error.
 pub(crate) fn run(
     command: &mut Command,
     on_line: &mut LineCallback<'_>,

@@ -1,7 +1,7 @@
 //! The admin socket, on which `configurator plan` and `configurator undo` reach a running host.
 //!
-//! Each connection carries one request and one response, in length-prefixed frames. A module that accompanies the request is sent in a
-//! separate frame.
+//! Each connection carries one request and one response, in length-prefixed frames. If the request includes a module, the client sends the
+//! module in a separate frame.
 
 use std::fs::Permissions;
 use std::os::unix::fs::{FileTypeExt as _, PermissionsExt as _};
@@ -31,7 +31,7 @@ struct AdminRequest {
     executes: bool,
 }
 
-/// A socket that is being served. Dropping it removes the file.
+/// A socket that the host serves. Dropping it removes the file.
 pub struct AdminSocket {
     path: PathBuf,
     _task: AbortOnDropHandle<()>,
@@ -51,7 +51,7 @@ fn path_of(settings: &Settings) -> Option<PathBuf> {
         .or_else(|| Some(settings.data_dir.as_ref()?.join("admin.sock")))
 }
 
-/// Serves the socket if the settings define a path for it. The host works without the socket, so a failure is only logged.
+/// Serves the socket if the settings define a path for it. The host works without the socket, so it only logs a failure.
 pub async fn serve(settings: &Settings, previewer: Previewer) -> Option<AdminSocket> {
     let path = path_of(settings)?;
     let listener = bind(&path).await.inspect_err(|error| {
@@ -91,7 +91,7 @@ async fn bind(path: &Path) -> std::io::Result<UnixListener> {
 }
 
 async fn handle_connection(stream: UnixStream, previewer: &Previewer) -> Result<()> {
-    // Another user may have connected before the permissions were set.
+    // Another user may have connected before the host set the permissions.
     let user = stream.peer_cred()?.uid();
     ensure!(
         user == 0 || user == rustix::process::geteuid().as_raw(),

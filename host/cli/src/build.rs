@@ -48,7 +48,7 @@ pub struct NewArgs {
 /// Builds a module and prints the compiler output.
 ///
 /// # Errors
-/// Fails if the module cannot be built. The error explains how to fix the problem.
+/// Fails if the build fails. The error explains how to fix the problem.
 pub fn build(args: &BuildArgs) -> anyhow::Result<ExitCode> {
     let started_at = Instant::now();
     let build = Build {
@@ -64,7 +64,7 @@ pub fn build(args: &BuildArgs) -> anyhow::Result<ExitCode> {
             print_built(&built, started_at);
             Ok(ExitCode::SUCCESS)
         }
-        // The compiler output was already printed above.
+        // The build has already printed the compiler output.
         Err(error @ BuildError::Failed { .. }) => {
             anstream::eprintln!("{BAD}✗{BAD:#} {error}");
             Ok(ExitCode::FAILURE)
@@ -113,7 +113,7 @@ pub(super) fn print_built(built: &BuiltModule, started_at: Instant) {
 /// Creates a module and prints the next steps.
 ///
 /// # Errors
-/// Fails if the destination is already in use or cannot be written.
+/// Fails if the destination is already in use or is not writable.
 pub fn new(args: &NewArgs) -> anyhow::Result<ExitCode> {
     let NewArgs {
         language,

@@ -1,4 +1,4 @@
-//! `configurator cache`: inspects and prunes the cache of compiled modules.
+//! `configurator cache` inspects and prunes the cache of compiled modules.
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -80,7 +80,7 @@ impl CacheFolderArgs {
 /// Runs the `cache` subcommand.
 ///
 /// # Errors
-/// Fails if the folder is unusable or a file cannot be removed.
+/// Fails if the folder is unusable or the command cannot remove a file.
 pub fn cache(args: &CacheArgs) -> anyhow::Result<ExitCode> {
     let cache = args.folder.open()?;
     let modules = cache.list().context("cannot read the cache")?;

@@ -36,7 +36,7 @@ pub struct ClusterDefinition {
     pub topologies: Vec<Topology>,
 }
 
-/// The components and shardings of a Cluster, and the order in which they are created, updated and deleted.
+/// The components and shardings of a Cluster, and the order in which the host creates, updates and deletes them.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Topology {
@@ -52,7 +52,7 @@ pub struct Topology {
 #[serde(rename_all = "camelCase", default)]
 pub struct TopologyPart {
     pub name: String,
-    /// The name of its definition, or a pattern.
+    /// The name of the part's definition, or a pattern.
     pub definition: String,
 }
 

@@ -10,7 +10,7 @@ const LABEL: &str = "clusters.configurator.dev/cluster-definition";
 /// Plans a patch if the label is out of date. The host adds the finalizer itself.
 ///
 /// # Errors
-/// Fails if the input cannot be parsed.
+/// Fails if the input is malformed.
 pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     let cluster: Cluster = input.object()?;
     let definition = cluster.spec.cluster_def.as_ref();

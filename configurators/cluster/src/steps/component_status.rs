@@ -12,7 +12,7 @@ use crate::phase::{Phase, of_sharding};
 /// Passes on the status of each group, with its resolved definition and version.
 ///
 /// # Errors
-/// Fails if the input cannot be parsed.
+/// Fails if the input is malformed.
 pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     let cluster: Cluster = input.object()?;
     let (groups, existing): (Vec<Group>, ExistingComponents) =

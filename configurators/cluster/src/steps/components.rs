@@ -13,7 +13,7 @@ use crate::refusal::{invalid, run_and_report};
 /// Plans every Component. The host creates, updates and prunes them, and skips those that are up to date.
 ///
 /// # Errors
-/// Fails if the Cluster cannot be parsed. The outcome is `failed` when an order of the topology names an unknown component.
+/// Fails if the Cluster is malformed. The outcome is `failed` when an order of the topology names an unknown component.
 pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     run_and_report(input, plan)
 }

@@ -12,12 +12,12 @@ use crate::phase::Phase;
 /// the desired set.
 ///
 /// # Errors
-/// Fails if the input cannot be parsed.
+/// Fails if the input is malformed.
 pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     let cluster: Cluster = input.object()?;
     if cluster.metadata.deletion_timestamp.is_none() {
         return Ok(match input.event() {
-            // The Cluster is no longer selected.
+            // The Configurator no longer selects the Cluster.
             WatchEvent::Deleted => Output::new(),
             _ => Output::new()
                 .desired(DesiredSet::new().termination_policy_at(".spec.terminationPolicy")),
@@ -34,7 +34,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
         }
         "WipeOut" => {
             let backups: Vec<Backup> = read_result(input, "backups")?.objects()?;
-            Output::new().with_requests(backups.iter().filter_map(deletion_of))
+            Output::new().with_requests(backups.iter().filter_map(deletion_request))
         }
         _ => return Ok(Output::new()),
     };
@@ -46,9 +46,9 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     Ok(output.status(Json::of(&status)?))
 }
 
-/// Returns the request that deletes a Backup, if its policy is `Delete`. The request requires the resource version that was read, so a
+/// Returns the request that deletes a Backup, if its policy is `Delete`. The request requires the resource version that the step read, so a
 /// later change to `Retain` prevents the deletion.
-fn deletion_of(backup: &Backup) -> Option<Request> {
+fn deletion_request(backup: &Backup) -> Option<Request> {
     let metadata = &backup.metadata;
     let delete = BACKUP
         .delete((&metadata.namespace, &metadata.name))

@@ -11,7 +11,7 @@ use crate::api::{CLUSTER_UID, INSTANCE};
 /// Replaces each object in the plan with a labeled copy. The labels are only for selectors, because the host's inventory records ownership.
 ///
 /// # Errors
-/// Fails if the input cannot be parsed.
+/// Fails if the input is malformed.
 pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     let cluster: Cluster = input.object()?;
     let planned = input.plan.iter().flat_map(|plan| &plan.desired);

@@ -23,7 +23,7 @@ struct Parameters {
 /// Fills in an empty placement annotation, and copies the annotation to every Component.
 ///
 /// # Errors
-/// Fails if the Cluster cannot be parsed. The outcome is `failed` when the list of contexts to choose from is empty.
+/// Fails if the Cluster is malformed. The outcome is `failed` when the list of contexts to choose from is empty.
 pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     run_and_report(input, plan)
 }
@@ -43,7 +43,7 @@ fn plan(input: &Input, cluster: &Cluster) -> Result<Output, HandlerError> {
         }
         let replicas = groups.iter().filter_map(|group| group.spec.replicas).max();
         placement = choose(contexts, replicas.unwrap_or(1), &cluster.metadata.uid);
-        // The host executes requests before the set, so the choice is stored before a Component uses it.
+        // The host executes requests before the set, so it stores the choice before a Component uses it.
         output.push(cluster.patch_metadata(
             "placement",
             &json!({"annotations": {ANNOTATION: placement}}),

@@ -62,7 +62,7 @@ impl Source {
 /// With `postReady`, first asks the backup tool for a restore into the running Cluster, and waits for it.
 ///
 /// # Errors
-/// Fails if the Cluster cannot be parsed. The outcome is `failed` when a Backup is missing or incomplete, or has more targets than there
+/// Fails if the Cluster is malformed. The outcome is `failed` when a Backup is missing or incomplete, or has more targets than there
 /// are shards.
 pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     run_and_report(input, plan)

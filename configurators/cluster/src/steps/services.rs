@@ -9,10 +9,10 @@ use crate::api::{GROUP, INSTANCE, manifest};
 use crate::context::{GROUPS, Group};
 use crate::refusal::{invalid, run_and_report};
 
-/// Plans one Service for each item of `spec.services`. The host prunes those that are no longer listed.
+/// Plans one Service for each item of `spec.services`. The host prunes the Services that the spec no longer lists.
 ///
 /// # Errors
-/// Fails if the Cluster cannot be parsed. The outcome is `failed` when a Service selects an unknown component.
+/// Fails if the Cluster is malformed. The outcome is `failed` when a Service selects an unknown component.
 pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     run_and_report(input, plan)
 }

@@ -11,7 +11,7 @@ use crate::phase::{Phase, of_cluster};
 /// Returns the whole status. `observedGeneration` is the lowest generation that any component has observed.
 ///
 /// # Errors
-/// Fails if the input cannot be parsed.
+/// Fails if the input is malformed.
 pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     let cluster: Cluster = input.object()?;
     let components: BTreeMap<String, GroupStatus> = input.arg(STATUSES)?;

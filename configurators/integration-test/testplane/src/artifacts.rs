@@ -13,12 +13,11 @@ use crate::selector::Selector;
 /// The maximum total size of the objects, in bytes. By default, the host allows 64 KiB for the whole status.
 const MAX_OBJECTS_SIZE: usize = 10 << 10;
 const MAX_EVENTS_SIZE: usize = 4 << 10;
-/// The maximum number of selectors whose objects are read.
+/// The maximum number of selectors whose objects the test reads.
 const MAX_SUBJECTS: usize = 20;
 
 impl Context<'_> {
-    /// Sets `status.artifacts`: the objects that the selectors match, and the newest Events of the namespace. Objects that cannot be read
-    /// are left out.
+    /// Sets `status.artifacts` to the objects that the selectors match, and the newest Events of the namespace. Omits unreadable objects.
     pub fn collect_artifacts(&mut self, subjects: &[Selector]) -> Poll<()> {
         let events = Selector::events(&self.client.namespace);
         let selectors = subjects.iter().take(MAX_SUBJECTS).chain([&events]);

@@ -1,4 +1,4 @@
-//! The backoff after a request is refused for lack of a permission.
+//! The backoff after a request fails because a permission is missing.
 
 use crate::clock::Millis;
 

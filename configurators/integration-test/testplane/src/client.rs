@@ -20,7 +20,7 @@ use crate::response::{Problem, Response};
 use crate::selector::Selector;
 use crate::store_entry;
 
-/// The maximum number of read rounds that the host allows in one entry.
+/// The maximum number of read rounds that the host allows in one entry (one invocation of the handler by a machine).
 const MAX_ROUNDS: u32 = 16;
 /// The timeout of an HTTP request, in seconds.
 const HTTP_TIMEOUT: u32 = 10;
@@ -48,13 +48,13 @@ pub(crate) struct Client<'a> {
     reads: BTreeMap<String, Request>,
     has_missing_read: bool,
     requests: Vec<Request>,
-    /// True if the requests of this call may be sent in parallel.
+    /// True if the host may send the requests of this call in parallel.
     pub(crate) is_parallel: bool,
 }
 
 impl<'a> Client<'a> {
     pub(crate) fn new(input: &'a Input, namespace: String, mut state: ClientState) -> Self {
-        // After a restart of the host the results are gone, and the requests are sent again.
+        // After a restart of the host the results are gone, so the client sends the requests again.
         for (name, is_extension) in std::mem::take(&mut state.awaited) {
             if let Some(result) = input.answer(&name) {
                 state
@@ -228,7 +228,7 @@ impl<'a> Client<'a> {
         })
     }
 
-    /// Drops the responses whose names start with `scope/`, so that their requests can be sent again.
+    /// Drops the responses whose names start with `scope/`, so that the test can send their requests again.
     pub(crate) fn forget(&mut self, scope: &str) {
         let prefix = format!("{scope}/");
         let responses = &mut self.state.answers;

@@ -52,7 +52,7 @@ impl Clock {
         self.elapsed
     }
 
-    /// Returns whether an instant has been reached. If not, schedules a call for that instant.
+    /// Returns whether the clock has reached an instant. If the instant is in the future, schedules a call for it.
     pub fn has_reached(&mut self, instant: Millis) -> bool {
         if instant > self.elapsed {
             self.wake_at = Some(self.wake_at.map_or(instant, |other| other.min(instant)));

@@ -14,7 +14,7 @@ pub enum Verdict {
     Skipped,
     /// There was too little data to decide, or the test was canceled.
     Inconclusive,
-    /// The test could not be executed.
+    /// An error prevented the test from running.
     Error,
     /// The system under test did not behave as expected.
     Failed,
@@ -25,7 +25,7 @@ pub enum Verdict {
 pub struct Conclusion {
     /// The result of the test or step.
     pub verdict: Verdict,
-    /// One CamelCase word.
+    /// The reason, as one CamelCase word.
     pub reason: String,
     /// A sentence of at most 256 characters.
     pub message: String,
@@ -61,9 +61,9 @@ pub enum Stall {
     Pending,
     /// A condition does not hold yet. The conclusion applies if time runs out.
     Unmet(Conclusion),
-    /// A request was refused for now. The caller retries with backoff.
+    /// A request failed because a permission is missing. The caller retries with backoff.
     Refused(String),
-    /// Waiting does not help.
+    /// The operation has failed permanently.
     Final(Conclusion),
 }
 
@@ -79,7 +79,7 @@ impl Stall {
     }
 }
 
-/// Collects results. Unlike `collect`, it continues after a stall, so that all requests are sent together.
+/// Collects results. Unlike `collect`, it continues after a stall, so that the test sends all requests together.
 ///
 /// # Errors
 /// Returns the first stall.

@@ -112,7 +112,7 @@ impl Context<'_> {
     /// The host sends all writes of one call in parallel.
     ///
     /// # Errors
-    /// Stalls until the response arrives. Fails if the write was refused.
+    /// Stalls until the response arrives. Fails if the host or the server refuses the write.
     pub fn write_load(
         &mut self,
         name: &str,
@@ -139,7 +139,7 @@ impl Context<'_> {
         Err(Stall::Pending)
     }
 
-    /// Drops the responses whose names start with `scope/`, so that their requests can be sent again.
+    /// Drops the responses whose names start with `scope/`, so that the test can send their requests again.
     pub fn forget(&mut self, scope: &str) {
         self.client.forget(scope);
     }
@@ -257,7 +257,7 @@ impl Context<'_> {
     /// Returns the objects that the selectors match.
     ///
     /// # Errors
-    /// Stalls while the objects have not been read yet, or if reading them is forbidden.
+    /// Stalls until the objects arrive, or if the test lacks permission to read them.
     pub fn objects(&mut self, selectors: &[Selector]) -> Result<Vec<Value>, Stall> {
         let objects = selectors.iter().map(|one| self.client.objects(one));
         Ok(all(objects)?.concat())

@@ -14,14 +14,14 @@ use crate::resource::without_secret;
 use crate::selector::Selector;
 use crate::variables::has_reference;
 
-/// Expectations that pass together: all of `allOf`, and one of `anyOf` unless that list is empty.
+/// A group of expectations. All items of `allOf` must pass. If `anyOf` has items, one of them must pass too.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct Expectations {
-    /// All of these must pass.
+    /// The expectations that must all pass.
     pub all_of: Vec<Expectation>,
     any_of: Vec<Expectation>,
-    /// If one of these passes, the test fails at once.
+    /// The forbidden conditions. If one of them passes, the test fails at once.
     pub(crate) never: Vec<Expectation>,
     /// The time within which the expectations must pass.
     pub timeout_seconds: Option<u32>,
@@ -55,7 +55,7 @@ pub struct ExpectationResult {
 }
 
 impl Expectations {
-    /// Checks the functions and their parameters. Parameters with variables are checked when they are used.
+    /// Checks the functions and their parameters. The test checks parameters with variables later, when it uses them.
     ///
     /// # Errors
     /// Describes the first error.
@@ -73,7 +73,7 @@ impl Expectations {
             .filter_map(|expectation| expectation.resource.clone())
     }
 
-    /// Takes the measurements that `RequestsMade` counts from, unless they were already taken for `scope`.
+    /// Takes the measurements that `RequestsMade` counts from, unless `scope` already has them.
     ///
     /// # Errors
     /// Stalls until the host responds. Fails if the host takes no measurements.

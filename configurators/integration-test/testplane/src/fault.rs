@@ -1,4 +1,4 @@
-//! The faults that steps inject. The host ends a fault whose lease is not renewed.
+//! The faults that steps inject. The host ends a fault unless the test renews the fault's lease (its time to live).
 
 use std::task::Poll;
 
@@ -21,7 +21,7 @@ const SCOPE: &str = "faults";
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct FaultSpec {
     configurators: Vec<String>,
-    /// The host interprets all other fields.
+    /// All other fields, which the host interprets.
     #[serde(flatten)]
     rule: Map<String, Value>,
 }

@@ -98,7 +98,8 @@ impl Context<'_> {
         self.client.call_extension(name, request)
     }
 
-    /// Asks the host which objects of this test's load have become ready. `cursor` is the number of events that are already known.
+    /// Asks the host which objects of this test's load have become ready. `cursor` is the number of events that the test has already
+    /// received.
     ///
     /// # Errors
     /// Fails like [`measure`](Self::measure).

@@ -29,21 +29,21 @@ pub trait Phase: Default + Serialize + DeserializeOwned {
     /// The spec of the test.
     type Spec: DeserializeOwned;
 
-    /// A field of the spec whose changes take effect while the test runs. Changes to all other fields are ignored.
+    /// A field of the spec whose changes take effect while the test runs. The test ignores changes to all other fields.
     const LIVE_FIELD: Option<&str> = None;
 
     /// Advances the phase as far as currently possible. Returns the next phase when this one has finished.
     fn advance(&mut self, spec: &Self::Spec, context: &mut Context<'_>) -> Poll<&'static str>;
 }
 
-/// The notes of the handler.
+/// The data that the host stores for the handler between calls.
 #[derive(Serialize, Deserialize)]
 struct Notes<P> {
     phase: P,
     execution: Execution,
     client: ClientState,
     is_paused: bool,
-    /// The digest of the status that was written last.
+    /// The digest of the status that the handler last returned.
     status: u64,
     /// The status fields that earlier calls of this entry have set. The last call of the entry returns them.
     unwritten: Map<String, Value>,
@@ -77,7 +77,7 @@ impl Execution {
 /// Handles one call for a phase.
 ///
 /// # Errors
-/// Fails fatally if the input or the notes cannot be read.
+/// Fails fatally if the input or the notes are malformed.
 pub fn enter<P: Phase>(input: &Input) -> Result<Output, HandlerError> {
     let test: Test<'_> = input.object()?;
     let now = input.context.now.parse().map(Timestamp::as_millisecond);

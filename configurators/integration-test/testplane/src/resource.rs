@@ -18,7 +18,7 @@ pub struct Resource {
 /// The write that a step makes for each object of its manifest.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Action {
-    /// Server-side apply, with force.
+    /// Uses server-side apply, with force.
     #[default]
     Apply,
     Create,
@@ -48,7 +48,7 @@ impl Resource {
         objects
     }
 
-    /// Returns the selectors of all objects that expectations look at by default.
+    /// Returns the selectors of all objects that expectations check by default.
     #[must_use]
     pub fn subjects(&self) -> Vec<Selector> {
         let written = self.objects().into_iter().map(Selector::of);

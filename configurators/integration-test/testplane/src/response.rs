@@ -1,10 +1,10 @@
-//! The response to a request, reduced to the parts that the notes keep.
+//! The response to a request, reduced to the parts that the handler keeps in its notes (the data that the host stores between calls).
 
 use configurator_sdk::{ErrorKind, RequestError, RequestResult};
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-/// The maximum size of an HTTP response body, in bytes. The notes hold the body until it is evaluated.
+/// The maximum size of an HTTP response body, in bytes. The notes hold the body until the test evaluates it.
 const MAX_BODY: usize = 64 << 10;
 
 /// The response to a write, an HTTP request or a request to an extension.

@@ -14,7 +14,7 @@ use crate::field_path::text;
 pub struct Selector {
     pub(crate) api_version: String,
     pub(crate) kind: String,
-    /// The namespace. An empty value means the namespace of the test. It is ignored for a cluster-scoped kind.
+    /// The namespace. An empty value means the namespace of the test. The field has no effect on a cluster-scoped kind.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub(crate) namespace: String,
     #[serde(skip_serializing_if = "String::is_empty")]

@@ -13,7 +13,7 @@ use crate::step_run::StepRun;
 
 /// The maximum size of one list of steps in the status, in bytes. By default, the host allows 64 KiB for the whole status.
 const MAX_STATUS_SIZE: usize = 14 << 10;
-/// The maximum number of passed steps whose state is kept. The status has no room for more.
+/// The maximum number of passed steps whose state the sequence keeps. The status has no room for more.
 const MAX_PASSED_STEPS: usize = 64;
 
 /// The order in which steps run.
@@ -22,7 +22,7 @@ pub enum Order {
     /// Each step starts after the one before has passed.
     #[default]
     Sequential,
-    /// All steps act before any is checked.
+    /// All steps perform their actions before any step checks its expectations.
     Parallel,
     /// Each step starts after the one before has finished, even if that step failed.
     #[serde(skip)]
@@ -53,7 +53,7 @@ impl Failure {
 /// that have not started.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct Sequence {
-    /// The number of passed steps that were dropped from the start of `runs`.
+    /// The number of passed steps that the sequence has dropped from the start of `runs`.
     dropped: usize,
     runs: Vec<StepRun>,
     current: usize,
@@ -122,7 +122,7 @@ impl Sequence {
         }
     }
 
-    /// Reports as many steps as fit: first those that failed, then those nearest to the current one.
+    /// Reports as many steps as fit. Failed steps have priority, followed by the steps nearest to the current one.
     fn report(&self, field: &str, steps: &[Step], context: &mut Context<'_>) {
         let mut order = Vec::from_iter((self.dropped..).zip(self.runs.iter().zip(steps)));
         let current = self.current;

@@ -22,7 +22,7 @@ const MIN_POLL: Millis = 100;
 const MAX_POLL: Millis = 5_000;
 /// The longest wait between two checks of `never` and `holdsSeconds`.
 const MAX_FREQUENT_POLL: Millis = 1_000;
-/// The time within which the API server must serve a kind whose definition was just applied.
+/// The time within which the API server must serve a kind whose definition the test has just applied.
 const KIND_TIMEOUT: Millis = 10_000;
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -38,7 +38,7 @@ enum Stage {
     Finished,
 }
 
-/// The state of one step in one round. Each call reads and writes it, so fields with default values are not serialized.
+/// The state of one step in one round. Each call reads and writes it, so the serialized form omits fields with default values.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct StepRun {
@@ -52,10 +52,10 @@ pub struct StepRun {
     next_poll: Millis,
     #[serde(skip_serializing_if = "is_default")]
     holds_since: Option<Millis>,
-    /// True once the baselines are taken and the fault is injected.
+    /// True once the step has taken its baselines (initial measurements) and injected its fault.
     #[serde(skip_serializing_if = "is_default")]
     is_prepared: bool,
-    /// The number of the manifest's objects that have been written.
+    /// The number of the manifest's objects that the step has written.
     #[serde(skip_serializing_if = "is_default")]
     written: usize,
     #[serde(skip_serializing_if = "is_default")]
@@ -276,7 +276,7 @@ impl StepRun {
                 broken.reason = "DidNotHold".to_owned();
                 return Err(Stall::Final(broken));
             }
-            // Time without an observation does not count toward the hold.
+            // Time without an observation does not count toward `holdsSeconds`.
             Err(Stall::Refused(message)) => {
                 self.holds_since = None;
                 return Err(Stall::Refused(message));

@@ -38,7 +38,7 @@ pub(crate) fn read(selector: &Selector) -> Option<Result<Operation, String>> {
     Some(Ok(read.into()))
 }
 
-/// Converts the response of a store. A secret shows only its version. A config store value is parsed if it is valid JSON.
+/// Converts the response of a store. A secret shows only its version. Parses a config store value if it is valid JSON.
 pub(crate) fn object(selector: &Selector, entry: &Value) -> Value {
     if selector.kind == SECRET {
         return json!({"apiVersion": API_VERSION, "kind": SECRET, "metadata": {"name": selector.name}, "version": entry["version"]});

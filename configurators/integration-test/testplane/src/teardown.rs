@@ -80,7 +80,7 @@ impl Teardown {
         };
         let leak = ready!(self.cleanup.advance("cleanup", &step, context));
         let leaks = leak.as_ref().map(|_| match self.cleanup.remaining() {
-            // A deletion was refused, so no object is confirmed as deleted.
+            // After a refused deletion, any of the objects may still exist.
             [] => Vec::from_iter(context.shared.created.iter().map(ToString::to_string)),
             remaining => remaining.to_vec(),
         });

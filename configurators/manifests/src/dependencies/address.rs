@@ -8,7 +8,7 @@ use crate::pattern;
 /// An address that may refer to a Service.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Address<'a> {
-    /// The host as it was written.
+    /// The host as it appears in the address.
     pub(super) host: &'a str,
     pub(super) name: &'a str,
     pub(super) namespace: &'a str,
@@ -79,7 +79,7 @@ mod tests {
     }
 
     #[test]
-    fn addresses_name_services() {
+    fn an_address_is_parsed_into_a_service_and_its_namespace() {
         check("cart:7070", expect!["here/cart true"]);
         check("cart", expect!["here/cart true"]);
         check("http://cart:80/path?of=x:y", expect!["here/cart true"]);
@@ -91,7 +91,7 @@ mod tests {
     }
 
     #[test]
-    fn other_addresses_name_no_service() {
+    fn empty_hosts_ip_addresses_and_localhost_are_ignored() {
         for text in [
             "",
             ":80",

@@ -1,4 +1,4 @@
-//! A JSON object that is parsed at its first use.
+//! A lazily parsed JSON object.
 
 use std::cell::OnceCell;
 use std::ops::Deref;

@@ -1,7 +1,7 @@
 //! The status of a Job.
 //!
-//! A finished Pod counts once, even if the host is killed or the Pod is deleted later. That takes three writes: the status lists the Pod as
-//! uncounted, the Pod gets an annotation, and the status moves the Pod to a counter.
+//! A finished Pod counts once, even if the host is killed or the Pod is deleted later. That takes three writes. The first lists the Pod as
+//! uncounted in the status. The second annotates the Pod. The third moves the Pod to a counter.
 
 use configurator_sdk::kubernetes::POD;
 use jiff::Timestamp;
@@ -55,7 +55,7 @@ impl Status {
         self.failed + count(&self.uncounted_terminated_pods.failed)
     }
 
-    /// Returns whether all Pods have ended and are counted.
+    /// Returns whether all Pods have ended and the counters include them.
     pub fn is_drained(&self) -> bool {
         self.active + self.terminating == 0
             && self.uncounted_terminated_pods == UncountedPods::default()
@@ -68,7 +68,7 @@ impl Status {
         let in_phase =
             |phase: &'static str| pods.iter().filter(move |pod| pod.status.phase == phase);
         let uncounted = &mut self.uncounted_terminated_pods;
-        // Pods that were active when the Job failed have been counted already.
+        // The counters already include the Pods that were active when the Job failed.
         let has_failed = self.conditions.is_true("FailureTarget");
         self.failed += track(
             reconcile,

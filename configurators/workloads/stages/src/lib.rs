@@ -1,4 +1,4 @@
-//! Runs the Stage resources of KWOK: "when an object matches this selector, wait, and then change it like this".
+//! Runs the Stage resources of KWOK (Kubernetes WithOut Kubelet). A Stage selects objects, waits, and then changes them.
 //!
 //! This is a separate module, because jq, CEL and Go templates make it large. A host loads it only when a Stage exists. Its handler, the
 //! *player*, chooses and runs the next Stage for an object.

@@ -16,7 +16,7 @@ use crate::stage::Stage;
 use crate::template::{Renderer, cluster_functions};
 
 const STAGE: Resource = Resource::new("kwok.x-k8s.io", "v1alpha1", "stages", "Stage");
-/// The annotation of an object that waits for a Stage: the name of the Stage, a space, and the time at which it is due.
+/// The annotation of an object that waits for a Stage. Its value is the name of the Stage, a space, and the time at which it is due.
 const PENDING: &str = "workloads.configurator.dev/stage";
 
 #[derive(Deserialize)]

@@ -91,7 +91,7 @@ impl Renderer<'_> {
     }
 }
 
-/// Returns the implementation of [`CLUSTER_FUNCTIONS`] for the simulated cluster. IP addresses are derived from a hash of the arguments.
+/// Returns the implementation of [`CLUSTER_FUNCTIONS`] for the simulated cluster. It derives IP addresses from a hash of the arguments.
 pub fn cluster_functions(now: Timestamp) -> Functions {
     Arc::new(move |name, arguments| {
         let mut hasher = DefaultHasher::new();

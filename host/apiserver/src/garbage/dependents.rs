@@ -83,7 +83,7 @@ async fn remove_owner(
                         .store
                         .get(key.as_bytes())?
                         .is_some_and(|stored| has_uid(&stored, &owner.uid)),
-                    // The kind is not currently served, so assume that the owner still exists.
+                    // The API does not currently serve the kind, so assume that the owner still exists.
                     None => true,
                 };
             }
@@ -160,7 +160,7 @@ pub(super) async fn finalize_dependents(server: &Arc<Inner>, key: &str) -> Resul
     drop_finalizer(server, &target, finalizer).await
 }
 
-/// Handles an object that was written with nonexistent owners, as if those owners had been deleted afterward.
+/// Handles an object that a client wrote with nonexistent owners. Treats those owners as deleted.
 pub(super) async fn collect_ownerless(server: &Arc<Inner>, key: &str) -> Result<()> {
     let Some(target) = target_at(server, key) else {
         return Ok(());

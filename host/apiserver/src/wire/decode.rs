@@ -207,7 +207,7 @@ fn value(table: &Table, scalar: &Scalar, wire: Wire<'_>, depth: usize) -> Result
             return match scalar {
                 Scalar::Boolean => Ok(json!(number != 0)),
                 Scalar::Float => Ok(json!(f64::from_bits(number))),
-                // Negative numbers are sent as unsigned numbers with the same bits.
+                // Protobuf encodes negative numbers as unsigned numbers with the same bits.
                 Scalar::Integer => Ok(json!(number.cast_signed())),
                 _ => Err("the body has a number in a field that is not numeric".to_owned()),
             };

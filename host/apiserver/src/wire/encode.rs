@@ -27,7 +27,7 @@ const LIST_ITEMS: u32 = 2;
 
 /// Encodes a JSON object or list in protobuf. Returns `None` if its kind has no message in the table.
 ///
-/// The items of a list are parsed and encoded one at a time.
+/// Parses and encodes the items of a list one at a time.
 ///
 /// # Errors
 /// Fails if the input is not valid JSON.
@@ -176,7 +176,7 @@ fn item_message(api_version: &str, kind: &str) -> Option<&'static [Field]> {
     message::table().fields(&message_name(api_version, item))
 }
 
-/// A visitor that encodes items as they are parsed.
+/// A visitor that encodes items while it parses them.
 struct Items(&'static [Field]);
 
 impl<'de> DeserializeSeed<'de> for Items {

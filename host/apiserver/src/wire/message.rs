@@ -1,4 +1,4 @@
-//! The table of messages.
+//! The table of protobuf messages.
 
 use std::collections::HashMap;
 use std::sync::OnceLock;
@@ -68,13 +68,13 @@ impl Table {
 /// The files of the table.
 const FILES: [&str; 2] = [include_str!("messages.txt"), include_str!("openapi.txt")];
 
-/// Returns the table, which is parsed on first use.
+/// Returns the table. The first call parses it.
 pub(super) fn table() -> &'static Table {
     static TABLE: OnceLock<Table> = OnceLock::new();
     TABLE.get_or_init(|| read(&FILES))
 }
 
-/// Parses the table. Skips invalid lines; a test ensures that all lines are valid.
+/// Parses the table. Skips invalid lines. A test ensures that all lines are valid.
 fn read(files: &[&'static str]) -> Table {
     let mut messages: HashMap<&'static str, Vec<Field>> = HashMap::new();
     let mut current = "";

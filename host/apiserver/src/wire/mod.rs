@@ -14,7 +14,7 @@ const MAGIC: &[u8] = b"k8s\0";
 
 /// Returns the name of a kind's message in the table.
 fn message_name(api_version: &str, kind: &str) -> String {
-    // These kinds belong to the API machinery. `DeleteOptions` may be sent with the `apiVersion` of any group.
+    // These kinds belong to the API machinery. A client may send `DeleteOptions` with the `apiVersion` of any group.
     match (api_version, kind) {
         (_, "DeleteOptions")
         | ("v1" | "", "Status" | "APIVersions" | "APIGroupList" | "APIGroup" | "APIResourceList")

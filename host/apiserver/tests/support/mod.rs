@@ -12,7 +12,7 @@ use jiff::Timestamp;
 use serde_json::{Value, json};
 use tower::ServiceExt;
 
-/// A server whose clock advances by one second each time it is read.
+/// A server whose clock advances by one second at each reading.
 pub struct Api {
     pub server: ApiServer,
 }

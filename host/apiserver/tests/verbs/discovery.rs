@@ -1,4 +1,4 @@
-//! Discovery, OpenAPI, and the formats in which each kind is served.
+//! Discovery, OpenAPI, and the formats in which the API serves each kind.
 
 use serde_json::{Value, json};
 

@@ -2,7 +2,7 @@
 //!
 //! Python stores a reference count in each object. An instance therefore writes to nearly every page that it reads, and each written page
 //! costs a page fault. Objects with a very large count are immortal, and Python no longer updates their count
-//! (<https://peps.python.org/pep-0683/>). The SDK leaves a note in memory that lists all objects that exist when the module is built.
+//! (<https://peps.python.org/pep-0683/>). The SDK leaves a note in memory that lists all objects that exist at build time.
 
 use wasm_encoder::{Component, RawSection};
 use wasmparser::{Parser, Payload};
@@ -25,7 +25,7 @@ const ELEMENTS: u32 = 12;
 /// The error message for a Python version with a different memory layout.
 const UNKNOWN_LAYOUT: &str = "its objects do not have the memory layout of Python 3.14: build it with componentize-py 0.25, which includes that version";
 
-/// Returns the component with the objects in its note marked as immortal. A component without a note is returned unchanged.
+/// Returns the component with the objects in its note marked as immortal. Leaves a component without a note unchanged.
 ///
 /// # Errors
 /// Fails if the input is not a component, or the note does not match the memory.
@@ -62,7 +62,7 @@ fn immortalize_module(core: &[u8]) -> Result<Option<Vec<u8>>, String> {
     if !contains(core, MARKER) {
         return Ok(None);
     }
-    let mut memory = Memory::of(core)?;
+    let mut memory = Memory::read(core)?;
     let Some([count, list, first, last]) = memory.note() else {
         return Ok(None);
     };
@@ -102,8 +102,8 @@ fn contains(bytes: &[u8], needle: &[u8]) -> bool {
 struct Memory(Vec<Segment>);
 
 impl Memory {
-    /// Reads the memory of a core module. Segments are padded to word boundaries, so only long runs of zeros are omitted.
-    fn of(core: &[u8]) -> Result<Self, String> {
+    /// Reads the memory of a core module. Pads segments to word boundaries, so the result omits only long runs of zeros.
+    fn read(core: &[u8]) -> Result<Self, String> {
         let mut segments = segments::read(core, GAP)?;
         let apart = |before: &Segment, after: &Segment| {
             before.start.saturating_add(before.bytes.len() + GAP) < after.start
@@ -200,7 +200,7 @@ mod tests {
                 });
         let range = modules.nth(1).unwrap();
         let range = usize::try_from(range.start).unwrap()..usize::try_from(range.end).unwrap();
-        let mut memory = Memory::of(&component[range]).unwrap();
+        let mut memory = Memory::read(&component[range]).unwrap();
         addresses.map(|address| memory.number(address))
     }
 

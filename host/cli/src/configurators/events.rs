@@ -30,7 +30,7 @@ pub struct EventsArgs {
 /// its Configurator, so the list includes the Events of other Configurators that watch the same kind.
 ///
 /// # Errors
-/// Fails if the Configurator or the Events cannot be read.
+/// Fails if the command cannot read the Configurator or the Events.
 pub fn events(args: &EventsArgs) -> Result<ExitCode> {
     args.configurator.run(async |client, found| {
         let api: Api<Event> = match found.namespace() {

@@ -62,7 +62,7 @@ struct Line {
 /// If the log of a Pod is unavailable, prints the other logs and exits with 1.
 ///
 /// # Errors
-/// Fails if the Configurator or the Pods cannot be read, if no Pod matches, or if the hosts do not log JSON.
+/// Fails if the command cannot read the Configurator or the Pods, if no Pod matches, or if the hosts do not log JSON.
 pub fn logs(args: &LogsArgs) -> Result<ExitCode> {
     let printed = args.configurator.run(async |client, found| {
         let api = args.hosts.api(client);

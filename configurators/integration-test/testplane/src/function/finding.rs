@@ -10,7 +10,7 @@ pub(crate) enum State {
     Passed,
     /// The function found no data to evaluate.
     NoData,
-    /// The function could not be evaluated.
+    /// An error prevented the evaluation.
     Unknown,
     /// The expectation has not passed, but may pass later.
     Unmet,
@@ -46,7 +46,7 @@ impl Finding {
         Self { actual, ..self }
     }
 
-    /// Names the object in the message. Withholds everything that was read from a Secret.
+    /// Names the object in the message. Withholds everything that comes from a Secret.
     pub(crate) fn for_object(self, object: &Value) -> Self {
         let Selector { kind, name, .. } = Selector::of(object);
         if kind == "Secret" {

@@ -108,7 +108,7 @@ impl RequestsMade {
         );
         if finding.state == State::Unmet {
             finding.diff = Vec::from_iter(requests.iter().map(describe));
-            // The count never decreases, so an exceeded upper bound can never be met.
+            // The count never decreases, so the expectation can never pass once the count exceeds its upper bound.
             if is_bounded && count >= u64::from(self.value) {
                 finding.state = State::Impossible;
             }
@@ -116,7 +116,7 @@ impl RequestsMade {
         Ok(finding)
     }
 
-    /// Returns whether requests of this class are counted. A watch counts only if `verb` selects it.
+    /// Returns whether the function counts requests of this class. A watch counts only if `verb` selects it.
     fn counts(&self, class: &RequestClass) -> bool {
         let fits =
             |expected: &Option<String>, actual: &str| expected.as_ref().is_none_or(|w| w == actual);

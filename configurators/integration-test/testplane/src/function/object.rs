@@ -142,12 +142,12 @@ impl ObjectFunction {
             Self::Partial {
                 object: expectation,
             } => partial::compare(expectation, object),
-            Self::ClusterReady {} => phase(object, "active", false),
-            Self::InstanceReady {} => phase(object, "running", false),
+            Self::ClusterReady {} => check_phase(object, "active", false),
+            Self::InstanceReady {} => check_phase(object, "running", false),
             Self::ClusterPhaseEquals {
                 phase: expectation,
                 ignore_transition,
-            } => phase(object, expectation, *ignore_transition),
+            } => check_phase(object, expectation, *ignore_transition),
             Self::ClusterNodeCount { expected } => {
                 let nodes = items(object, "/status/nodes").len() as f64;
                 Operator::Equal.compare("the number of nodes", nodes, f64::from(*expected))
@@ -192,7 +192,7 @@ fn check_owner(object: &Value, kind: &str, name: Option<&str>) -> Finding {
 }
 
 /// Checks the phase of a cloud resource, which reports a change in progress in `status.transitionStatus`.
-fn phase(object: &Value, expected: &str, ignores_transition: bool) -> Finding {
+fn check_phase(object: &Value, expected: &str, ignores_transition: bool) -> Finding {
     let actual = text(object, "/status/phase");
     let finding = match text(object, "/status/transitionStatus") {
         transition if !transition.is_empty() && !ignores_transition => {

@@ -37,7 +37,7 @@ fn differences(path: &str, expected: &Value, actual: &Value) -> Vec<String> {
         (Value::Array(expected), Value::Null) if expected.is_empty() => Vec::new(),
         (Value::Array(expected), Value::Array(actual)) if !expected.is_empty() => {
             let items = expected.iter();
-            items.flat_map(|item| closest(path, item, actual)).collect()
+            items.flat_map(|item| closest_item_differences(path, item, actual)).collect()
         }
         _ if expected == actual => Vec::new(),
         _ => vec![truncate_message(&format!(
@@ -49,7 +49,7 @@ fn differences(path: &str, expected: &Value, actual: &Value) -> Vec<String> {
 }
 
 /// Returns the differences of the item that matches best. Skips items whose `name` or `type` differs from the expected one.
-fn closest(path: &str, expected: &Value, items: &[Value]) -> Vec<String> {
+fn closest_item_differences(path: &str, expected: &Value, items: &[Value]) -> Vec<String> {
     let has_other_key = |item: &Value| {
         let differs = |key| expected.get(key).is_some_and(|value| item[key] != *value);
         ["name", "type"].into_iter().any(differs)

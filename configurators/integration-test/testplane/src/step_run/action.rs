@@ -15,7 +15,7 @@ use crate::step::{ExpectedError, HttpCall, Step};
 /// The maximum number of objects that a test may own at one time. The status lists these objects.
 const MAX_CREATED: usize = 1_000;
 
-/// Performs the action of a step. `written` counts the manifest's objects that have been written.
+/// Performs the action of a step. `written` counts the manifest's objects that the step has written.
 pub(super) fn perform(
     id: &str,
     step: &Step,
@@ -40,7 +40,7 @@ pub(super) fn perform(
         context.client.forget(id);
         return Ok(());
     }
-    // The writes before the first stall are sent together. One of them may create the CRD that the stalled write needs.
+    // Send all writes that precede the first stall together. One of them may create the CRD that the stalled write needs.
     let mut is_sending = false;
     for (index, object) in objects.iter().enumerate().skip(*written) {
         match write(
@@ -116,7 +116,7 @@ fn write(
 
 /// If the object does not exist yet, records that the test creates it. Returns whether the test owns the object.
 ///
-/// An object that existed before is neither owned nor cleaned up.
+/// The test neither owns nor cleans up an object that existed before.
 fn claim(selector: Selector, context: &mut Context<'_>) -> Result<bool, Stall> {
     if context.shared.created.contains(&selector) {
         return Ok(true);
