@@ -29,7 +29,7 @@ const MAX_DEBOUNCE: Duration = Duration::from_secs(2);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// The name of the Configurator manifest in a module's folder.
 const DECLARATION: &str = "configurator.yaml";
-/// Folders that never contain sources. Hidden folders are ignored as well.
+/// Folders that never contain sources. `dev` also ignores hidden folders.
 const IGNORED_FOLDERS: [&str; 3] = ["target", "node_modules", "__pycache__"];
 
 /// Develop a module.
@@ -66,16 +66,16 @@ pub fn dev(args: DevArgs) -> anyhow::Result<ExitCode> {
         declaration.display()
     );
     check_source(&declaration)?;
-    // Start watching before the first build, so that writes during that build are detected.
+    // Start watching before the first build, so that the watcher detects writes during that build.
     let (changes, changed) = mpsc::channel();
     let mut watcher = notify::recommended_watcher(move |event| {
-        // The receiver is dropped at shutdown.
+        // Sending fails only at shutdown, when the receiver no longer exists.
         let _ = changes.send(event);
     })?;
     watcher
         .watch(&folder, RecursiveMode::Recursive)
         .with_context(|| format!("cannot watch {}", folder.display()))?;
-    // The scenarios and the host share compiled code, so the module is compiled only once.
+    // The scenarios and the host share compiled code, so `dev` compiles the module only once.
     let functions = CompiledFunctions::new();
     let (manifest_changes, manifest_changed) = watch::channel(());
     let host_folders = run.settings()?.own_folders()?;
@@ -134,7 +134,7 @@ struct DevSession {
     /// Folders in which the host keeps its files.
     host_folders: Vec<PathBuf>,
     has_built: bool,
-    /// The Configurator as it was last applied.
+    /// The Configurator as the session last applied it.
     declaration: Vec<u8>,
 }
 
@@ -244,7 +244,7 @@ impl DevSession {
     /// Returns whether the event is a write to a source file of the module or its scenarios.
     fn is_relevant(&self, event: &notify::Result<notify::Event>) -> bool {
         let Ok(event) = event else {
-            // Events were lost, so rebuild to be safe.
+            // The watcher lost events, so rebuild to be safe.
             return true;
         };
         let is_written = !matches!(event.kind, EventKind::Access(_));

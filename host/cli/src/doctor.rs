@@ -82,7 +82,7 @@ pub struct DoctorArgs {
 /// Prints one line per check. The exit code is 1 if a check fails. A missing tool is only a warning, because each tool is optional.
 pub fn doctor(args: &DoctorArgs) -> ExitCode {
     for (program, arguments, purpose) in TOOLS {
-        let found = version(program, arguments)
+        let found = tool_version(program, arguments)
             .with_context(|| format!("not found; to {purpose}, install it and add it to PATH"));
         let has_cargo = program == "cargo" && found.is_ok();
         report_optional(program, found);
@@ -125,7 +125,7 @@ fn report_optional(check: &str, result: Result<String>) {
     }
 }
 
-fn version(program: &str, arguments: &str) -> Option<String> {
+fn tool_version(program: &str, arguments: &str) -> Option<String> {
     let output = Command::new(program)
         .args(arguments.split(' '))
         .stdin(Stdio::null())

@@ -32,7 +32,7 @@ pub fn open_config_store(settings: &Settings) -> anyhow::Result<EmbeddedConfigSt
 /// Opens the embedded secret store in the data folder, or in memory if no data folder is set.
 ///
 /// # Errors
-/// Fails if the file is damaged, is locked by another process, is sealed with a different key, or cannot be created.
+/// Fails if the file is damaged, is locked by another process, is encrypted with a different key, or cannot be created.
 pub async fn open_secret_store(settings: &Settings) -> anyhow::Result<EmbeddedSecretStore> {
     Ok(match &settings.data_dir {
         None => EmbeddedSecretStore::memory(&SealingKey::random()?),

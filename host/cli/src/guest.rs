@@ -1,4 +1,4 @@
-//! The guest runtime for commands that load modules without a host.
+//! The WebAssembly runtime for commands that load modules without a host.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;

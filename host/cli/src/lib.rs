@@ -132,7 +132,7 @@ enum Command {
         #[command(flatten)]
         cluster: NamespaceArgs,
     },
-    /// Inspect desired sets: members, their states, and what they wait for.
+    /// Inspect desired sets (the objects, keys and secrets that should exist for an object), and what their members wait for.
     Sets(sets::SetsArgs),
     /// Show the changes that a running host would make. Exits with 0 for no changes, 2 for changes, 1 for an error.
     Plan(plan::PlanArgs),
@@ -258,7 +258,7 @@ pub fn main() -> ExitCode {
     }
 }
 
-/// Formats an error with its causes. Many errors already include their cause in the message, so duplicate text is skipped.
+/// Formats an error with its causes. Many errors already include their cause in the message, so this function skips duplicate text.
 fn explain(error: &anyhow::Error) -> String {
     let mut text = error.to_string();
     for cause in error.chain().skip(1).map(ToString::to_string) {

@@ -58,7 +58,7 @@ struct Comparison {
 #[derive(Default, Serialize)]
 #[serde(rename_all = "camelCase")]
 struct Load {
-    /// The number of requests in each class.
+    /// The number of requests in each class. A class consists of a sink (such as `kubernetes`), a verb and a resource.
     requests: BTreeMap<String, u64>,
     /// The number of calls that failed.
     errors: usize,
@@ -68,7 +68,7 @@ struct Load {
     runs: Vec<Vec<Call>>,
 }
 
-/// The CPU time of a call and the classes of its requests. Requests in the same stage are sent concurrently.
+/// The CPU time of a call and the classes of its requests. The host sends the requests of one stage concurrently.
 struct Call {
     millis: f64,
     stages: Vec<Vec<String>>,

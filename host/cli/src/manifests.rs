@@ -16,7 +16,7 @@ use kube::Client;
 use kube::api::{PatchParams, ValidationDirective};
 use serde_json::Value;
 
-/// The field manager for objects that are applied from files.
+/// The field manager for objects that the program applies from files.
 const MANAGER: &str = "configurator-run";
 /// The minimum number of files that justifies an additional thread.
 const MIN_FILES_PER_THREAD: usize = 32;
@@ -185,7 +185,7 @@ async fn apply_one(client: &Client, manifest: &Manifest) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Applies the host's CustomResourceDefinitions and waits until they are served. Skips a definition that is already up to date. Uses an
+/// Applies the host's CustomResourceDefinitions and waits until the API serves them. Skips a definition that is already up to date. Uses an
 /// existing definition unchanged if the host is forbidden to update it, because in a cluster the host does not own the definitions.
 ///
 /// # Errors
@@ -234,7 +234,7 @@ async fn apply_crd(client: &Client, object: Value) -> anyhow::Result<()> {
     }
 }
 
-/// Returns whether the live document contains every desired value. Additional fields are allowed.
+/// Returns whether the live document contains every desired value. The live document may have additional fields.
 fn contains_all(live: &Value, desired: &Value) -> bool {
     match (live, desired) {
         (Value::Object(live), Value::Object(desired)) => desired.iter().all(|(name, desired)| {

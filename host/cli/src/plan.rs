@@ -1,4 +1,6 @@
 //! `configurator plan` and `configurator undo`.
+//!
+//! A set describes the objects, keys and secrets that should exist for a watched object. That object is the set's owner.
 
 use std::io::Write as _;
 use std::path::PathBuf;
@@ -23,7 +25,7 @@ const CHANGES: u8 = 2;
 pub struct PlanArgs {
     /// Configurator: NAMESPACE/NAME, or NAME of a ClusterConfigurator. Default: the one in the files.
     configurator: Option<String>,
-    /// Watched objects: NAMESPACE/NAME or NAME. Default: those in the files, or else all.
+    /// Watched objects: NAMESPACE/NAME or NAME. Default: the objects in the files, or else all watched objects.
     owners: Vec<String>,
     /// Plan as if you had applied these manifests: the Configurator, watched objects, or both. Repeatable.
     #[arg(short = 'f', long = "filename", value_name = "FILE")]
@@ -48,7 +50,7 @@ pub struct UndoArgs {
     configurator: String,
     /// Owner of the set: NAMESPACE/NAME or NAME.
     owner: String,
-    /// Revision to restore. Default: the newest earlier one that was ready.
+    /// Revision to restore. Default: the newest earlier revision that was ready.
     #[arg(long, value_name = "REVISION")]
     to: Option<u64>,
     /// End the undo, so that the handlers control the set again.

@@ -1,4 +1,4 @@
-//! Shows a preview on a terminal.
+//! Shows the preview of `configurator plan` or `configurator undo` on a terminal.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -11,16 +11,16 @@ use serde_json::Value;
 use crate::escape::Escaped;
 use crate::terminal::{BAD, FAINT, GOOD, NAME, WAITING};
 
-/// A preview as text with ANSI colors. Owners with nothing to show are left out.
+/// A preview as text with ANSI colors. The text omits watched objects that have nothing to show.
 pub struct PlanText<'a> {
     /// The preview.
     pub preview: &'a Preview,
-    /// True if the fields of new objects are shown as well.
+    /// True if the text also shows the fields of new objects.
     pub is_wide: bool,
 }
 
 impl PlanText<'_> {
-    fn owner(&self, f: &mut fmt::Formatter<'_>, preview: &OwnerPreview) -> fmt::Result {
+    fn write_owner(&self, f: &mut fmt::Formatter<'_>, preview: &OwnerPreview) -> fmt::Result {
         let OwnerPreview {
             owner,
             irreversible,
@@ -32,15 +32,15 @@ impl PlanText<'_> {
             return Ok(());
         }
         writeln!(f, "{NAME}{} {}{NAME:#}", self.preview.kind, Escaped(owner))?;
-        lines(f, BAD, "cannot be restored", irreversible)?;
+        write_lines(f, BAD, "cannot be restored", irreversible)?;
         changes
             .iter()
-            .try_for_each(|change| self.change(f, change))?;
-        lines(f, WAITING, "note", notes)?;
-        lines(f, BAD, "error", errors)
+            .try_for_each(|change| self.write_change(f, change))?;
+        write_lines(f, WAITING, "note", notes)?;
+        write_lines(f, BAD, "error", errors)
     }
 
-    fn change(&self, f: &mut fmt::Formatter<'_>, change: &Change) -> fmt::Result {
+    fn write_change(&self, f: &mut fmt::Formatter<'_>, change: &Change) -> fmt::Result {
         let (style, verb) = style_and_verb(change.action);
         let approximate = change
             .approximate
@@ -77,7 +77,7 @@ impl PlanText<'_> {
 impl fmt::Display for PlanText<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let owners = &self.preview.owners;
-        owners.iter().try_for_each(|owner| self.owner(f, owner))?;
+        owners.iter().try_for_each(|owner| self.write_owner(f, owner))?;
         let mut counts = BTreeMap::<ChangeAction, usize>::new();
         for change in self.preview.writes() {
             *counts.entry(change.action).or_default() += 1;
@@ -107,7 +107,7 @@ impl fmt::Display for PlanText<'_> {
     }
 }
 
-fn lines(f: &mut fmt::Formatter<'_>, style: Style, label: &str, texts: &[String]) -> fmt::Result {
+fn write_lines(f: &mut fmt::Formatter<'_>, style: Style, label: &str, texts: &[String]) -> fmt::Result {
     texts.iter().try_for_each(|text| {
         let lines: Vec<String> = text.lines().map(|line| Escaped(line).to_string()).collect();
         writeln!(f, "  {style}{label}:{style:#} {}", lines.join("\n    "))

@@ -40,7 +40,7 @@ pub struct ProxyArgs {
 /// Serves the proxy until a signal stops it.
 ///
 /// # Errors
-/// Fails if the cluster is not verified by TLS, or the address or the file is unusable.
+/// Fails if the connection does not verify the cluster with TLS, or if the address or the file is unusable.
 pub fn proxy(args: &ProxyArgs) -> anyhow::Result<ExitCode> {
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .enable_all()

@@ -97,7 +97,7 @@ async fn permissions(args: &RbacArgs) -> anyhow::Result<AllPermissions> {
             .with_context(|| description.clone())?;
         let configurator =
             declaration::check(&read, &flows).with_context(|| description.clone())?;
-        let watched = watched(&client, &configurator.watch)
+        let watched = watched_resource(&client, &configurator.watch)
             .await
             .with_context(|| description.clone())?;
         all.host.grant_configurator(&configurator, &watched);
@@ -140,7 +140,7 @@ async fn discovery_client(
 }
 
 /// Looks up the API resource of the watched kind.
-async fn watched(client: &Client, watch: &Watch) -> anyhow::Result<WatchedResource> {
+async fn watched_resource(client: &Client, watch: &Watch) -> anyhow::Result<WatchedResource> {
     let kind = GroupVersionKind::gvk(&watch.group, &watch.version, &watch.kind);
     let (resource, capabilities) = match discovery::pinned_kind(client, &kind).await {
         Err(error) if objects::is_missing(&error) => bail!(
@@ -160,8 +160,8 @@ struct AllPermissions {
     accounts: BTreeMap<ServiceAccount, Permissions>,
 }
 
-/// Returns the rules of one scope. Resources with the same names and verbs are merged into one rule. Names with the same resources and
-/// verbs are merged as well.
+/// Returns the rules of one scope. Merges resources with the same names and verbs into one rule. Also merges names with the same resources
+/// and verbs.
 fn merged_rules(granted: &BTreeMap<RuleTarget, BTreeSet<&'static str>>) -> Vec<Rule> {
     let mut rules: Vec<Rule> = Vec::new();
     for (target, verbs) in granted {
@@ -344,7 +344,7 @@ struct Metadata {
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 struct Rule {
-    /// Exactly one group, because a resource belongs to one group.
+    /// The API group. The list has exactly one item, because a resource belongs to one group.
     api_groups: [String; 1],
     resources: Vec<String>,
     #[serde(skip_serializing_if = "Vec::is_empty")]

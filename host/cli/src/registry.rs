@@ -55,7 +55,7 @@ pub struct PullArgs {
     /// File to write. Default: a file in the current folder, named after the repository.
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
-    /// Require a signature by this public key. Repeatable: a signature by any one of the keys is sufficient.
+    /// Require a signature by this public key. Repeatable. A signature by any one of the keys is sufficient.
     #[arg(long, value_name = "FILE")]
     verify_key: Vec<PathBuf>,
     #[command(flatten)]

@@ -33,13 +33,14 @@ use crate::{admin, embedded, load_spinner, manifests, policy, probes, servers, t
 const FIRST_BACKOFF: Duration = Duration::from_millis(250);
 /// The maximum backoff before retrying an unusable cluster.
 const MAX_BACKOFF: Duration = Duration::from_secs(5);
-/// The time without activity after which the host counts as settled.
+/// The time without activity after which the host counts as settled. A settled host has no run that is in progress, queued or waiting for a
+/// retry.
 const SETTLE_TIME: Duration = Duration::from_millis(500);
 
 /// Runs the host until it receives a stop signal or, with `--until-settled`, until the host has settled.
 ///
 /// # Errors
-/// Fails if a setting is invalid, a store cannot be opened, a port is in use, or a manifest is rejected.
+/// Fails if a setting is invalid, a store cannot be opened, a port is in use, or the API rejects a manifest.
 pub fn run(args: RunArgs) -> anyhow::Result<ExitCode> {
     let settings = args.settings()?;
     let telemetry = telemetry::start(&settings)?;
@@ -257,8 +258,8 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
     Ok(ExitCode::SUCCESS)
 }
 
-/// Applies the CustomResourceDefinitions. If `awaited_url` holds the cluster URL, retries errors that may be transient: the cluster is
-/// unreachable or untrusted, or does not yet authenticate or authorize this host.
+/// Applies the CustomResourceDefinitions. If `awaited_url` holds the cluster URL, retries errors that may be transient. Such errors occur
+/// if the cluster is unreachable or untrusted, or does not yet authenticate or authorize this host.
 async fn apply_definitions(
     client: &Client,
     awaited_url: Option<&str>,

@@ -66,10 +66,10 @@ impl FileKind {
     fn json(self) -> Result<String> {
         let mut schema = match self {
             Self::BareFlow => resource::bare_flow()?,
-            Self::Scenario => derived::<Scenario>(),
-            Self::Settings => derived::<Settings>(),
+            Self::Scenario => derive_schema::<Scenario>(),
+            Self::Settings => derive_schema::<Settings>(),
             Self::HostPolicy => resource::host_policy()?,
-            Self::CModule => derived::<CManifest>(),
+            Self::CModule => derive_schema::<CManifest>(),
             _ => resource::manifest(&self.name())?,
         };
         RecursiveTransform(resource::translate).transform(&mut schema);
@@ -88,7 +88,7 @@ impl FileKind {
     }
 }
 
-fn derived<T: JsonSchema>() -> Schema {
+fn derive_schema<T: JsonSchema>() -> Schema {
     let generator = SchemaSettings::draft07().into_generator();
     generator.into_root_schema_for::<T>()
 }

@@ -87,8 +87,8 @@ pub struct ShardingSettings {
 /// Checks that the settings are consistent.
 ///
 /// # Errors
-/// Fails if an embedded API setting is used with a cluster, if sharded hosts would not share all their servers, or if a limited scope is set
-/// without a group of hosts. Also fails if a context is set without a kubeconfig.
+/// Fails if the settings combine an embedded API setting with a cluster, if sharded hosts would not share all their servers, or if a
+/// limited scope is set without a group of hosts. Also fails if a context is set without a kubeconfig.
 pub fn check(settings: &Settings) -> anyhow::Result<()> {
     anyhow::ensure!(
         settings.listen.is_none() || !settings.is_cluster(),
@@ -130,7 +130,7 @@ pub fn check(settings: &Settings) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Returns the scope of the host.
+/// Returns the scope of the host, which selects the Configurators that the host runs.
 ///
 /// # Errors
 /// Fails if the selector is invalid.
@@ -235,7 +235,7 @@ pub fn etcd(settings: &EtcdSettings) -> anyhow::Result<Option<EtcdConfigStore>> 
     })))
 }
 
-/// Returns a secret that is given directly or in a file.
+/// Returns a secret that the settings give directly or in a file.
 fn secret(text: Option<&str>, file: Option<&Path>) -> anyhow::Result<Option<String>> {
     match (text, file) {
         (Some(text), _) => Ok(Some(text.to_owned())),

@@ -40,10 +40,10 @@ pub struct Settings {
     /// The loopback address on which the host serves the embedded API for kubectl. Port 0 selects a free port. Cannot be combined with
     /// `kubeconfig`.
     pub listen: Option<SocketAddr>,
-    /// Create the ServiceAccount `default` and the ConfigMap `kube-root-ca.crt` in each namespace of the embedded API. Cannot be combined
-    /// with `kubeconfig`.
+    /// Create the ServiceAccount `default` and the ConfigMap `kube-root-ca.crt` in each namespace of the embedded API. You cannot combine
+    /// this setting with `kubeconfig`.
     pub namespace_defaults: bool,
-    /// [Simulate Nodes and workloads](workloads.md) on the embedded API. Implies `namespace_defaults`. Cannot be combined with
+    /// [Simulate Nodes and workloads](workloads.md) on the embedded API. Implies `namespace_defaults`. You cannot combine this setting with
     /// `kubeconfig`.
     pub workloads: bool,
     /// The address of the [metrics](metrics.md) and [health](program.md#health) endpoints.
@@ -300,7 +300,7 @@ impl Settings {
             .collect()
     }
 
-    /// Reads the settings. `flags` holds only the values given on the command line. An unknown variable is ignored and reported in
+    /// Reads the settings. `flags` holds only the values given on the command line. Ignores an unknown variable and reports it in
     /// [`warnings`](Self::warnings), unless it looks like a typo of a safety-relevant setting.
     ///
     /// # Errors
@@ -371,7 +371,7 @@ impl Settings {
         }
     }
 
-    /// Returns how long machine states are retained after their Configurator is deleted.
+    /// Returns how long the host retains machine states after their Configurator is deleted.
     #[must_use]
     pub fn state_retention(&self) -> Duration {
         Duration::from_secs(self.state_retention_seconds)

@@ -4,7 +4,7 @@ use std::io;
 
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
-/// Listens for SIGINT and SIGTERM. A signal that arrives between two waits is kept for the next one.
+/// Listens for SIGINT and SIGTERM. If a signal arrives between two waits, the second wait receives it.
 pub struct StopSignals {
     interrupt: Signal,
     terminate: Signal,

@@ -25,7 +25,7 @@ pub struct SimulateArgs {
     /// Update the golden files, which hold the expected outcomes.
     #[arg(long)]
     update: bool,
-    /// Only scenarios whose name contains this text.
+    /// Run only scenarios whose name contains this text.
     #[arg(long, value_name = "TEXT")]
     filter: Option<String>,
     /// Folders with modules, in addition to those that the scenarios name. Repeatable. In the environment variable, separate folders with
@@ -40,7 +40,7 @@ pub struct SimulateArgs {
     /// Write a JUnit report to this file.
     #[arg(long, value_name = "FILE")]
     junit: Option<PathBuf>,
-    /// Explore each passing scenario: rerun it with every fault at every request, and with pairs of faults.
+    /// Rerun each passing scenario with every fault at every request, and with pairs of faults.
     #[arg(long)]
     explore: bool,
     /// Maximum number of handler calls for each scenario.
@@ -62,7 +62,7 @@ struct ScenarioResult {
 /// Runs the scenarios and prints the failures. A scenario that cannot be read or run counts as failed and does not stop the others.
 ///
 /// # Errors
-/// Fails if no scenario is found.
+/// Fails if the command finds no scenario.
 pub fn simulate(args: &SimulateArgs) -> anyhow::Result<ExitCode> {
     let mut files = Vec::new();
     for path in &args.paths {
@@ -169,7 +169,7 @@ impl ScenarioRunner {
         Ok((passed, failed))
     }
 
-    /// Runs one scenario and explores it if it passes. Also returns whether its golden file was updated. An error while reading or running
+    /// Runs one scenario and explores it if it passes. Also returns whether it updated the golden file. An error while reading or running
     /// the scenario counts as a scenario failure.
     fn run(
         &self,

@@ -33,7 +33,7 @@ pub struct Telemetry {
 }
 
 impl Telemetry {
-    /// Flushes pending traces and shuts down the exporter. Must not be called on an async runtime thread.
+    /// Flushes pending traces and shuts down the exporter. Do not call this method on an async runtime thread.
     pub fn end(self) {
         if let Some(tracers) = self.tracers
             && let Err(error) = tracers.shutdown()
@@ -43,7 +43,7 @@ impl Telemetry {
     }
 }
 
-/// Starts logging and tracing according to the settings. Must not be called on an async runtime thread.
+/// Starts logging and tracing according to the settings. Do not call this function on an async runtime thread.
 ///
 /// # Errors
 /// Fails if the log filter or the collector address is invalid.
@@ -96,7 +96,7 @@ impl<'a> FormatFields<'a> for OneLine {
     }
 }
 
-/// Creates an exporter that sends spans in batches from its own thread, using OTLP over HTTP. Spans that cannot be sent are dropped.
+/// Creates an exporter that sends spans in batches from its own thread, using OTLP over HTTP. The exporter drops spans that it cannot send.
 fn exporter(endpoint: &str) -> anyhow::Result<SdkTracerProvider> {
     let refusal =
         || format!("{endpoint:?} is not a valid collector address; try http://127.0.0.1:4318");

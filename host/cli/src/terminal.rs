@@ -27,7 +27,7 @@ pub const FAINT: Style = AnsiColor::BrightBlack.on_default();
 /// The style for names.
 pub const NAME: Style = AnsiColor::Cyan.on_default();
 
-/// The maximum number of runs whose phases are tracked. Additional runs are printed without their phases.
+/// The maximum number of runs whose phases [`Terminal`] tracks. It prints additional runs without their phases.
 const MAX_TRACKED_RUNS: usize = 10_000;
 
 /// Prints one line for each run, with its phases and requests. Shows names only, never contents.

@@ -34,7 +34,7 @@ const MAX_WAVE: u32 = 20;
 /// The batch size, in bytes, at or above which no pause follows. New requests still start a pause.
 const LARGE_BATCH: usize = 32 << 10;
 
-/// The read mode of a connection. Batching depends on how many applies of set members are in flight.
+/// The read mode of a connection. Batching depends on how many apply requests for members of desired sets are in flight.
 #[derive(Debug, Clone)]
 pub(super) enum ReadMode {
     /// Reads data as soon as it arrives.
@@ -84,13 +84,13 @@ impl Service<Uri> for Connector {
     }
 }
 
-/// A socket whose reads may be batched. Writes are never delayed.
+/// A socket that may batch its reads. It never delays writes.
 pub(super) struct Stream<S> {
     socket: S,
     reads: ReadMode,
     /// The bytes read since the socket was last empty.
     batch: usize,
-    /// True if requests may have been sent since the last read.
+    /// True if the client may have sent requests since the last read.
     has_written: bool,
     pause: Option<BoxFuture<'static, ()>>,
 }

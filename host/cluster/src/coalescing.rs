@@ -16,7 +16,7 @@ const MAX_BUFFERED: usize = 16 << 10;
 /// A stream that defers each flush until its task runs again.
 ///
 /// A deferred flush wakes the task, and the next read sends the data. An open HTTP/2 connection reads whenever its task runs. Other
-/// protocols may not, so their writes are not deferred.
+/// protocols do not guarantee this, so the stream does not defer their writes.
 pub(super) struct CoalescingStream<S> {
     stream: S,
     is_enabled: bool,
@@ -28,9 +28,9 @@ pub(super) struct CoalescingStream<S> {
 enum FlushState {
     /// The inner stream has sent all data.
     Flushed,
-    /// Data was written after the last flush.
+    /// The client wrote data after the last flush.
     Written,
-    /// A flush is pending. The task has been woken, or waits until the inner stream accepts more data.
+    /// A flush is pending. Either the stream has woken the task, or the task waits until the inner stream accepts more data.
     Deferred,
 }
 
@@ -204,7 +204,8 @@ mod tests {
 
     const REQUESTS: u8 = 20;
 
-    /// Sends a wave of requests through a socket that holds `capacity` bytes, checks their echoes, and returns the number of writes.
+    /// Sends a wave (a group of concurrent requests) through a socket that holds `capacity` bytes, checks their echoes, and returns the
+    /// number of writes.
     async fn send_wave(
         wrap: fn(CountingStream) -> CoalescingStream<CountingStream>,
         body_size: usize,

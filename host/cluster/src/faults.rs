@@ -98,8 +98,8 @@ impl StatusBody {
     }
 }
 
-/// Returns whether a 422 means that a precondition failed. A failed JSON Patch test is reported as an error without a field. For other
-/// changes, a uid mismatch is reported as a change to an immutable field.
+/// Returns whether a 422 means that a precondition failed. The server reports a failed JSON Patch test as an error without a field. For
+/// other changes, it reports a uid mismatch as a change to an immutable field.
 pub fn is_mismatch(request: &KubernetesRequest, status: StatusCode, body: &StatusBody) -> bool {
     let Some(precondition) = &request.precondition else {
         return false;
@@ -148,8 +148,8 @@ const TERMINATING_CRD: &str = "create not allowed while custom resource definiti
 
 /// Returns the fault kind for a response, based on its HTTP status and, where needed, its reason.
 ///
-/// A 401 rejects the host as a whole. Changing an object cannot fix that, and the credential may be replaced at any time. The server
-/// therefore counts as unavailable, like an unreachable one.
+/// A 401 rejects the host as a whole. Changing an object cannot fix that, and the credential may change at any time. The server therefore
+/// counts as unavailable, like an unreachable one.
 fn kind_of(status: StatusCode, body: &StatusBody, mutating: bool) -> FaultKind {
     let refused = if mutating {
         FaultKind::ResourceMutation
@@ -226,8 +226,8 @@ pub fn fault_of(subject: &str, mutating: bool, error: &kube::Error) -> Fault {
     )
 }
 
-/// Returns whether a change was refused because the object with the given uid was deleted, and possibly recreated under the same name. A
-/// server detects this either before storing, as a mismatch (409), or during validation, as a change to an immutable field (422).
+/// Returns whether the server refused a change because the object with the given uid was deleted, and possibly recreated under the same
+/// name. A server detects this either before storing, as a mismatch (409), or during validation, as a change to an immutable field (422).
 #[must_use]
 pub fn is_uid_mismatch(status: &kube::core::Status) -> bool {
     match status.code {

@@ -5,7 +5,8 @@ use kube::Client;
 use kube::client::Body;
 use tower::BoxError;
 
-/// Returns a client that calls `add` on the headers of each request. If that fails, the request fails and is not sent.
+/// Returns a client that calls `add` on the headers of each request. If `add` fails, the client returns an error and does not send the
+/// request.
 pub(crate) fn with_headers(
     client: Client,
     add: impl Fn(&mut HeaderMap) -> Result<(), InvalidHeaderValue> + Send + 'static,

@@ -2,8 +2,8 @@
 //!
 //! The client uses HTTP/2 if the server supports it, and pings idle connections. It detects a stopped server or a network that drops
 //! packets within seconds, even on an idle watch. The server's stream limit per connection (100 by default) does not limit the host,
-//! because watches are spread over as many connections as they need. The client never retries on its own, since only the caller knows which
-//! requests are safe to repeat.
+//! because the client spreads watches over as many connections as they need. The client never retries on its own, since only the caller
+//! knows which requests are safe to repeat.
 
 pub mod faults;
 pub mod identification;
@@ -54,7 +54,7 @@ use self::in_flight::{InFlight, RequestGuard};
 const PING_INTERVAL: Duration = Duration::from_secs(4);
 /// The time to wait for a ping response before closing the connection and all its streams.
 const PING_TIMEOUT: Duration = Duration::from_secs(4);
-/// The maximum number of watches per connection. The remaining streams are left for short requests.
+/// The maximum number of watches per connection. The remaining streams serve short requests.
 const MAX_WATCHES: usize = 60;
 /// The initial backoff for the host's own requests, if the server specifies no delay.
 const INITIAL_BACKOFF: Duration = Duration::from_millis(500);
@@ -107,7 +107,7 @@ impl Backoff for WatchBackoff {
 pub struct Cluster {
     /// The client for watches and for typed access to objects of a kind.
     pub client: Client,
-    /// The sender for the requests of handlers, whose responses are read without being decoded.
+    /// The sender for the requests of handlers. It does not decode the responses.
     pub requests: RequestSender,
 }
 
@@ -119,7 +119,7 @@ pub struct RequestSender(BoxCloneSyncService<Request<Body>, Response<ResponseBod
 pub type ResponseBody = UnsyncBoxBody<Bytes, kube::Error>;
 
 /// Creates a cluster client as described in the [crate documentation](crate). `config` holds the address and credentials, as kube reads
-/// them from a kubeconfig or a Pod's service account. Its `default_retry` is ignored.
+/// them from a kubeconfig or a Pod's service account. The client ignores `config.default_retry`.
 ///
 /// # Errors
 /// Fails if a certificate or key in the configuration is unusable.
@@ -201,7 +201,7 @@ pub fn with_retries(client: &Client) -> Client {
                 .service(send);
             Client::new(service, namespace)
         }
-        // Unreachable: the minimum backoff is below the maximum.
+        // This cannot happen, because the minimum backoff is below the maximum.
         Err(_) => client.clone(),
     }
 }
@@ -245,7 +245,8 @@ struct Connections {
     /// waves, and waits for all responses, so the connection batches its writes and reads.
     member_applies: CountedConnection,
     watches: Arc<Pool>,
-    /// The connections that watch members of desired sets. During a wave, most events only confirm an apply, so they are read in batches.
+    /// The connections that watch members of desired sets. During a wave, most events only confirm an apply, so these connections read
+    /// events in batches.
     member_watches: Arc<Pool>,
 }
 

@@ -15,12 +15,12 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-/// The maximum time to wait until a new kind is served.
+/// The maximum time to wait until the API serves a new kind.
 const DISCOVERY_TIMEOUT: Duration = Duration::from_secs(10);
-/// The interval for polling whether a new kind is served.
+/// The interval for polling whether the API serves a new kind.
 const DISCOVERY_POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-/// The reason why an object could not be read or written.
+/// The reason why a read or a write of an object failed.
 #[derive(Debug, thiserror::Error)]
 pub enum ObjectError {
     /// The API refused the request. The message is the server's own, which names the object and the field.
@@ -216,7 +216,7 @@ async fn send_json<T: DeserializeOwned>(
         .await
 }
 
-/// Applies an object of any kind with server-side apply. For a CustomResourceDefinition, waits until its kind is served.
+/// Applies an object of any kind with server-side apply. For a CustomResourceDefinition, waits until the API serves its kind.
 ///
 /// # Errors
 /// Fails if the API has no such kind, refuses the object, or does not serve a new kind within 10 s.
@@ -242,7 +242,7 @@ pub async fn apply(
     Ok(())
 }
 
-/// Waits until every version of the definition is served. A new kind appears in discovery shortly after the server accepts it.
+/// Waits until the API serves every version of the definition. A new kind appears in discovery shortly after the server accepts it.
 async fn wait_until_served(client: &Client, definition: &Value) -> Result<(), ObjectError> {
     let group = text(definition, "/spec/group");
     let kind = text(definition, "/spec/names/kind");
@@ -281,7 +281,7 @@ pub fn items<'v>(object: &'v Value, pointer: &str) -> &'v [Value] {
     list.map_or(&[], Vec::as_slice)
 }
 
-/// Hashes a value. Do not store the result: it may change with each release of the standard library.
+/// Hashes a value. Do not store the result, because it may change with each release of the standard library.
 pub fn hash(value: impl Hash) -> u64 {
     let mut hasher = DefaultHasher::new();
     value.hash(&mut hasher);
@@ -293,7 +293,7 @@ const PREFER_METADATA: HeaderValue = HeaderValue::from_static(
     "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json",
 );
 
-/// The identity and version of an object after a write. The rest of the response is ignored.
+/// The identity and version of an object after a write. This type omits the rest of the response.
 #[derive(Debug, Default)]
 pub struct WrittenObject {
     /// The UID, or empty if the server sent none.

@@ -129,7 +129,7 @@ mod tests {
         assert!(matches!(socket, Socket::Deregistered(_)));
         peer.write_u8(1).await.unwrap();
         assert_eq!(socket.read_u8().await.unwrap(), 1);
-        // This read starts before its data is sent.
+        // This read starts before the peer sends the data.
         let both = futures::future::try_join(socket.read_u8(), peer.write_u8(2));
         assert_eq!(both.await.unwrap().0, 2);
         socket.deregister().unwrap();

@@ -1,7 +1,7 @@
-//! Decides whether an operation may be sent, and which parts of its response the handler may see.
+//! Decides whether the host may send an operation, and which parts of its response the handler may see.
 //!
 //! [`authorize`] converts a handler's request into the operation to send, checks it against the rules, and returns an
-//! [`AuthorizedOperation`]. Sinks execute only this type, and only this module can create it.
+//! [`AuthorizedOperation`]. Sinks (the parts of the host that execute requests) accept only this type, and only this module can create it.
 
 mod response;
 
@@ -18,7 +18,7 @@ use crate::request::{
     ConfigVerb, KubernetesRequest, KubernetesVerb, Operation, PatchType, SecretVerb, SinkName,
 };
 
-/// The caller on whose behalf an operation is authorized.
+/// The caller on whose behalf the host authorizes an operation.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Caller<'a> {
     /// The field manager of the caller's requests. See [`field_manager`](crate::field_manager).
@@ -36,7 +36,7 @@ pub struct Caller<'a> {
 pub struct AuthorizedOperation {
     operation: Operation,
     kubernetes: Option<Box<KubernetesCall>>,
-    /// The verb that a Kubernetes request needs, if it differs from the verb that is sent.
+    /// The verb that a Kubernetes request needs, if it differs from the verb that the host sends.
     required_verb: Option<KubernetesVerb>,
     namespace: String,
     readable: ReadAccess,
@@ -53,7 +53,7 @@ enum ReadAccess {
     PerOperation(Vec<bool>),
 }
 
-/// The reason why an operation may not be sent.
+/// The reason why the host may not send an operation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum AuthorizationError {
     /// The operation is malformed, regardless of the rules. The handler is at fault.
@@ -79,7 +79,7 @@ impl AuthorizationError {
     }
 }
 
-/// Authorizes an operation against the Configurator's `capabilities` and the `ceiling` that policies set.
+/// Authorizes an operation against the Configurator's `capabilities` and the `ceiling`, which is the upper bound that policies set.
 ///
 /// # Errors
 /// Fails if the operation is malformed, or if the capabilities or the ceiling have no rule for it.
@@ -243,8 +243,8 @@ impl AuthorizedOperation {
         self.operation.is_mutating()
     }
 
-    /// Checks that a ceiling still allows the operation and the visible parts of its response. The ceiling may have been lowered since the
-    /// authorization.
+    /// Checks that a ceiling still allows the operation and the visible parts of its response. A policy may have lowered the ceiling since
+    /// the authorization.
     ///
     /// # Errors
     /// Fails with [`FaultKind::ResourcePermission`]. The message names the rules that deny the operation.

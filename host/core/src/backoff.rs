@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-/// The longest `Retry-After` that is honored by default.
+/// The longest `Retry-After` that the host honors by default.
 pub const DEFAULT_MAX_RETRY_AFTER: Duration = Duration::from_secs(3600);
 
 /// The policy for retrying failures.
@@ -14,7 +14,7 @@ pub struct RetryPolicy {
     pub initial_delay: Duration,
     /// The longest wait.
     pub max_delay: Duration,
-    /// The longest `Retry-After` from a server that is honored. It comes from the host's settings, not from the Configurator.
+    /// The longest `Retry-After` from a server that the host honors. It comes from the host's settings, not from the Configurator.
     pub max_retry_after: Duration,
 }
 

@@ -1,4 +1,4 @@
-//! Canaries: a new module that handles a fraction of the objects before it handles all of them.
+//! Decisions about canaries. A canary is a new module that handles a fraction of the objects before it handles all of them.
 
 use std::time::Duration;
 
@@ -115,7 +115,7 @@ impl RunCounts {
     }
 }
 
-/// Returns whether the module caused a failure: its handler failed, or sent a request that can never succeed.
+/// Returns whether the module caused a failure. This is the case if its handler failed, or sent a request that can never succeed.
 fn is_fault(failure: &Failure) -> bool {
     failure.is_caused_by_module
         && (failure.request_name.is_empty() || failure.reaction == Reaction::Fail)
@@ -142,8 +142,8 @@ impl CanaryProgress {
 impl CanaryPolicy {
     /// Decides whether to promote or roll back a canary that started at `started_at`.
     ///
-    /// If the fraction has fewer objects than `min_runs`, one run per object is enough. An empty fraction needs no runs.
-    /// A canary is rolled back early once it is certain to exceed `max_faults`, even with no more faults in its first `min_runs` runs.
+    /// If the fraction has fewer objects than `min_runs`, one run per object is enough. An empty fraction needs no runs. The host rolls a
+    /// canary back early if it would exceed `max_faults` even without further faults in its first `min_runs` runs.
     #[must_use]
     pub fn decide(
         &self,
@@ -236,7 +236,7 @@ mod tests {
             decision_with(3, 0, 60, Some((3, 0))),
             CanaryDecision::Promote
         );
-        // A faulty canary is not promoted, even if it has few objects.
+        // The host does not promote a faulty canary, even if the canary has few objects.
         assert_eq!(decision_with(1, 1, 59, Some((1, 0))), CanaryDecision::Wait);
         assert_eq!(
             decision_with(1, 1, 60, Some((1, 0))),

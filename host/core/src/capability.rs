@@ -1,4 +1,6 @@
-//! Capabilities: the rules that allow requests. Anything not listed is denied.
+//! Capabilities: the rules that allow requests. The host denies any request that no rule allows.
+//!
+//! Rules for stores apply to [partitions](crate::partition).
 
 mod missing;
 pub mod protected;
@@ -16,7 +18,7 @@ use crate::request::{
 /// The prefixes of secret names that no rule can grant: the host's own secrets and the partitions of namespaces.
 pub const RESERVED_SECRETS: [&str; 2] = ["configurator.dev/", partition::NAMESPACES];
 
-/// The rules of one Configurator, or the ceiling that the operator of the host has set.
+/// The rules of one Configurator, or the [ceiling](crate::ceiling) that the operator of the host has set.
 ///
 /// An empty set of rules allows nothing.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -38,7 +40,7 @@ pub struct Capabilities {
 /// `serviceaccounts/token` match only if the rule names both the resource and the subresource.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct KubernetesRule {
-    /// API groups; `""` is the core group.
+    /// The API groups. `""` is the core group.
     pub api_groups: Vec<String>,
     /// The plural names of the resources.
     pub resources: Vec<String>,
@@ -65,7 +67,7 @@ impl KubernetesRule {
         }
     }
 
-    /// Returns whether the rule covers this object or subresource, for any verb. An empty name or namespace is covered by `*` only.
+    /// Returns whether the rule covers this object or subresource, for any verb. Only `*` covers an empty name or namespace.
     fn covers(
         &self,
         group: &str,
@@ -303,7 +305,7 @@ impl Capabilities {
         if request.is_discovery() {
             return self.check_group(&request.group);
         }
-        // A generated name is unknown when the rule is written, so it is matched like an empty name.
+        // The author of a rule cannot know a generated name, so treat it like an empty name.
         let name = match call.is_name_generated() {
             true => "",
             false => request.name.as_str(),
@@ -391,7 +393,7 @@ impl Capabilities {
         }
         Err(missing_rule(&format!(
             "configstore: {{{}prefixes: [{key}], verbs: [{}]}}",
-            namespaces_of(partition),
+            format_partition(partition),
             verb.name()
         )))
     }
@@ -422,7 +424,7 @@ impl Capabilities {
         }
         Err(missing_rule(&format!(
             "secretstore: {{{}names: [{name}], verbs: [{}]}}",
-            namespaces_of(partition),
+            format_partition(partition),
             verb.name()
         )))
     }
@@ -511,7 +513,7 @@ fn covers_partition(namespaces: &[String], partition: Option<&str>) -> bool {
 }
 
 /// Formats a partition as it appears in a rule.
-fn namespaces_of(partition: Option<&str>) -> String {
+fn format_partition(partition: Option<&str>) -> String {
     partition
         .map(|namespace| format!("namespaces: [{namespace}], "))
         .unwrap_or_default()

@@ -1,4 +1,4 @@
-//! Limits that operators and administrators set for Configurators.
+//! Limits that operators and administrators set for Configurators. Together, these limits form the *ceiling*.
 
 use std::sync::Arc;
 
@@ -54,7 +54,8 @@ impl Ceiling {
         })
     }
 
-    /// Returns a rule of `required` that is not allowed, and the name of the rules that deny it. Returns `None` if everything is allowed.
+    /// Returns a rule of `required` that the ceiling does not allow, and the name of the rules that deny it. Returns `None` if the ceiling
+    /// allows everything.
     #[must_use]
     pub fn first_missing(&self, required: &Capabilities) -> Option<(String, &str)> {
         self.layers.iter().find_map(|layer| {

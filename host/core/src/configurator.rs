@@ -1,4 +1,6 @@
 //! A validated Configurator declaration, which is the input to the decisions of this crate.
+//!
+//! `docs/glossary.md` defines the terms, such as chain, machine, desired set and memento.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -35,7 +37,7 @@ pub struct Configurator {
     pub generation: i64,
     /// True if no new runs may start.
     pub suspend: bool,
-    /// True if runs are recorded. If `None`, the host's setting applies.
+    /// True if the host records runs. If `None`, the host's setting applies.
     pub record: Option<bool>,
     /// The objects to watch.
     pub watch: Watch,
@@ -80,7 +82,7 @@ pub struct Watch {
     pub namespaces: Vec<String>,
     /// The namespaces to exclude. `*` matches any number of characters.
     pub exclude_namespaces: Vec<String>,
-    /// Selects namespaces by their labels, as in `kubectl -l`. Empty for all.
+    /// Selects namespaces by their labels, as in `kubectl -l`. An empty selector matches all namespaces.
     pub namespace_selector: String,
     /// The label selector, as in `kubectl -l`.
     pub label_selector: String,
@@ -105,7 +107,7 @@ impl Watch {
             .any(|pattern| glob::matches(pattern, namespace))
     }
 
-    /// Returns whether this event starts a run. A resync always does. A deletion alone never does (see [`Deletion`]).
+    /// Returns whether this event starts a run. A resync always starts a run. A deletion alone never starts a run (see [`Deletion`]).
     #[must_use]
     pub fn starts_run(&self, event: WatchEvent) -> bool {
         event == WatchEvent::Resync || self.events.contains(&event)
@@ -136,7 +138,7 @@ pub struct SetOptions {
     pub max_watches: usize,
     /// The idle timeout of a complete set. After this time without events, the host keeps only a summary of the set in memory.
     pub idle_after: Duration,
-    /// The field managers whose fields are taken over when an object is adopted, with `*` for any number of characters.
+    /// The field managers whose fields a set takes over when it adopts an object. `*` matches any number of characters.
     pub adopted_managers: Arc<[String]>,
     /// Starts a new run on every change of a member. The new run replaces a run that waits for members.
     pub rerun_on_member_change: bool,
@@ -151,7 +153,7 @@ pub struct SetOptions {
 pub struct SetTeardown {
     /// The time when the Configurator's deletion started.
     pub started_at: Timestamp,
-    /// True if the members remain and only lose the marks of their sets. Otherwise they are deleted.
+    /// True if the members remain and only lose the [marks](crate::desired::marks) of their sets. Otherwise the host deletes them.
     pub keeps_members: bool,
 }
 
@@ -190,7 +192,7 @@ pub enum StateLocation {
         /// The field path to the memento, which only the host reads.
         memento: Vec<String>,
     },
-    /// A ConfigMap next to the object. The ConfigMap is deleted with the object.
+    /// A ConfigMap next to the object. Kubernetes deletes the ConfigMap with the object.
     ConfigMap,
     /// The config store.
     ConfigStore,

@@ -9,12 +9,14 @@ use crate::request::ObjectRef;
 /// The digest of an object's content. It excludes `managedFields`, `resourceVersion`, `generation` and the fields that the Configurator's
 /// own managers wrote. An unchanged digest starts no run.
 ///
-/// The generation is excluded because the server increments it on every change of the spec, including the Configurator's own changes.
+/// The digest excludes the generation because the server increments it on every change of the spec, including the Configurator's own
+/// changes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct ContentDigest([u8; 16]);
 
 impl ContentDigest {
-    /// Computes the digest of a projected object. `managed_fields` are the managed fields that the server sent with it.
+    /// Computes the digest of a [projected](crate::projection) object. `managed_fields` are the managed fields that the server sent with
+    /// it.
     #[must_use]
     pub fn of(object: &Value, managed_fields: Option<&Value>, configurator: &ObjectRef) -> Self {
         let manager = field_manager::of_requests(configurator);
@@ -158,7 +160,7 @@ fn children<'a>(owned: &[&'a Map<String, Value>], name: &str) -> Vec<&'a Map<Str
         .collect()
 }
 
-/// Returns the field sets that apply to a list item. Items are identified by keys (`k:`), value (`v:`) or index (`i:`).
+/// Returns the field sets that apply to a list item. A field set identifies items by keys (`k:`), value (`v:`) or index (`i:`).
 fn item_children<'a>(
     owned: &[&'a Map<String, Value>],
     index: usize,

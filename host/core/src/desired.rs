@@ -1,4 +1,6 @@
 //! Desired sets: the members that each owner should have. The types mirror `wit/desired.wit`.
+//!
+//! The owner is the object whose run returns the set. A member is a Kubernetes object, a config store key or a secret.
 
 pub mod check;
 pub mod difference;

@@ -2,7 +2,7 @@
 
 use sha2::{Digest as _, Sha256};
 
-/// Returns 32 hexadecimal digits of a SHA-256 over these parts. Each part is prefixed with its length, so different parts give different
+/// Returns 32 hexadecimal digits of a SHA-256 over these parts. Prefixes each part with its length, so different parts give different
 /// digests even if their concatenations are equal.
 pub fn digest_of<'a>(parts: impl IntoIterator<Item = &'a [u8]>) -> String {
     let mut hash = Sha256::new();

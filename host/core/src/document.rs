@@ -12,8 +12,8 @@ pub const MAX_DEPTH: usize = 100;
 
 /// A well-formed JSON document of at most [`MAX_DEPTH`] levels.
 ///
-/// The original text is kept, so unmodified content is preserved byte for byte. This includes numbers beyond 2^53, the order of keys and
-/// unknown fields. Cloning is cheap.
+/// A document keeps its original text, so it preserves unmodified content byte for byte. This includes numbers beyond 2^53, the order of
+/// keys and unknown fields. Cloning is cheap.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Document(Arc<str>);
 
@@ -237,7 +237,7 @@ mod tests {
     }
 
     #[test]
-    fn a_hundred_levels_are_the_limit() {
+    fn nesting_is_limited_to_100_levels() {
         let nested = |n: usize| format!("{}{}", "[".repeat(n), "]".repeat(n));
         assert!(Document::parse(nested(100)).is_ok());
         check(

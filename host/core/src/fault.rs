@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use crate::request::SinkName;
 
-/// The category of a fault, shared by all sinks. Each kind has a page in `docs/errors/`.
+/// The category of a fault, shared by all sinks (the parts of the host that execute requests). Each kind has a page in `docs/errors/`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum FaultKind {
@@ -14,7 +14,7 @@ pub enum FaultKind {
     RetryExceedLimit,
     /// A failure that fits no other kind.
     ResourceGeneric,
-    /// The resource was not found at the server.
+    /// The server did not find the resource.
     ResourceNotFound,
     /// Another writer changed the resource first.
     ResourceConflict,
@@ -24,19 +24,19 @@ pub enum FaultKind {
     ResourcePermission,
     /// The sink has no such operation on this resource.
     UnsupportedResourceOperation,
-    /// The Kubernetes API cannot be reached, or asks the client to retry later.
+    /// The Kubernetes API is unreachable, or asks the client to retry later.
     ApiServerUnavailable,
-    /// The config store cannot be reached.
+    /// The config store is unreachable.
     ConfigstoreUnavailable,
-    /// The secret store cannot be reached or is sealed.
+    /// The secret store is unreachable or sealed.
     SecretstoreUnavailable,
-    /// The HTTP endpoint cannot be reached.
+    /// The HTTP endpoint is unreachable.
     HttpUnavailable,
-    /// The server behind an extension cannot be reached.
+    /// The server behind an extension is unreachable.
     ExtensionUnavailable,
-    /// A `once` request was sent and its response was lost.
+    /// The host sent a `once` request but received no response.
     OutcomeUnknown,
-    /// The request was not sent, because an earlier request or a dependency failed.
+    /// The host did not send the request, because an earlier request or a dependency failed.
     NotSent,
 }
 

@@ -25,8 +25,7 @@ const SET: &str = "/set";
 const MARK: &str = "/mark";
 const RELEASED: &str = "/released";
 
-/// Returns the field manager for a Configurator's requests. It has at most 128 bytes. An overlong name is truncated and ends with its
-/// digest.
+/// Returns the field manager for a Configurator's requests. It has at most 128 bytes. Truncates an overlong name and appends its digest.
 #[must_use]
 pub fn of_requests(configurator: &ObjectRef) -> String {
     let kind = match configurator.namespace.as_str() {
@@ -66,7 +65,7 @@ pub fn of_sets(configurator: &ObjectRef) -> String {
     of_requests(configurator) + SET
 }
 
-/// Returns the field manager for the mark on members that are about to be pruned.
+/// Returns the field manager for the mark on members that the host is about to prune.
 #[must_use]
 pub fn of_marks(configurator: &ObjectRef) -> String {
     of_requests(configurator) + MARK

@@ -1,9 +1,9 @@
 //! The object graph: the objects that an owner should have, and the order in which the host creates, updates and deletes them.
 //!
-//! [`Graph`] holds the entries of a desired set. [`plan::plan`] compares it with the [`Inventory`](member::Inventory) and the observations,
-//! and returns the actions that may now run concurrently. [`deletion::delete`] does the same for an owner that is being deleted, and needs
-//! no graph. Both functions are pure. The host executes the actions, observes the result and calls the function again. Every action is
-//! idempotent, so a host can stop between any two actions without losing anything.
+//! [`Graph`] holds the entries of a [desired set](crate::desired). [`plan::plan`] compares it with the [`Inventory`](member::Inventory) and
+//! the observations, and returns the actions that may now run concurrently. [`deletion::delete`] does the same for an owner that is being
+//! deleted, and needs no graph. Both functions are pure. The host executes the actions, observes the result and calls the function again.
+//! Every action is idempotent, so a host can stop between any two actions without losing anything.
 
 mod contradiction;
 pub mod deletion;
@@ -42,13 +42,13 @@ pub struct Graph {
     entries: Vec<Entry>,
     /// The order that puts each entry after its dependencies.
     depends_on: Order,
-    /// The order that puts each entry after the entries that must be ready before it is created.
-    /// Set only if an order replaces dependencies.
+    /// The order that puts each entry after the entries that must be ready before the host creates it. This field is set only if an order
+    /// replaces dependencies.
     provision: Option<Order>,
-    /// The order that puts each entry after the entries that must be ready before it is updated.
-    /// Set only if an order replaces dependencies.
+    /// The order that puts each entry after the entries that must be ready before the host updates it. This field is set only if an order
+    /// replaces dependencies.
     update: Option<Order>,
-    /// The wave in which the member of each entry is deleted.
+    /// The deletion wave of each entry's member. A wave is a group of members that the host may delete concurrently.
     waves: Vec<u32>,
     /// The groups and kinds whose definitions are entries.
     kinds: HashSet<(String, String)>,
@@ -157,7 +157,7 @@ impl Graph {
                 key: Box::new(entry.key.clone()),
             });
         }
-        let providers = Providers::of(&entries);
+        let providers = Providers::new(&entries);
         let depends_on = if providers.is_empty() {
             declared
         } else {
@@ -216,13 +216,13 @@ impl Graph {
         &self.entries
     }
 
-    /// Returns the order in which entries are created.
+    /// Returns the order in which the host creates members.
     #[must_use]
     pub fn provision(&self) -> &Order {
         self.provision.as_ref().unwrap_or(&self.depends_on)
     }
 
-    /// Returns the order in which entries are updated.
+    /// Returns the order in which the host updates members.
     #[must_use]
     pub fn update(&self) -> &Order {
         self.update.as_ref().unwrap_or(&self.depends_on)
@@ -282,7 +282,7 @@ struct Providers<'e> {
 }
 
 impl<'e> Providers<'e> {
-    fn of(entries: &'e [Entry]) -> Self {
+    fn new(entries: &'e [Entry]) -> Self {
         let mut providers = Self::default();
         for (index, entry) in entries.iter().enumerate() {
             match &entry.provides {

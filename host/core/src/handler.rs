@@ -1,4 +1,7 @@
 //! Module descriptions, and the inputs and outputs of handlers. The types mirror `wit/handler.wit`.
+//!
+//! An *entry* is one invocation of a handler, including all its attempts. The *guest* is the running module. `docs/glossary.md` defines the
+//! other terms, such as flow and pipeline.
 
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::time::Duration;
@@ -120,7 +123,7 @@ pub struct Context {
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct HandlerState {
-    /// The time when the handler was first entered.
+    /// The time when the handler's first entry started.
     pub start_time: Option<Timestamp>,
     /// The time when the handler ended.
     pub end_time: Option<Timestamp>,
@@ -148,7 +151,7 @@ pub struct HandlerInput {
     pub request_results: Vec<(String, ResultEntry)>,
     /// The arguments that the previous phase passed on.
     pub pass_through_args: Vec<(String, Document)>,
-    /// The state from the previous entry. Set only when the handler is entered again.
+    /// The state from the previous entry. The host sets it only when it enters the handler again.
     pub last: Option<HandlerState>,
     /// The outputs of earlier steps of a flow.
     pub outputs: Vec<(String, Document)>,
@@ -209,7 +212,7 @@ pub enum Outcome {
     Again(Option<Duration>),
     /// Release the run's memory, and enter the handler again on the first of these conditions.
     Wait(Wake),
-    /// The handler failed. This acts like an error, except that statuses and events are kept.
+    /// The handler failed. This acts like an error, except that the host keeps the statuses and Events.
     Failed(HandlerError),
     /// Skip the remaining handlers of the pipeline.
     Stop,
@@ -306,7 +309,7 @@ pub struct HandlerOutput {
 pub struct HandlerError {
     /// A human-readable description of the error.
     pub message: String,
-    /// True if the error fails the phase immediately. Other errors are retried.
+    /// True if the error fails the phase immediately. The host retries after other errors.
     pub fatal: bool,
     /// The retry delay for a non-fatal error. If `None`, the Configurator's backoff applies.
     pub retry_after: Option<Duration>,
@@ -520,7 +523,7 @@ pub enum CallFault {
         /// The tail of the guest's log.
         message: String,
     },
-    /// The input exceeds `limits.inputSize`. The handler was not called.
+    /// The input exceeds `limits.inputSize`. The host did not call the handler.
     #[error("the input has {size} bytes; limits.inputSize allows {limit}")]
     InputTooLarge {
         /// The size of the input, in bytes.

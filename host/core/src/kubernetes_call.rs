@@ -1,8 +1,8 @@
-//! A Kubernetes request as it is sent: its URL, its method and its body.
+//! A Kubernetes request as the host sends it: its URL, its method and its body.
 //!
 //! A handler names an object twice: in the request fields, from which the host builds the URL, and in the body. The verb determines which
-//! of the two a server uses. A [`KubernetesCall`] exists only if both agree. The host checks rules against the call, and the sink sends
-//! nothing else.
+//! of the two a server uses. A [`KubernetesCall`] exists only if both agree. The host checks rules against the call, and sends exactly that
+//! call.
 
 mod body;
 mod fields;
@@ -22,7 +22,7 @@ use crate::request::{
 /// The number of objects per page of a list.
 pub const PAGE_SIZE: usize = 500;
 
-/// A Kubernetes request, ready to be sent.
+/// A Kubernetes request that is ready to send.
 ///
 /// # Guarantees
 /// - Every part of the URL is one path segment. The URL addresses the object that [`request`](Self::request) names, or the collection for
@@ -41,15 +41,15 @@ pub struct KubernetesCall {
 /// The HTTP method of a call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Method {
-    /// Reads.
+    /// Reads an object or a list.
     Get,
-    /// Creates.
+    /// Creates an object.
     Post,
-    /// Replaces.
+    /// Replaces an object.
     Put,
-    /// Patches or applies.
+    /// Patches or applies an object.
     Patch,
-    /// Deletes.
+    /// Deletes an object.
     Delete,
 }
 
@@ -112,13 +112,13 @@ impl KubernetesCall {
         })
     }
 
-    /// Returns the request, including any name that the host generated. For the body that is actually sent, see [`body`](Self::body).
+    /// Returns the request, including any name that the host generated. For the body that the host sends, see [`body`](Self::body).
     #[must_use]
     pub fn request(&self) -> &KubernetesRequest {
         &self.request
     }
 
-    /// Returns whether the name was generated from `metadata.generateName`.
+    /// Returns whether the host generated the name from `metadata.generateName`.
     #[must_use]
     pub fn is_name_generated(&self) -> bool {
         self.is_name_generated
@@ -189,7 +189,7 @@ impl KubernetesCall {
         self.body.as_deref()
     }
 
-    /// Returns whether the sink first reads the object to get its uid. A server checks the resource version of an `apply` only if the
+    /// Returns whether the host first reads the object to get its uid. A server checks the resource version of an `apply` only if the
     /// object exists, and otherwise creates the object. A uid precondition prevents that creation.
     #[must_use]
     pub fn reads_uid(&self) -> bool {

@@ -7,10 +7,12 @@
 //! | key | value |
 //! |---|---|
 //! | `basic/{key}` | the value |
-//! | `resources/{type}/[{namespace}/][{workloadKind}/]{name}` | `{"uid"?, "value"?}`; without a value the entry only carries app-conf |
-//! | `appconf/{namespace}/{pod}/{key}` | the value; deleted with the pod's entry |
-//! | `two/{second}` | `{}`; exists while it has at least one leaf |
+//! | `resources/{type}/[{namespace}/][{workloadKind}/]{name}` | `{"uid"?, "value"?}`. An entry without a value only carries app-conf |
+//! | `appconf/{namespace}/{pod}/{key}` | the value. Deleting the pod's entry also deletes this key |
+//! | `two/{second}` | `{}`. The key exists while it has at least one leaf |
 //! | `two/{second}/{third}` | the value |
+//!
+//! *App-conf* is the application configuration of a pod, with one key per setting.
 
 use std::collections::BTreeMap;
 
@@ -29,8 +31,8 @@ mod view;
 
 /// The maximum number of operations in one transaction.
 pub const MAX_OPERATIONS: usize = 100;
-/// The maximum number of keys and key prefixes that one transaction reads. Together with the fences that a host adds, this fits etcd's
-/// default limit of 128 operations.
+/// The maximum number of keys and key prefixes that one transaction reads. Together with the host's fences (keys that lock out earlier
+/// holders of a shard), this fits etcd's default limit of 128 operations.
 pub const MAX_READS: usize = 124;
 /// The maximum total bytes of keys and values that one transaction writes. This fits etcd's default limit of 1.5 MiB.
 pub const MAX_TRANSACTION: usize = 5 << 18;
@@ -217,14 +219,14 @@ pub enum Read {
     },
 }
 
-/// A write that a store must execute. All writes of a plan are applied atomically.
+/// A write that a store must execute. The store applies all writes of a plan atomically.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Write {
     /// Sets a key.
     Put(String, String),
     /// Removes a key.
     Delete(String),
-    /// Removes every key with this prefix, including keys that were not read.
+    /// Removes every key with this prefix, including keys that the store did not read.
     DeletePrefix(String),
 }
 
@@ -297,7 +299,7 @@ pub fn reads(operations: &[ConfigOperation], default_namespace: &str) -> Result<
 
 /// Computes the responses and writes of the operations from the values stored under their [`reads`].
 ///
-/// Later operations see what earlier ones wrote. An unchanged value is not written again.
+/// Later operations see what earlier ones wrote. The plan has no write for an unchanged value.
 ///
 /// # Errors
 /// Fails with [`FaultKind::ResourceNotFound`] if a `get` finds nothing, and with [`FaultKind::ResourceGeneric`] if an operation is

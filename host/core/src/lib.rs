@@ -1,7 +1,7 @@
 //! The decision logic of the configurator runtime: pure functions and state machines.
 //!
-//! Nothing here does I/O, awaits, reads a clock or generates a random number. Time and random seeds are arguments. Actions are returned as
-//! data, and the host executes them.
+//! Nothing here does I/O, awaits, reads a clock or generates a random number. Time and random seeds are arguments. The functions return
+//! actions as data, and the host executes them.
 
 #[cfg(test)]
 mod fixtures;

@@ -6,7 +6,8 @@ use crate::backoff::doubled;
 use crate::handler::WatchEvent;
 use crate::time::Timestamp;
 
-/// The number of consecutive echoes that are allowed before throttling starts. An echo is a change that follows the previous run's writes.
+/// The number of consecutive echoes that the guard allows before throttling starts. An echo is a change that follows the previous run's
+/// writes.
 pub const ALLOWED_ECHOES: u32 = 5;
 /// The time after a write within which a change counts as its echo. If twice the current delay is longer, that time applies instead.
 pub const ECHO_WINDOW: Duration = Duration::from_secs(10);
@@ -23,7 +24,7 @@ pub struct LoopGuard {
 }
 
 impl LoopGuard {
-    /// Returns whether runs are being throttled.
+    /// Returns whether the guard is throttling runs.
     #[must_use]
     pub fn is_looping(&self) -> bool {
         self.echoes > ALLOWED_ECHOES

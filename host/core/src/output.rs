@@ -36,13 +36,13 @@ pub struct OutputRules<'a> {
     pub max_requests: usize,
     /// The objects that earlier phases of the run applied to.
     pub applied: &'a AppliedObjects,
-    /// True if the handler is a leaf of a machine's tree. A leaf may be entered again, wait, and name the next phase.
+    /// True if the handler is a leaf of a [machine](crate::machine)'s tree. A leaf may run again, wait, and name the next phase.
     pub is_leaf: bool,
     /// True if the handler is a leaf with `once`. Only then can the host promise to send a request at most once.
     pub is_once: bool,
-    /// The rule that allows or forbids a desired set.
+    /// The rule that allows or forbids a [desired set](crate::desired).
     pub sets: SetRule<'a>,
-    /// The namespace of the default store partition. Empty for the partition that ClusterConfigurators share.
+    /// The namespace of the default store [partition]. Empty for the partition that ClusterConfigurators share.
     pub partition: &'a str,
 }
 
@@ -60,7 +60,7 @@ pub enum SetRule<'a> {
     Allowed,
     /// The Configurator does not declare sets.
     Undeclared,
-    /// The handler belongs to a node whose requests are sent at most once.
+    /// The handler belongs to a node whose requests the host sends at most once.
     Once,
     /// The handler only evaluates a check of a stable phase.
     Check,
@@ -74,8 +74,8 @@ pub enum SetRule<'a> {
 ///
 /// # Errors
 /// Fails with the first problem found, and names the requests involved. The kind is [`FaultKind::UnsupportedResourceOperation`] if this
-/// host does not support the output, and [`FaultKind::ResourceGeneric`] otherwise. A handler is a pure function, so neither fault is
-/// retried.
+/// host does not support the output, and [`FaultKind::ResourceGeneric`] otherwise. A handler is a pure function, so the host retries
+/// neither fault.
 pub fn check(output: &HandlerOutput, rules: OutputRules<'_>) -> Result<(), Fault> {
     check_outcome(output, rules.is_leaf)?;
     if output.desired.is_some() {
@@ -98,7 +98,7 @@ pub fn check(output: &HandlerOutput, rules: OutputRules<'_>) -> Result<(), Fault
         .map(|status| ("a status", &status.of));
     let event_targets = output.events.iter().map(|event| ("an event", &event.of));
     for (subject, of) in status_targets.chain(event_targets) {
-        check_of(of.as_ref(), rules).map_err(|reason| invalid(format!("{subject} {reason}")))?;
+        check_of_field(of.as_ref(), rules).map_err(|reason| invalid(format!("{subject} {reason}")))?;
         if of.is_none() && rules.is_batch {
             return Err(invalid(format!(
                 "{subject} of a batch must name its object in `of`"
@@ -188,7 +188,7 @@ fn check_outcome(output: &HandlerOutput, is_leaf: bool) -> Result<(), Fault> {
     }
 }
 
-/// Checks that the handler may return a set. The content of the set is checked later, because that needs the API server.
+/// Checks that the handler may return a set. The host checks the content of the set later, because that check needs the API server.
 fn check_set(rules: OutputRules<'_>) -> Result<(), Fault> {
     if rules.is_batch {
         return Err(unsupported(
@@ -270,7 +270,7 @@ fn uses_graph_fields(request: &Request) -> bool {
     !request.depends_on.is_empty() || request.ready_when.is_some()
 }
 
-/// Checks that the requests can be ordered, and that no request waits for a result that the host cannot observe.
+/// Checks that the requests have a valid order, and that no request waits for a result that the host cannot observe.
 fn check_graph(requests: &[Request]) -> Result<(), Fault> {
     let order = plan::order_of(requests).map_err(invalid_request)?;
     for (index, request) in requests.iter().enumerate() {
@@ -353,7 +353,7 @@ fn check_request(request: &Request, rules: OutputRules<'_>) -> Result<(), Fault>
     if request.timeout == Some(std::time::Duration::ZERO) {
         return Err(invalid("the timeout must be greater than zero".to_owned()));
     }
-    check_of(request.of.as_ref(), rules).map_err(invalid)?;
+    check_of_field(request.of.as_ref(), rules).map_err(invalid)?;
     check_operation(request, rules.namespace())
 }
 
@@ -363,7 +363,7 @@ pub(crate) fn check_operation(request: &Request, default_namespace: &str) -> Res
         partition::check_name(namespace).map_err(invalid)?;
     }
     match &request.operation {
-        // A Kubernetes request is checked when the host prepares to send it.
+        // The host checks a Kubernetes request when it prepares to send the request.
         Operation::Kubernetes(_) => Ok(()),
         Operation::Config(config) => {
             if config.operations.is_empty() {
@@ -397,7 +397,7 @@ pub(crate) fn check_operation(request: &Request, default_namespace: &str) -> Res
                     "the URL contains credentials or has no host; send credentials in a header"
                         .to_owned(),
                 )),
-                // The URL may hold credentials, so it is not shown.
+                // The URL may hold credentials, so the message omits it.
                 None => Err(invalid(NO_URL.to_owned())),
             }
         }
@@ -436,7 +436,7 @@ fn check_extension(request: &ExtensionRequest) -> Result<(), Fault> {
     Ok(())
 }
 
-fn check_of(of: Option<&ObjectRef>, rules: OutputRules<'_>) -> Result<(), String> {
+fn check_of_field(of: Option<&ObjectRef>, rules: OutputRules<'_>) -> Result<(), String> {
     match of {
         Some(of) if !rules.members.contains(of) => {
             let of = format!("{:.MAX_NAME$}", of.to_string());

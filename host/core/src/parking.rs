@@ -1,8 +1,8 @@
 //! Tracks which servers are unavailable. Runs that need such a server wait until it recovers.
 //!
 //! A single refused request does not show that a server is unavailable, so it delays only its own object. A server counts as unavailable in
-//! two cases: its probe fails, or it refuses several objects from several namespaces with the same status while no request succeeds. In the
-//! second case the server may still serve other objects, so only the runs that it refused wait.
+//! two cases. Either its probe (the host's health check) fails, or it refuses several objects from several namespaces with the same status
+//! while no request succeeds. In the second case the server may still serve other objects, so only the runs that it refused wait.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt;
@@ -13,13 +13,13 @@ use crate::capability::host_of;
 use crate::request::{KubernetesRequest, Operation, SinkName};
 use crate::time::Timestamp;
 
-/// The probe period: the time between probes of an unavailable server, and the window in which refusals are compared.
+/// The probe period. It is the time between probes of an unavailable server, and the window in which the host compares refusals.
 pub const PROBE_INTERVAL: Duration = Duration::from_secs(3);
 /// The number of objects that a server must refuse with the same status within one probe period to count as unavailable.
 pub const REFUSED_OBJECTS: usize = 3;
 /// The minimum number of namespaces that the refused objects must span.
 pub const REFUSED_NAMESPACES: usize = 2;
-/// The maximum number of refusals that are compared for one server.
+/// The maximum number of refusals that the host compares for one server.
 const MAX_REFUSALS: usize = 64;
 /// The maximum number of tracked servers. For any further server, each object waits independently.
 const MAX_SERVERS: usize = 1024;
@@ -27,7 +27,7 @@ const MAX_SERVERS: usize = 1024;
 /// A server that a run may wait for.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Server {
-    /// The sink that connects to the server.
+    /// The sink (the part of the host that executes requests) that connects to the server.
     pub sink: SinkName,
     /// The name of the server within its sink. Empty for the sink's main server. For HTTP, this is the host of the URL, with the port if
     /// present. For Kubernetes, it is the API group if an aggregated API server may serve that group. For extensions, it is the name of the
@@ -50,7 +50,7 @@ impl Server {
     pub fn of(operation: &Operation) -> Self {
         let host = match operation {
             Operation::Http(request) => host_of(&request.url).unwrap_or_default(),
-            // Only groups with a dot in their names can be served by an aggregated API.
+            // An aggregated API can serve only groups with a dot in their names.
             Operation::Kubernetes(request) if request.group.contains('.') => request.group.clone(),
             Operation::Extension(request) => request.extension.clone(),
             Operation::Kubernetes(_) | Operation::Config(_) | Operation::Secret(_) => String::new(),
@@ -95,7 +95,7 @@ pub enum UnavailableReason {
 /// A request that a server refused temporarily or did not respond to.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Refusal {
-    /// The object that the request was made for.
+    /// The object whose run made the request.
     pub object: String,
     /// The namespace of the object.
     pub namespace: String,
@@ -163,7 +163,7 @@ impl Parking {
 
     /// Records a successful request, which shows that the server serves at least some objects. Returns whether the server became available.
     pub fn observe_success(&mut self, server: &Server, now: Timestamp) -> bool {
-        // A server that is not shared is tracked only after it has refused a request.
+        // Track a server that is not shared only after it has refused a request.
         let health = match server.is_shared() {
             true => Some(self.servers.entry(server.clone()).or_default()),
             false => self.servers.get_mut(server),
@@ -179,7 +179,8 @@ impl Parking {
         was_refusing.is_some()
     }
 
-    /// Records a request that was refused temporarily or got no response. Returns whether the server became unavailable as a result.
+    /// Records a request that the server refused temporarily or did not respond to. Returns whether the server became unavailable as a
+    /// result.
     ///
     /// Schedules an immediate probe of the sink's main server, at most once per probe period. Skips the probe if the server responded and
     /// requested a delay.
@@ -308,7 +309,7 @@ impl Parking {
         servers.collect()
     }
 
-    /// Returns the health record of a server, creating it if needed. Returns `None` if too many servers are tracked.
+    /// Returns the health record of a server, creating it if needed. Returns `None` if the tracker is full.
     fn health(&mut self, server: &Server, now: Timestamp) -> Option<&mut Health> {
         if !self.servers.contains_key(server) {
             if self.servers.len() >= MAX_SERVERS {

@@ -1,7 +1,7 @@
 //! Partitions of the config store and the secret store.
 //!
-//! The Configurators of a namespace share a partition, and so do all ClusterConfigurators. The keys and names in a request are relative to
-//! the partition. A ClusterConfigurator can send a request to the partition of a namespace if a capability rule allows it.
+//! The Configurators of a namespace share a partition. All ClusterConfigurators share a separate partition. The keys and names in a request
+//! are relative to the partition. A ClusterConfigurator can send a request to the partition of a namespace if a capability rule allows it.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;

@@ -28,7 +28,7 @@ mod readiness;
 pub struct Plan {
     /// True if the first uncaught failure stops the remaining steps.
     pub is_serial: bool,
-    /// The dependency order of the steps. Set only with the strategy `graph`.
+    /// The dependency order of the steps. It is set only with the strategy `graph`.
     pub order: Option<Order>,
     /// One step for each request.
     pub steps: Vec<PlannedStep>,
@@ -52,17 +52,17 @@ pub enum PlannedAction {
     Send(Box<AuthorizedOperation>),
     /// Reuse this result. The same request succeeded in an earlier attempt.
     Keep(RequestResult),
-    /// Check whether the object is ready now. The request succeeded earlier, but its object was not ready. Used only with the strategy
-    /// `graph`.
+    /// Check whether the object is ready now. The request succeeded earlier, but its object was not ready. Only the strategy `graph` uses
+    /// this action.
     Await(Box<AwaitedStep>),
-    /// Fail with this fault, because the request is not allowed.
+    /// Fail with this fault, because the rules do not allow the request.
     Refuse(Fault),
 }
 
 /// A step that has succeeded and waits for its object to become ready.
 #[derive(Debug, Clone, PartialEq)]
 pub struct AwaitedStep {
-    /// The operation that was sent. The host sends it again if the object no longer exists.
+    /// The operation that the host sent. The host sends it again if the object no longer exists.
     pub sent: AuthorizedOperation,
     /// The result of the operation.
     pub result: RequestResult,
@@ -95,8 +95,8 @@ pub struct PlanRules<'a> {
 }
 
 impl PlanRules<'_> {
-    /// Returns a fault if reading the object of a request is not allowed.
-    fn unreadable(&self, request: &Request, read: &Operation) -> Option<Fault> {
+    /// Returns a fault if the rules do not allow reading the object of a request.
+    fn read_denial(&self, request: &Request, read: &Operation) -> Option<Fault> {
         let read = Request {
             operation: read.clone(),
             ..request.clone()
@@ -131,10 +131,10 @@ impl PlanRules<'_> {
     }
 }
 
-/// The identity of an entry. It stays the same across attempts and host restarts.
+/// The identity of an entry, which is one invocation of a handler. The identity stays the same across attempts and host restarts.
 #[derive(Debug, Clone, Copy)]
 pub struct EntryId<'a> {
-    /// The run's id.
+    /// The run's ID.
     pub run: &'a str,
     /// The phase, or the path of the leaf.
     pub phase: &'a str,
@@ -151,7 +151,7 @@ impl EntryId<'_> {
     }
 }
 
-/// A request that is invalid and cannot be sent.
+/// An invalid request, which the host cannot send.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct InvalidRequest {
     /// The request's name.
@@ -190,7 +190,7 @@ impl Plan {
             });
             let unreadable = awaited
                 .as_ref()
-                .and_then(|read| rules.unreadable(&request, read));
+                .and_then(|read| rules.read_denial(&request, read));
             let action = match (authorized, successes.get(&request.name)) {
                 (Err(AuthorizationError::Invalid(reason)), _) => {
                     let name = request.name;
@@ -226,8 +226,8 @@ impl Plan {
         })
     }
 
-    /// Returns the read that checks whether the dependents of a successful step may be sent. `name` is the name of the step's object.
-    /// Returns `None` if the dependents may be sent at once.
+    /// Returns the read that checks whether the host may send the dependents of a successful step. `name` is the name of the step's object.
+    /// Returns `None` if the host may send the dependents at once.
     #[must_use]
     pub fn readiness_read(&self, index: usize, name: &str) -> Option<Operation> {
         let request = &self.steps.get(index)?.request;
@@ -235,8 +235,8 @@ impl Plan {
         readiness_read_of(request, name, !dependents.is_empty())
     }
 
-    /// Returns the execution waves as indexes into [`steps`](Self::steps). The steps that the host's readiness depends on come first, then
-    /// the rest. The strategy applies within and across waves. Empty waves are omitted.
+    /// Returns the waves (groups of steps that the host executes together) as indexes into [`steps`](Self::steps). The steps that the
+    /// host's readiness depends on come first, then the rest. The strategy applies within and across waves. The result omits empty waves.
     #[must_use]
     pub fn waves(&self) -> Vec<Vec<usize>> {
         let (first, rest): (Vec<_>, Vec<_>) = self
@@ -316,7 +316,7 @@ pub fn namespace_of<'a>(request: &'a Request, default_namespace: &'a str) -> &'a
         .map_or(default_namespace, |of| of.namespace.as_str())
 }
 
-/// Returns the fault for a request that was not sent because the request `culprit` failed.
+/// Returns the fault for a request that the host did not send because the request `culprit` failed.
 #[must_use]
 pub fn not_sent(culprit: &str) -> Fault {
     Fault::new(
@@ -325,7 +325,7 @@ pub fn not_sent(culprit: &str) -> Fault {
     )
 }
 
-/// Returns the result for a request that failed with `fault` before it was sent.
+/// Returns the result for a request that failed with `fault` before the host sent it.
 #[must_use]
 pub fn failed(request: &Request, fault: Fault, now: Timestamp) -> RequestResult {
     RequestResult {
@@ -345,11 +345,11 @@ pub fn failed(request: &Request, fault: Fault, now: Timestamp) -> RequestResult 
 pub struct Conclusion {
     /// The results for the next handler, in request order. Omits the results of the objects in [`object_failures`](Self::object_failures).
     pub entries: Vec<(String, ResultEntry)>,
-    /// The most severe failure that is not attributed to a single object.
+    /// The most severe failure that does not belong to a single object.
     pub failure: Option<Failure>,
-    /// In a batch, the objects that failures are attributed to, each with its most severe failure.
+    /// The objects of a batch that have failures of their own, each with its most severe failure.
     pub object_failures: BTreeMap<ObjectRef, Failure>,
-    /// True if an object that is not in [`object_failures`](Self::object_failures) has unsent requests. Such an object must be retried.
+    /// True if an object that is not in [`object_failures`](Self::object_failures) has unsent requests. The host must retry such an object.
     pub is_incomplete: bool,
 }
 
@@ -362,9 +362,9 @@ pub struct Failure {
     pub fault: Fault,
     /// The run's reaction to the failure.
     pub reaction: Reaction,
-    /// The server that the run waits for if it parks.
+    /// The server that the run waits for if it [parks](crate::parking).
     pub server: Option<Box<Server>>,
-    /// True if the handler failed or requested something that cannot be done. The failure counts against the module once retries stop.
+    /// True if the handler failed or requested something impossible. The failure counts against the module once retries stop.
     pub is_caused_by_module: bool,
 }
 
@@ -381,8 +381,8 @@ impl Failure {
         }
     }
 
-    /// Returns the retry delay that the handler or the server requested. A delay from the handler applies unchanged. A server's
-    /// delay is capped.
+    /// Returns the retry delay that the handler or the server requested. A delay from the handler applies unchanged. The host caps a
+    /// server's delay.
     #[must_use]
     pub fn retry_after(&self, policy: &RetryPolicy) -> Option<Duration> {
         let requested = self.fault.retry_after?;
@@ -408,7 +408,7 @@ impl Failure {
 ///
 /// A request cannot catch the outage of a store, because the store gave no response. The run waits for the store regardless of the
 /// request's error handling. In the last phase, a caught failure still counts as a failure, because no later handler can see it. In a
-/// batch, a failure is attributed to the object that its request names in `of`.
+/// batch, a failure belongs to the object that its request names in `of`.
 #[must_use]
 pub fn conclude(
     plan: &Plan,
@@ -444,7 +444,7 @@ pub fn conclude(
             },
         }
     }
-    // Requests that were not sent because of a caught failure count as caught too.
+    // Requests that the host did not send because of a caught failure count as caught too.
     let is_uncaught = failure.is_some() || !object_failures.is_empty();
     let is_incomplete = is_uncaught
         && plan.steps.iter().zip(&results).any(|(step, result)| {

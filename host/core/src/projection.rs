@@ -8,7 +8,7 @@ use serde_json::{Map, Value};
 
 /// The JSONPaths of the parts to keep. An empty projection keeps everything.
 ///
-/// Paths use a subset of JSONPath: `.a.b`, `['a.b']`, `[0]` and `[*]`, with an optional leading `$`. Everything below a path is kept. A
+/// Paths use a subset of JSONPath: `.a.b`, `['a.b']`, `[0]` and `[*]`, with an optional leading `$`. A path selects everything below it. A
 /// projection always keeps `apiVersion`, `kind`, and the metadata fields `name`, `namespace`, `uid`, `resourceVersion` and
 /// `deletionTimestamp`. It never keeps `managedFields`.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -23,7 +23,7 @@ enum Segment {
     Wildcard,
 }
 
-/// The error for a path that cannot be parsed.
+/// The error for an invalid path.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{path:?} is not a path of the form .a.b, ['a.b'], [0] or [*] (at character {position})")]
 pub struct PathError {
@@ -72,8 +72,8 @@ impl Projection {
         paths.find_map(|path| first(path, object))
     }
 
-    /// Copies the values at the paths from `from` to `to`, and removes from `to` the values that `from` lacks. List items are matched by
-    /// index. The fields that every projection keeps are not copied.
+    /// Copies the values at the paths from `from` to `to`, and removes from `to` the values that `from` lacks. Matches list items by index.
+    /// Does not copy the fields that every projection keeps.
     pub fn copy(&self, from: &Value, to: &mut Value) {
         let configured = self.paths.len().saturating_sub(ALWAYS_KEPT.len());
         for path in self.paths.iter().take(configured) {
@@ -102,7 +102,7 @@ impl Projection {
         }
     }
 
-    /// Returns a deserializer for the kept parts of this top-level field, or `None` if the whole field is dropped.
+    /// Returns a deserializer for the kept parts of this top-level field, or `None` if the projection drops the whole field.
     #[must_use]
     pub fn field(&self, name: &str) -> Option<FieldFilter<'_>> {
         if self.keeps_all() {
@@ -291,7 +291,8 @@ impl<'de> Visitor<'de> for FieldFilter<'_> {
     }
 }
 
-/// A deserializer that reads a field name, and returns it with the paths to keep below it. It returns `None` if the whole field is dropped.
+/// A deserializer that reads a field name, and returns it with the paths to keep below it. It returns `None` if the projection drops the
+/// whole field.
 struct Name<'a, 'p>(&'a FieldFilter<'p>);
 
 impl<'de, 'p> DeserializeSeed<'de> for Name<'_, 'p> {
@@ -339,7 +340,7 @@ fn parse(path: &str) -> Result<Vec<Segment>, PathError> {
             });
             rest = tail;
         } else if let Some(after) = rest.strip_prefix('[') {
-            let (inside, tail) = bracket(after).ok_or_else(|| error(rest))?;
+            let (inside, tail) = parse_bracket(after).ok_or_else(|| error(rest))?;
             segments.push(inside);
             rest = tail;
         } else {
@@ -353,7 +354,7 @@ fn parse(path: &str) -> Result<Vec<Segment>, PathError> {
     }
 }
 
-fn bracket(after: &str) -> Option<(Segment, &str)> {
+fn parse_bracket(after: &str) -> Option<(Segment, &str)> {
     for quote in ['\'', '"'] {
         if let Some(quoted) = after.strip_prefix(quote) {
             let (name, tail) = quoted.split_once(quote)?;

@@ -2,6 +2,8 @@
 //!
 //! An object is never in two runs at once, and its newest version wins. The queue returns its decisions as [`Action`]s, and takes the time
 //! as an argument. An executing run holds one of the Configurator's `concurrency` *slots*.
+//!
+//! `docs/glossary.md` defines the other terms, such as chain, sink, member and settled.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -46,7 +48,7 @@ mod wait_queues;
 pub const OWN_WRITE_TIMEOUT: Duration = Duration::from_secs(30);
 /// The minimum time between the starts of two runs of an object. It applies only if a change to a set member triggers the second run.
 pub const MIN_MEMBER_RUN_INTERVAL: Duration = Duration::from_secs(1);
-/// The period over which waiting runs are spread when their sink recovers.
+/// The period over which the queue spreads waiting runs when their sink recovers.
 pub const RELEASE_SPREAD: Duration = Duration::from_secs(1);
 /// The threshold for suspects, which are objects that may delay others. An object is a suspect if it had two runs within this time, or one
 /// run that held its slot for this long.
@@ -67,7 +69,7 @@ pub enum Action<R> {
         ticket: Ticket,
         /// The objects.
         members: Vec<RunMember>,
-        /// The chain.
+        /// The chain of phases to run.
         chain: Chain,
         /// The unsuccessful attempts for these objects since they last changed.
         attempts: Attempts,
@@ -85,12 +87,12 @@ pub enum Action<R> {
         /// True if one of the run's objects may delay others. Calls for other objects then take priority.
         is_suspect: bool,
     },
-    /// Continue a run that has lent its slot.
+    /// Continue a run that has [lent](Queue::lend) its slot.
     Continue {
         /// The identifier of the run.
         ticket: Ticket,
     },
-    /// Forget this object, because its deletion has been handled.
+    /// Forget this object, because the host has handled its deletion.
     Forget {
         /// The namespace and name of the object.
         key: ObjectRef,
@@ -115,7 +117,7 @@ pub enum Action<R> {
         /// The number of failed attempts.
         failures: u32,
     },
-    /// An object that had failed permanently has now succeeded or was removed.
+    /// An object that had failed permanently has now succeeded or left the queue.
     Recover {
         /// The namespace and name of the object.
         key: ObjectRef,
@@ -189,8 +191,8 @@ pub struct Queue<R> {
     paused: BTreeMap<Ticket, PausedRun<R>>,
     /// The servers that are known to be unavailable.
     unavailable: BTreeMap<Server, UnavailableReason>,
-    /// The sinks that the runs of this queue are known to need. A sink is added when it temporarily refuses a run or does not respond. It
-    /// is removed when its server recovers.
+    /// The sinks that the runs of this queue are known to need. The queue adds a sink that temporarily refuses a run or does not respond.
+    /// It removes the sink when the sink's server recovers.
     required_sinks: BTreeSet<SinkName>,
     timers: BTreeMap<TimerKey, Timer>,
     sequence: u64,
@@ -245,8 +247,8 @@ impl<R> Queue<R> {
     }
 
     /// Returns whether no object is running, queued or waiting for a retry. A resync may still be scheduled. A run counts as settled if
-    /// only an external change can let it progress: it waits for members of its set without a deadline, or it [has polled objects without
-    /// progress](Self::has_stalled_poll).
+    /// only an external change can let it progress. Such a run either waits for members of its set without a deadline, or
+    /// [has polled objects without progress](Self::has_stalled_poll).
     #[must_use]
     pub fn is_settled(&self) -> bool {
         self.is_listed
@@ -340,7 +342,7 @@ impl<R> Queue<R> {
         };
         match state.work {
             Work::Idle | Work::Running(_) => {}
-            // The object stays in its `RunUnit`, and is skipped when that unit starts.
+            // The object stays in its `RunUnit`. The queue skips the object when that unit starts.
             Work::Queued(_) => state.work = Work::Idle,
             Work::Delayed(timer) => {
                 state.work = Work::Idle;

@@ -17,7 +17,8 @@ use crate::terminal::{FAINT, NAME};
 pub struct RollbackArgs {
     #[command(flatten)]
     configurator: ConfiguratorArgs,
-    /// Digest of the module to pin. Default: the previous module or, during a canary, the stable module.
+    /// Digest of the module to pin. Default: the previous module. While a canary handles some of the objects, the default is the module
+    /// that handles the others.
     #[arg(long, value_name = "DIGEST")]
     to: Option<String>,
 }

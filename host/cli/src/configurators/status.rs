@@ -36,7 +36,7 @@ enum Format {
 /// Prints the conditions, the modules, and the failed and delayed objects of a Configurator.
 ///
 /// # Errors
-/// Fails if the Configurator cannot be read. An unhealthy Configurator does not cause an error.
+/// Fails if the command cannot read the Configurator. An unhealthy Configurator does not cause an error.
 pub fn status(args: &StatusArgs) -> Result<ExitCode> {
     args.target.run(async |_, found| {
         let text = match args.output {
@@ -82,7 +82,7 @@ fn describe(configurator: &Configurator) -> String {
     text += &section(["CONDITION", "STATUS", "REASON", "MESSAGE"], conditions);
     let failures = status.failures.iter().map(|failure| {
         [
-            object(&failure.namespace, &failure.name),
+            object_name(&failure.namespace, &failure.name),
             failure.kind.clone(),
             failure.request.clone(),
             failure.attempts.to_string(),
@@ -95,7 +95,7 @@ fn describe(configurator: &Configurator) -> String {
     );
     let delays = status.delayed.iter().map(|delay| {
         [
-            object(&delay.namespace, &delay.name),
+            object_name(&delay.namespace, &delay.name),
             delay.kind.clone(),
             delay.request.clone(),
             delay.refusals.to_string(),
@@ -160,7 +160,7 @@ fn escaped_table<const N: usize>(rows: impl Iterator<Item = [String; N]>) -> Str
     table(&Vec::from_iter(rows))
 }
 
-fn object(namespace: &str, name: &str) -> String {
+fn object_name(namespace: &str, name: &str) -> String {
     let key = ObjectRef {
         namespace: namespace.to_owned(),
         name: name.to_owned(),

@@ -1,4 +1,6 @@
 //! Renders an object's machine as a human-readable tree.
+//!
+//! A machine moves an object through phases. Each active phase runs a tree of nodes, whose leaves are handlers.
 
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -60,7 +62,7 @@ fn draw_phase(machine: &Machine, phase: &Phase, state: &State, now: Timestamp, t
             match root.filter(|root| machine.missing_tree(&phase.name, root).is_some()) {
                 None => draw_node(machine, tree, root, now, 0, current_marker, text),
                 Some(root_state) => {
-                    let tree = outline(&phase.name, root_state);
+                    let tree = tree_from_state(&phase.name, root_state);
                     draw_node(machine, &tree, root, now, 0, current_marker, text);
                     let _ = writeln!(
                         text,
@@ -82,8 +84,9 @@ fn draw_phase(machine: &Machine, phase: &Phase, state: &State, now: Timestamp, t
     }
 }
 
-/// Uses the stored state to reconstruct a tree that is no longer declared. Includes the nodes that have started, ordered by start time.
-fn outline(name: &str, state: &NodeState) -> Node {
+/// Uses the stored state to reconstruct a tree that the Configurator no longer declares. Includes the nodes that have started, ordered by
+/// start time.
+fn tree_from_state(name: &str, state: &NodeState) -> Node {
     let mut started: Vec<(&String, &NodeState)> = state.children.iter().collect();
     if started.is_empty() {
         return Node::leaf(name);
@@ -91,7 +94,7 @@ fn outline(name: &str, state: &NodeState) -> Node {
     started.sort_by_key(|(_, state)| state.start_time);
     let children = started
         .into_iter()
-        .map(|(name, state)| outline(name, state))
+        .map(|(name, state)| tree_from_state(name, state))
         .collect();
     Node::new(name, NodeKind::Serial(children))
 }

@@ -1,4 +1,6 @@
 //! `configurator flow`: inspects machines and sends Commands to them.
+//!
+//! A machine is the state machine that moves an object through its phases. A Command is the resource that controls a machine.
 
 mod drawing;
 mod target;
@@ -65,9 +67,9 @@ pub struct RequesterArgs {
 
 #[derive(Args)]
 struct ListArgs {
-    /// Only objects of this Configurator.
+    /// List only objects of this Configurator.
     configurator: Option<String>,
-    /// Only objects with unfinished work: running, canceled or failed.
+    /// List only objects with unfinished work: running, canceled or failed.
     #[arg(long)]
     unfinished: bool,
     #[command(flatten)]
@@ -84,7 +86,7 @@ enum FlowCommand {
     Show(Object),
     /// Show the steps again on every change, until the object reaches a terminal phase.
     Watch(Object),
-    /// Approve an object that waits for approval: send the signal `approved` to its steps.
+    /// Approve an object that waits for approval. This sends the signal `approved` to its steps.
     Approve {
         #[command(flatten)]
         object: Object,
@@ -127,13 +129,13 @@ enum FlowCommand {
         #[command(flatten)]
         requester: RequesterArgs,
     },
-    /// Skip a step: mark it as done without running it.
+    /// Mark a step as done without running it.
     Skip {
         #[command(flatten)]
         object: Object,
         /// Path of the step, starting with its phase, for example InFlight/attach/bind-eips.
         node: String,
-        /// Reason for skipping, stored with the step.
+        /// Reason for skipping. The host stores it with the step.
         #[arg(long)]
         reason: String,
         #[command(flatten)]
@@ -144,16 +146,16 @@ enum FlowCommand {
 /// The step at which a flow resumes.
 #[derive(Clone, Copy, ValueEnum)]
 enum ResumeFrom {
-    /// At the step that failed.
+    /// Resume at the step that failed.
     FailedStep,
-    /// At the first step.
+    /// Resume at the first step.
     FirstStep,
 }
 
 /// Runs the `flow` subcommand.
 ///
 /// # Errors
-/// Fails if the cluster is unreachable, the object does not exist, or a Command is rejected.
+/// Fails if the cluster is unreachable, the object does not exist, or the API server or the host rejects a Command.
 pub fn flow(args: &FlowArgs) -> anyhow::Result<ExitCode> {
     args.cluster
         .run(async |client| dispatch(client, &args.command).await)
@@ -250,11 +252,11 @@ async fn dispatch(client: &Client, subcommand: &FlowCommand) -> anyhow::Result<E
             (object, requester, json!({"verb": "Skip", "skip": skip}))
         }
     };
-    command(client, object, requester_args, spec).await
+    send_command(client, object, requester_args, spec).await
 }
 
 /// Creates a Command and prints its result.
-async fn command(
+async fn send_command(
     client: &Client,
     object: &Object,
     requester_args: &RequesterArgs,
@@ -266,7 +268,7 @@ async fn command(
     let uid = found.uid().unwrap_or_default();
     let requester = match &requester_args.requested_by {
         Some(requester) => requester.clone(),
-        None => user(client).await,
+        None => current_user(client).await,
     };
     if let serde_json::Value::Object(fields) = &mut spec {
         let configurator = &target.configurator.key;
@@ -289,7 +291,7 @@ async fn command(
     let mut new_command = Command::new("", spec);
     new_command.metadata.name = None;
     new_command.metadata.generate_name = Some(format!("{verb:?}-").to_lowercase());
-    // The Command is deleted together with the object.
+    // Kubernetes deletes the Command together with the object.
     new_command.metadata.owner_references = Some(vec![
         k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference {
             api_version: target.resource.api_version.clone(),
@@ -333,7 +335,7 @@ async fn command(
 }
 
 /// Returns the user that the API server authenticates, or else the shell user.
-async fn user(client: &Client) -> String {
+async fn current_user(client: &Client) -> String {
     let api: Api<SelfSubjectReview> = Api::all(client.clone());
     let review = api
         .create(&PostParams::default(), &SelfSubjectReview::default())
@@ -384,7 +386,7 @@ fn is_unfinished(target: &Target, state: &State) -> bool {
     is_active || state.unfinished.is_some()
 }
 
-/// Returns the path and the status of the first unfinished leaf.
+/// Returns the path and the status of the first unfinished leaf (a node that runs a handler).
 fn position_of(state: &State) -> String {
     fn find(node: &NodeState, path: &str) -> Option<String> {
         if node.has_succeeded() {

@@ -1,4 +1,4 @@
-//! Resolves an object named on the command line, its machine, and its stored state.
+//! Resolves an object named on the command line, its state machine, and its stored state.
 
 use std::fmt::Debug;
 
@@ -136,7 +136,8 @@ impl Target {
             .items)
     }
 
-    /// Reads the stored state of an object. Does not verify who wrote the state, because only the host can check the seal.
+    /// Reads the stored state of an object. Does not verify who wrote the state, because only the host can check the seal (a keyed
+    /// checksum).
     pub(super) async fn state(&self, object: &DynamicObject) -> anyhow::Result<State> {
         let carrier = match self.mode.location {
             StateLocation::Status { .. } => serde_json::to_value(object)?,

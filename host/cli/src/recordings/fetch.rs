@@ -40,7 +40,7 @@ pub struct FetchArgs {
 /// Copies the recordings of all hosts. If a Pod fails, continues with the others and exits with 1.
 ///
 /// # Errors
-/// Fails if the Pods cannot be listed, or if no Pod matches.
+/// Fails if the command cannot list the Pods, or if no Pod matches.
 pub fn fetch(args: &FetchArgs) -> Result<ExitCode> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()

@@ -6,7 +6,7 @@ use configurator_host::recording::IndexEntry;
 /// A selection of recordings.
 #[derive(Args)]
 pub struct FilterArgs {
-    /// Only recordings whose Configurator, object, uid, digest, outcome or targets contain this text. Repeatable.
+    /// Select only recordings whose Configurator, object, uid, digest, outcome or targets contain this text. Repeatable.
     #[arg(long, value_name = "TEXT")]
     filter: Vec<String>,
 }

@@ -53,7 +53,7 @@ pub struct RunArgs {
     #[arg(long, value_name = "FILE")]
     #[serde(skip_serializing_if = "Option::is_none")]
     admin_socket: Option<PathBuf>,
-    /// Folders with modules, searched before the folders of the manifests. Repeatable.
+    /// Folders with modules. The host searches them before the folders of the manifests. Repeatable.
     #[arg(long, value_name = "DIR")]
     #[serde(skip_serializing_if = "Vec::is_empty")]
     modules: Vec<PathBuf>,
@@ -112,7 +112,7 @@ pub struct RunArgs {
     #[arg(long, value_name = "FILTER")]
     #[serde(skip_serializing_if = "Option::is_none")]
     log: Option<String>,
-    /// The interval at which modules are polled for changes.
+    /// The interval at which the host polls modules for changes.
     #[arg(skip)]
     #[serde(skip)]
     pub(super) poll_interval: Option<Duration>,
@@ -130,7 +130,7 @@ pub struct RunArgs {
     otlp_endpoint: Option<String>,
 }
 
-/// A manifest that is reapplied on each change notification.
+/// A manifest that the program reapplies on each change notification.
 #[derive(Clone)]
 pub struct WatchedManifest {
     /// The file.
@@ -202,8 +202,8 @@ impl EtcdArgs {
 /// The sharding settings that are available as flags.
 #[derive(Args, Serialize)]
 struct ShardingArgs {
-    /// Number of shards to split objects into, shared with other hosts that use the same number. 1 means leader election. Requires etcd and
-    /// Vault.
+    /// Number of shards to split objects into. The host shares them with other hosts that use the same number. 1 means leader election.
+    /// Requires etcd and Vault.
     #[arg(long, value_name = "NUMBER")]
     #[serde(skip_serializing_if = "Option::is_none")]
     shards: Option<u16>,

@@ -3,7 +3,7 @@
 use schemars::{Schema, SchemaGenerator, json_schema};
 use serde_json::{Value, json};
 
-/// Returns the schema of a list that may also be written as one string with separators.
+/// Returns the schema of a list that users may also write as one string with separators.
 pub fn list(_: &mut SchemaGenerator) -> Schema {
     json_schema!({"type": ["array", "string"], "items": {"type": "string"}})
 }

@@ -1,4 +1,6 @@
 //! Renders a set as text: a tree of its members and what they wait for.
+//!
+//! A member is an object, key or secret of a desired set. An entry describes one member, and the set's inventory lists the members.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -21,7 +23,8 @@ pub(super) fn tree(set: &ObjectSet) -> String {
         unready.insert(&member.object, member);
     }
     let mut members: Vec<&MemberSpec> = set.spec.members.iter().collect();
-    // The reverse of the deletion order is the creation order. Members without a wave are deleted last, so they come first.
+    // The reverse of the deletion order is the creation order. The host deletes members with an unknown position (`wave`) last, so they
+    // come first.
     members.sort_by_key(|member| {
         let wave = member.wave.unwrap_or(u32::MAX);
         (std::cmp::Reverse(wave), member.entry.as_str())

@@ -1,4 +1,7 @@
 //! `configurator sets`: the desired sets of a cluster, and what they wait for.
+//!
+//! A desired set describes the members (objects, keys and secrets) that should exist for one object, the owner. Each entry of the set
+//! describes one member. The set's inventory lists the members.
 
 mod drawing;
 
@@ -28,7 +31,7 @@ pub struct SetsArgs {
 enum View {
     /// List sets: owner, number of objects, state, and what they wait for.
     List {
-        /// Only sets that are not ready.
+        /// List only sets that are not ready.
         #[arg(long)]
         unready: bool,
         #[command(flatten)]

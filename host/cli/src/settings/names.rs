@@ -13,8 +13,8 @@ pub const PREFIX: &str = "CONFIGURATOR_";
 const NON_SETTINGS: [&str; 3] = ["config", "node_modules", "python_venv"];
 /// Prefixes of the variables that Kubernetes injects into Pods if their namespace has a Service named `configurator`.
 const SERVICE_LINK_PREFIXES: [&str; 2] = ["service_", "port"];
-/// Settings that affect neither safety nor data retention. All other settings are safety-relevant, so a likely typo of one of them is never
-/// ignored.
+/// Settings that affect neither safety nor data retention. All other settings are safety-relevant, so the host never ignores a likely typo
+/// in their names.
 const NON_CRITICAL: [&str; 11] = [
     "background_work",
     "grace_seconds",
@@ -144,7 +144,7 @@ pub fn unknown(variables: impl IntoIterator<Item = String>) -> anyhow::Result<Un
         }
         let mut parts = name.split("__");
         let first = parts.next().unwrap_or_default();
-        // Unknown keys inside a table are rejected later, when the table is read.
+        // The deserializer rejects unknown keys inside a table later, when it reads the table.
         let is_setting = known
             .iter()
             .any(|setting| setting.split('.').next() == Some(first));
@@ -180,7 +180,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn tables_are_part_of_the_names() {
+    fn setting_names_include_their_table() {
         expect![[r#"
             data_dir
             listen
@@ -353,7 +353,7 @@ mod tests {
     }
 
     #[test]
-    fn any_other_variable_is_ignored_with_a_warning() {
+    fn a_non_critical_unknown_variable_is_ignored_with_a_warning() {
         check(
             &[
                 "CONFIGURATOR_",

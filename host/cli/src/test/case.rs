@@ -186,7 +186,7 @@ impl TestWatch {
         }
     }
 
-    /// Waits until a condition holds. Cancel safe.
+    /// Waits until a condition holds. This method is cancel safe.
     async fn until(&mut self, holds: impl Fn(Option<&Value>) -> bool) {
         while !(self.is_known && holds(self.test.as_ref()))
             && let Some(event) = self.events.next().await

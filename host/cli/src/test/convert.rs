@@ -61,7 +61,7 @@ struct Source {
     test: anyhow::Result<Value>,
 }
 
-/// Converts the tests and returns the exit code. A test that is rejected as unconvertible does not count as a failure.
+/// Converts the tests and returns the exit code. A test that the converter rejects does not count as a failure.
 pub async fn convert(args: &ConvertArgs) -> Result<u8, Exit> {
     let (found, files) = write_all(args).map_err(Exit::usage)?;
     let counts = format!(

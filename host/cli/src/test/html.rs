@@ -31,7 +31,7 @@ pub fn report(outcomes: &[Outcome]) -> anyhow::Result<String> {
     sorted.sort_by_key(|outcome| std::cmp::Reverse(outcome.verdict));
     let tests = sorted
         .into_iter()
-        .map(test)
+        .map(test_section)
         .collect::<anyhow::Result<Vec<_>>>()?;
     let page = html! {
         (DOCTYPE)
@@ -51,7 +51,7 @@ pub fn report(outcomes: &[Outcome]) -> anyhow::Result<String> {
     Ok(page.into_string())
 }
 
-fn test(outcome: &Outcome) -> anyhow::Result<Markup> {
+fn test_section(outcome: &Outcome) -> anyhow::Result<Markup> {
     let Outcome {
         name, kind, status, ..
     } = outcome;
@@ -75,7 +75,7 @@ fn test(outcome: &Outcome) -> anyhow::Result<Markup> {
                 (table("Rounds", rounds, &["round", "matrix", "succeeded", "failedStep", "durationSeconds"]))
             }
             @if let Some(measurements) = measurements { (measurements) }
-            @for leak in items(status, "/leaks") { p .Failed { "Not deleted: " (plain(Some(leak))) } }
+            @for leak in items(status, "/leaks") { p .Failed { "Not deleted: " (plain_text(Some(leak))) } }
             (table("Events", items(status, "/artifacts/events"), &["time", "type", "object", "reason", "message"]))
             @if !objects.is_empty() { h2 { "Objects at the failure" } }
             @for (object, yaml) in objects {
@@ -127,7 +127,7 @@ fn timeline(status: &Value) -> Markup {
                         @for result in results.filter(|result| result.get("passed") == Some(&Value::Bool(false))) {
                             pre {
                                 (text(result, "/expect")) ": " (text(result, "/message"))
-                                @for line in items(result, "/diff") { "\n  " (plain(Some(line))) }
+                                @for line in items(result, "/diff") { "\n  " (plain_text(Some(line))) }
                             }
                         }
                     }
@@ -166,7 +166,7 @@ fn measurements(measurements: &Value) -> anyhow::Result<Markup> {
             @for (field, title) in DISTRIBUTIONS {
                 tr {
                     td { (title) }
-                    @for rank in RANKS { td { (plain(measurements.get(field).and_then(|all| all.get(rank)))) } }
+                    @for rank in RANKS { td { (plain_text(measurements.get(field).and_then(|all| all.get(rank)))) } }
                 }
             }
         }
@@ -212,13 +212,13 @@ fn table(title: &str, rows: &[Value], fields: &[&str]) -> Markup {
             h2 { (title) }
             table {
                 tr { @for field in fields { th { (field) } } }
-                @for row in rows { tr { @for field in fields { td { (plain(row.get(field))) } } } }
+                @for row in rows { tr { @for field in fields { td { (plain_text(row.get(field))) } } } }
             }
         }
     }
 }
 
-fn plain(value: Option<&Value>) -> String {
+fn plain_text(value: Option<&Value>) -> String {
     match value {
         None | Some(Value::Null) => String::new(),
         Some(Value::String(text)) => text.clone(),

@@ -17,11 +17,11 @@ pub struct Options {
     /// Environment in which the tests run.
     #[arg(long, value_name = "PLACE", default_value = "virtual")]
     pub on: Environment,
-    /// Only tests whose name contains this text.
+    /// Run only tests whose name contains this text.
     #[arg(long, value_name = "TEXT")]
     pub filter: Option<String>,
-    /// Only tests with this label. Repeatable.
-    #[arg(long, short = 'l', value_name = "KEY=VALUE", value_parser = pair)]
+    /// Run only tests with this label. Repeatable.
+    #[arg(long, short = 'l', value_name = "KEY=VALUE", value_parser = parse_pair)]
     pub selector: Vec<(String, String)>,
     /// Number of tests to run concurrently. Default: the number of cores plus one, or one on a cluster.
     #[arg(long, value_name = "N")]
@@ -74,7 +74,7 @@ pub struct Options {
     )]
     pub nodes: u16,
     /// Put the text of a file into the secret store of each embedded host. Repeatable.
-    #[arg(long, value_name = "NAME=FILE", value_parser = pair)]
+    #[arg(long, value_name = "NAME=FILE", value_parser = parse_pair)]
     pub secret: Vec<(String, String)>,
     /// Seed for uids and the order of simultaneous requests in virtual time. Default: a random seed, which the command prints with each
     /// failure.
@@ -129,7 +129,7 @@ impl Options {
     }
 }
 
-fn pair(text: &str) -> Result<(String, String), &'static str> {
+fn parse_pair(text: &str) -> Result<(String, String), &'static str> {
     let (key, value) = text
         .split_once('=')
         .ok_or("expected a name and a value, separated by `=`")?;

@@ -52,7 +52,7 @@ pub struct Outcome {
     pub seed: Option<u64>,
     /// The folder with the recordings of the test.
     pub recording: Option<PathBuf>,
-    /// The last status of the test, or null if the test could not be run.
+    /// The last status of the test, or null if the test could not run.
     pub status: Value,
     #[serde(skip)]
     pub requests: Requests,

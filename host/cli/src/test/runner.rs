@@ -171,7 +171,8 @@ impl Runner {
     }
 }
 
-/// Returns a name for the recording of a run. Repetitions and tests of the same name are numbered. `used` counts the runs of each name.
+/// Returns a name for the recording of a run. Adds a number for repetitions and for tests of the same name. `used` counts the runs of each
+/// name.
 fn folder_name(case: &Case, used: &mut HashMap<String, u64>) -> String {
     let names = [case.namespace(), case.manifest.name()]
         .into_iter()

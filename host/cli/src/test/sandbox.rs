@@ -51,7 +51,7 @@ const TEMPLATE_SEED: u64 = 0x7465_6d70_6c61_7465;
 pub struct Sandbox {
     is_virtual: bool,
     allows_faults: bool,
-    /// The number of simulated Nodes, or `None` if workloads are not simulated.
+    /// The number of simulated Nodes, or `None` if the sandbox does not simulate workloads.
     nodes: Option<u16>,
     guest: GuestRuntime,
     response_memory: u64,
@@ -83,7 +83,7 @@ pub type Requests = BTreeMap<(String, RequestClass), u64>;
 pub struct TestRunResult {
     /// The last status of the test.
     pub status: anyhow::Result<Value>,
-    /// The requests since the test was created.
+    /// The requests since the sandbox created the test.
     pub requests: Requests,
     /// The folder with the recordings of the run.
     pub recording: Option<PathBuf>,
@@ -113,7 +113,7 @@ impl Sandbox {
     /// Starts the engine, compiles the modules, and applies the setup.
     ///
     /// # Errors
-    /// Fails if no folder has a required test plane module, a secret cannot be read, or the API rejects an object.
+    /// Fails if a required built-in module is missing from the module folders, a secret cannot be read, or the API rejects an object.
     pub async fn new(
         options: &Options,
         suite: &Suite,

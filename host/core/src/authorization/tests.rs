@@ -20,7 +20,7 @@ fn rule(names: &[&str], verbs: &[KubernetesVerb]) -> Capabilities {
     }
 }
 
-/// Returns the part of this response that is visible under these rules, or the reason why the operation is denied.
+/// Returns the part of this response that is visible under these rules, or the reason why the rules deny the operation.
 fn visible_response(operation: &Operation, rules: &Capabilities, response: &[&str]) -> String {
     let unlimited = Ceiling::unlimited();
     match authorize(operation, Caller::default(), rules, &unlimited) {

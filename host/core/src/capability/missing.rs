@@ -2,7 +2,7 @@
 
 use super::{
     Capabilities, ConfigstoreRule, ExtensionRule, SecretstoreRule, covers_partition, matches_any,
-    namespaces_of,
+    format_partition,
 };
 use crate::request::{ConfigVerb, KubernetesVerb, SecretVerb};
 
@@ -12,8 +12,8 @@ const MAX_COMBINATIONS: usize = 10_000;
 impl Capabilities {
     /// Returns the text of a rule in `required` that these capabilities do not allow, or `None` if they allow everything.
     ///
-    /// A single rule must allow each combination of group, resource and verb. A required pattern is allowed by any pattern that includes
-    /// it. For example, `pod-*`, `p*` and `*` all allow `pod-*`.
+    /// A single rule must allow each combination of group, resource and verb. A granted pattern allows every required pattern that it
+    /// includes. For example, `pod-*`, `p*` and `*` all allow `pod-*`.
     #[must_use]
     pub fn first_missing(&self, required: &Self) -> Option<String> {
         self.missing_kubernetes(required)
@@ -104,7 +104,7 @@ impl Capabilities {
             } = rule;
             let (partition, prefix, verb) =
                 find_combination(namespaces, prefixes, verbs, is_missing)?;
-            let (namespaces, verb) = (namespaces_of(partition), verb.name());
+            let (namespaces, verb) = (format_partition(partition), verb.name());
             Some(format!(
                 "configstore: {{{namespaces}prefixes: [{prefix:?}], verbs: [{verb}]}}"
             ))
@@ -126,7 +126,7 @@ impl Capabilities {
                 verbs,
             } = rule;
             let (partition, name, verb) = find_combination(namespaces, names, verbs, is_missing)?;
-            let (namespaces, verb) = (namespaces_of(partition), verb.name());
+            let (namespaces, verb) = (format_partition(partition), verb.name());
             Some(format!(
                 "secretstore: {{{namespaces}names: [{name:?}], verbs: [{verb}]}}"
             ))

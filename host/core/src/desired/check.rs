@@ -1,4 +1,4 @@
-//! Validates a desired set before any of it is written.
+//! Validates a [desired set](crate::desired) before the host writes any of it.
 
 use std::collections::{HashMap, HashSet};
 use std::time::Duration;
@@ -24,7 +24,7 @@ use crate::text::quoted;
 /// The object that a set belongs to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Owner<'a> {
-    /// The API group; empty for the core group.
+    /// The API group. Empty for the core group.
     pub group: &'a str,
     /// The kind.
     pub kind: &'a str,
@@ -43,7 +43,7 @@ pub struct Defaults<'a> {
     pub partition: &'a str,
 }
 
-/// The context in which a set is validated.
+/// The context for validating a set.
 #[derive(Clone, Copy)]
 #[expect(missing_debug_implementations, reason = "a field is a function")]
 pub struct SetRules<'a> {
@@ -69,7 +69,7 @@ pub struct CheckedSet {
 /// The kinds that cannot own a set, because the host may not put finalizers on their objects.
 const FORBIDDEN_OWNER_KINDS: [&str; 3] = ["Pod", "Node", "Namespace"];
 
-/// The group and kind of inventories.
+/// The group and kind of inventories, which list the members of sets.
 const INVENTORY_KIND: (&str, &str) = ("configurator.dev", "ObjectSet");
 
 impl DesiredSet {

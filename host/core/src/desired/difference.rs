@@ -1,12 +1,12 @@
-//! Compares a live object with the content that an entry describes.
+//! Compares a live object with the content that an entry of a [desired set](crate::desired) describes.
 
 use serde_json::Value;
 
 /// Returns the path of the first field of `desired` that is missing or different in `live`, such as `.spec.replicas`. Returns `None` if a
 /// write would change nothing.
 ///
-/// Fields that exist only in `live`, such as defaults and fields of other managers, are ignored. Lists must have the same length, because
-/// an extra item can matter, such as a rule in a Role or an argument of a container. Values that the server normalizes, such as quantities,
+/// Ignores fields that exist only in `live`, such as defaults and fields of other managers. Lists must have the same length, because an
+/// extra item can matter, such as a rule in a Role or an argument of a container. Values that the server normalizes, such as quantities,
 /// count as different. The caller discovers that they are equal by writing them.
 #[must_use]
 pub fn difference(desired: &Value, live: &Value) -> Option<String> {

@@ -1,4 +1,4 @@
-//! The earlier sets of an owner, which an undo restores.
+//! The earlier [desired sets](crate::desired) of an owner, which an undo restores.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -24,7 +24,7 @@ pub struct UndoOptions {
 /// A request to undo, written as `FROM` or `FROM:TO`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Undo {
-    /// The revision to undo. The request is ignored unless this is the latest revision.
+    /// The revision to undo. The host ignores the request unless this is the latest revision.
     pub from: u64,
     /// The revision to restore. Defaults to the newest earlier revision.
     pub to: Option<u64>,
@@ -61,13 +61,13 @@ pub struct ReturnedSet<'a> {
     pub requests: &'a BTreeSet<String>,
     /// The texts that the run redacts.
     pub secrets: &'a BTreeSet<String>,
-    /// A digest of the owner's content, the parameters and the modules. A hold ends when this digest changes.
+    /// A digest of the owner's content, the parameters and the modules. A [hold](History) ends when this digest changes.
     pub inputs: &'a str,
     /// The undo request from the owner's annotation. The caller must authenticate it.
     pub undo: Option<Undo>,
 }
 
-/// The revisions of one set, numbered from 1. A revision that never became ready is dropped when the next one arrives.
+/// The revisions of one set, numbered from 1. If a revision never became ready, the history drops it when the next revision arrives.
 ///
 /// An undo starts a *hold*, during which an earlier revision replaces the set that the handler returns.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -84,9 +84,9 @@ struct Revision {
     /// The set. `None` if it exceeded the size limit.
     set: Option<DesiredSet>,
     was_ready: bool,
-    /// The requests that were sent since the previous revision in the history.
+    /// The requests that the host has sent since the previous revision in the history.
     requests: BTreeSet<String>,
-    /// The secrets in the set. They are stored because a later run may no longer know them.
+    /// The secrets in the set. The revision stores them because a later run may no longer know them.
     secrets: BTreeSet<String>,
 }
 
@@ -109,7 +109,7 @@ impl History {
         &self.latest.digest
     }
 
-    /// Returns the numbers of the revisions that can be restored, oldest first.
+    /// Returns the numbers of the revisions that an undo can restore, oldest first.
     #[must_use]
     pub fn restorable(&self) -> Vec<u64> {
         self.earlier
@@ -118,7 +118,7 @@ impl History {
             .collect()
     }
 
-    /// Returns the revision that replaces the handler's set. Only its entries and orders are stored.
+    /// Returns the revision that replaces the handler's set. The history stores only its entries and orders.
     #[must_use]
     pub fn held(&self) -> Option<(u64, &DesiredSet)> {
         let revision = self.find(Some(self.hold.as_ref()?.revision))?;
@@ -139,7 +139,7 @@ impl History {
         if let Some(stale) = returned.undo.filter(|_| self.latest.number == 0) {
             self.latest.number = stale.from.min(u32::MAX.into());
         }
-        let next = returned.set.map(|set| Revision::of(set, returned, options));
+        let next = returned.set.map(|set| Revision::new(set, returned, options));
         let is_unchanged = match &self.hold {
             Some(hold) => hold.inputs == returned.inputs,
             None => next
@@ -240,7 +240,7 @@ impl History {
 }
 
 impl Revision {
-    fn of(set: &DesiredSet, returned: ReturnedSet<'_>, options: UndoOptions) -> Self {
+    fn new(set: &DesiredSet, returned: ReturnedSet<'_>, options: UndoOptions) -> Self {
         let set = DesiredSet {
             termination_policy: None,
             pre_terminate: Vec::new(),

@@ -6,7 +6,7 @@
 use serde_json::{Map, Value};
 
 /// Returns the parts of an object that a manager owns through server-side apply, plus the object's identity. Applying the result keeps the
-/// manager's ownership of exactly these fields. Subresources are ignored.
+/// manager's ownership of exactly these fields. Ignores subresources.
 #[must_use]
 pub fn owned_by(manager: &str, object: &Value) -> Value {
     let mut owned = Value::Object(Map::new());
@@ -42,8 +42,8 @@ pub fn owned_by(manager: &str, object: &Value) -> Value {
 /// Returns `metadata.managedFields` after transferring the fields of the `from` managers to `to`, which then owns them through server-side
 /// apply. Returns `None` if those managers own no fields.
 ///
-/// Field names depend on the API version. If the managers have written in several versions, the version of the latest write is used. Fields
-/// in other versions become unowned. Subresources are unchanged.
+/// Field names depend on the API version. If the managers have written in several versions, the result uses the version of the latest
+/// write. Fields in other versions become unowned. Subresources are unchanged.
 #[must_use]
 pub fn transfer_ownership(object: &Value, from: impl Fn(&str) -> bool, to: &str) -> Option<Value> {
     let entries = object.pointer("/metadata/managedFields")?.as_array()?;
@@ -138,7 +138,7 @@ fn has_keys(item: &Value, keys: &str) -> bool {
             .all(|(name, value)| item.get(name) == Some(value))
 }
 
-/// Merges `overlay` into `base`. Lists are replaced.
+/// Merges `overlay` into `base`. A list in `overlay` replaces the list in `base`.
 fn merge(base: &mut Value, overlay: Value) {
     match (base, overlay) {
         (Value::Object(base), Value::Object(overlay)) => {

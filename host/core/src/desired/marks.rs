@@ -1,4 +1,4 @@
-//! The marks that the host puts on Kubernetes objects that are members of a set.
+//! The marks (labels and annotations) that the host puts on Kubernetes objects that are members of a [desired set](crate::desired).
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -21,9 +21,9 @@ pub const CONFIGURATOR: &str = "configurator.dev/configurator";
 pub const OBJECT_SET: &str = "configurator.dev/object-set";
 /// The annotation with the nonce that ties the member to its inventory record.
 pub const NONCE: &str = "configurator.dev/nonce";
-/// The annotation with the digest of the entry that was applied last.
+/// The annotation with the digest of the entry that the host applied last.
 pub const DIGEST: &str = "configurator.dev/digest";
-/// The annotation that is put on members before they are pruned.
+/// The annotation that the host puts on members before it prunes them.
 pub const PRUNING: &str = "configurator.dev/pruning";
 
 /// The owner annotation that suspends the set. With the value `true`, the host neither writes nor deletes members.
@@ -67,7 +67,7 @@ pub fn remove(object: &mut Value) {
 pub struct SetId(String);
 
 impl SetId {
-    /// Returns the ID of the set whose inventory is stored in this `ObjectSet`.
+    /// Returns the ID of the set whose members this `ObjectSet` lists.
     #[must_use]
     pub fn of(object_set: &ObjectRef) -> Self {
         use base64::Engine as _;
@@ -200,7 +200,7 @@ pub fn is_pruning(object: &Value) -> bool {
     annotation(object, PRUNING).is_some()
 }
 
-/// Returns the digest of the entry that was applied last.
+/// Returns the digest of the entry that the host applied last.
 #[must_use]
 pub fn digest_of(object: &Value) -> Option<&str> {
     annotation(object, DIGEST)

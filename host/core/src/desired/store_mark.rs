@@ -1,5 +1,5 @@
-//! The marks of members in the config store and the secret store. A mark is a config store key in the member's partition. Requests cannot
-//! address it.
+//! The marks of [set members](crate::desired) in the config store and the secret store. A mark is a config store key in the member's
+//! [partition](crate::partition). Requests cannot address it.
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
@@ -15,13 +15,13 @@ pub const PREFIX: &str = "members/";
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct StoreMark {
-    /// The id of the set.
+    /// The ID of the set.
     pub set: String,
     /// The namespace and name of the set's `ObjectSet`, for information only.
     pub object_set: String,
     /// The nonce that ties the member to its inventory record.
     pub nonce: String,
-    /// The digest of the entry that was applied last.
+    /// The digest of the entry that the host applied last.
     pub digest: String,
     /// The keyed digest of the value that the host last wrote.
     pub value: String,

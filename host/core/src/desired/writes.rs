@@ -1,4 +1,4 @@
-//! Detects requests that would write members of a set.
+//! Detects requests that would write members of a [desired set](crate::desired).
 
 use std::collections::HashMap;
 
@@ -11,9 +11,8 @@ use crate::graph::object;
 use crate::layers;
 use crate::request::{ConfigRequest, KubernetesRequest, Operation, Request};
 
-/// Rejects requests that write a member of the set in the same output, because the request and the set would undo each other's changes.
-/// Writes to a subresource such as `status` are allowed. A request that uses another API version of the member's kind still targets the
-/// member.
+/// Rejects requests that write a member of the set in the same output, because the request and the set would undo each other's changes. A
+/// request may write a subresource such as `status`. A request that uses another API version of the member's kind still targets the member.
 ///
 /// # Errors
 /// Fails on the first entry whose member a request writes, and names both the entry and the request.

@@ -1,16 +1,17 @@
-//! Resolves deadlocks between contradictory orders while a set changes.
+//! Resolves deadlocks between contradictory orders while a [desired set](crate::desired) changes.
 //!
-//! Each order is acyclic, but two orders together can form a cycle. For example, `a` is provisioned before `b` but updated after it. If `b`
-//! is new and `a` differs, the creation of `b` waits for the update of `a`, which waits for `b`. In that case the creation runs first.
+//! Each order is acyclic, but two orders together can form a cycle. For example, the creation order puts `a` before `b`, but the update
+//! order puts `a` after `b`. If `b` is new and `a` differs, the creation of `b` waits for the update of `a`, which waits for `b`. In that
+//! case the creation runs first.
 
 use super::Graph;
 
 /// The wait state of an entry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Wait {
-    /// The entry's member needs to be created.
+    /// The host must create the entry's member.
     Create,
-    /// The entry's member needs to be updated or recreated.
+    /// The host must update or recreate the entry's member.
     Update,
     /// The entry is ready.
     Ready,

@@ -1,4 +1,4 @@
-//! The next actions for the set of an owner that is being deleted.
+//! The next actions for the [desired set](crate::desired) of an owner that is being deleted.
 
 use serde::{Deserialize, Serialize};
 
@@ -14,12 +14,12 @@ use crate::time::Timestamp;
 pub enum TerminationPolicy {
     /// The owner and all members remain.
     DoNotTerminate,
-    /// Volumes, volume claims and snapshots are released, and everything else is deleted.
+    /// The host releases volumes, volume claims and snapshots, and deletes everything else. A released member remains outside any set.
     KeepVolumes,
-    /// Members are deleted, except those that are always retained and those that only `WipeOut` deletes.
+    /// The host deletes the members, except those that it always retains and those that only `WipeOut` deletes.
     #[default]
     Delete,
-    /// Members are deleted, except those that are always retained.
+    /// The host deletes the members, except those that it always retains.
     WipeOut,
 }
 
@@ -30,7 +30,7 @@ pub struct DeletionInput<'a> {
     pub members: &'a Members,
     /// The policy that the owner currently specifies.
     pub policy: TerminationPolicy,
-    /// True if the pre-terminate requests have succeeded or were skipped.
+    /// True if the pre-terminate requests have succeeded or the host skipped them.
     pub is_prepared: bool,
     /// The maximum number of concurrent server actions, including those in flight.
     pub parallel: usize,
@@ -41,15 +41,15 @@ pub struct DeletionInput<'a> {
 /// The state of a deletion.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum DeletionState {
-    /// The policy is [`TerminationPolicy::DoNotTerminate`]: nothing changes.
+    /// The policy is [`TerminationPolicy::DoNotTerminate`], so nothing changes.
     Refused,
     /// The pre-terminate requests must run next.
     Preparing,
-    /// Members are being deleted or released.
+    /// The host is deleting or releasing members.
     Progressing,
-    /// The server rejected the deletion of a member, and nothing else can proceed until that member is deleted.
+    /// The server rejected the deletion of a member, and nothing else can proceed until that member is gone.
     Failed,
-    /// No members remain, so the owner can be deleted.
+    /// No members remain, so the deletion of the owner can finish.
     Complete,
 }
 
@@ -68,9 +68,9 @@ pub struct Deletion {
 
 /// Plans the next actions of a deletion.
 ///
-/// Retained members are released immediately. The others are deleted in waves, and each wave starts when the members of the previous wave
-/// are gone. A member is deleted only if its nonce proves that it belongs to the set. Otherwise it is dropped from the inventory and
-/// left untouched.
+/// The host releases retained members immediately. It deletes the others in groups, called waves. Each wave starts when the members of the
+/// previous wave are gone. The host deletes a member only if the member's nonce proves that it belongs to the set. Otherwise the host only
+/// drops the member from the [inventory](super::member::Inventory).
 #[must_use]
 pub fn delete(input: &DeletionInput<'_>) -> Deletion {
     let mut removal = Removal::new(input.policy, input.now, false);

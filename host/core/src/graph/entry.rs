@@ -1,4 +1,4 @@
-//! Entries of a desired set, without their content.
+//! Entries of a [desired set](crate::desired), without their content.
 
 use std::time::Duration;
 
@@ -88,7 +88,7 @@ pub struct Orders {
     pub provision: Vec<Vec<String>>,
     /// The order of updates.
     pub update: Vec<Vec<String>>,
-    /// The order of deletion: the first group is deleted first.
+    /// The order of deletion. The host starts with the first group.
     pub terminate: Vec<Vec<String>>,
 }
 

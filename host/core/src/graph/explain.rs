@@ -1,9 +1,9 @@
-//! Human-readable reasons why an entry is not ready.
+//! Human-readable reasons why an entry of a [desired set](crate::desired) is not ready.
 
 use super::Graph;
 use super::plan::{EntryState, Plan};
 
-/// The maximum number of entry names in a reason. A longer path is shortened in the middle.
+/// The maximum number of entry names in a reason. The reason omits the middle of a longer path.
 const MAX_NAMES: usize = 6;
 
 impl Plan {

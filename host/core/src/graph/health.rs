@@ -2,7 +2,7 @@
 //!
 //! The rules follow kstatus (`sigs.k8s.io/cli-utils/pkg/kstatus`), which kubectl, Flux and others use, with these differences:
 //! - A Job is ready when it is complete, not when it has started. Entries that depend on a migration need it to finish.
-//! - An unschedulable Pod counts as waiting, because a node may be added. Set a timeout to limit the wait.
+//! - An unschedulable Pod counts as waiting, because a node may join the cluster. Set a timeout to limit the wait.
 //! - An APIService is ready when it is available.
 //!
 //! A PersistentVolumeClaim is ready when it is bound. If its StorageClass waits for the first consumer, the claim is not bound until a Pod
@@ -20,7 +20,7 @@ use crate::request::group_of;
 /// objects without `status.observedGeneration`, whose conditions may still describe the state before that write.
 #[must_use]
 pub fn health(object: &Value, is_status_older: bool) -> Health {
-    if let Some(health) = unobserved(object).or_else(|| by_generic_conditions(object)) {
+    if let Some(health) = by_observed_generation(object).or_else(|| by_generic_conditions(object)) {
         return health;
     }
     let group = group_of(text(object, "/apiVersion"));
@@ -43,10 +43,10 @@ pub fn health(object: &Value, is_status_older: bool) -> Health {
 /// as seen.
 #[must_use]
 pub fn observed(object: &Value) -> Health {
-    unobserved(object).unwrap_or(Health::Ready)
+    by_observed_generation(object).unwrap_or(Health::Ready)
 }
 
-fn unobserved(object: &Value) -> Option<Health> {
+fn by_observed_generation(object: &Value) -> Option<Health> {
     let generation = field::at(object, "/metadata/generation")?.as_i64()?;
     let observed = field::at(object, "/status/observedGeneration")?.as_i64()?;
     (observed < generation).then(|| {
@@ -58,8 +58,8 @@ fn unobserved(object: &Value) -> Option<Health> {
 
 /// Returns the health according to the generic `Stalled` and `Reconciling` conditions, which apply to every kind.
 fn by_generic_conditions(object: &Value) -> Option<Health> {
-    let stalled = condition(object, "Stalled").filter(|condition| condition.is("True"));
-    let reconciling = condition(object, "Reconciling").filter(|condition| condition.is("True"));
+    let stalled = condition(object, "Stalled").filter(|condition| condition.has_status("True"));
+    let reconciling = condition(object, "Reconciling").filter(|condition| condition.has_status("True"));
     match (stalled, reconciling) {
         (Some(stalled), _) => Some(Health::Failed(stalled.message())),
         (None, Some(reconciling)) => Some(Health::Waiting(reconciling.message())),
@@ -70,7 +70,7 @@ fn by_generic_conditions(object: &Value) -> Option<Health> {
 struct Condition<'a>(&'a Value);
 
 impl Condition<'_> {
-    fn is(&self, status: &str) -> bool {
+    fn has_status(&self, status: &str) -> bool {
         text(self.0, "/status") == status
     }
 
@@ -119,7 +119,7 @@ fn surplus(replicas: i64, desired: i64, description: &str) -> Option<Health> {
 
 fn by_condition(object: &Value, kind: &str) -> Health {
     match condition(object, kind) {
-        Some(condition) if condition.is("True") => Health::Ready,
+        Some(condition) if condition.has_status("True") => Health::Ready,
         Some(condition) => Health::Waiting(condition.message()),
         None => Health::Waiting(format!("it has no {kind} condition yet")),
     }
@@ -132,7 +132,7 @@ fn by_ready_condition(object: &Value, is_status_older: bool) -> Health {
         Some(_) if is_status_older && !has_observed => {
             Health::Waiting("its status is older than the last change".to_owned())
         }
-        Some(condition) if condition.is("True") => Health::Ready,
+        Some(condition) if condition.has_status("True") => Health::Ready,
         Some(condition) => Health::Waiting(condition.message()),
     }
 }
@@ -145,14 +145,14 @@ fn pod(object: &Value) -> Health {
             text(object, "/status/reason")
         )),
         "Running" => match (condition(object, "Ready"), crash_loop(object)) {
-            (Some(ready), _) if ready.is("True") => Health::Ready,
+            (Some(ready), _) if ready.has_status("True") => Health::Ready,
             (_, Some(container)) => {
                 Health::Failed(format!("the container {container} crashes repeatedly"))
             }
             (Some(ready), None) => Health::Waiting(ready.message()),
             (None, None) => Health::Waiting("the Pod is running and not ready".to_owned()),
         },
-        _ => match condition(object, "PodScheduled").filter(|condition| condition.is("False")) {
+        _ => match condition(object, "PodScheduled").filter(|condition| condition.has_status("False")) {
             Some(unscheduled) => Health::Waiting(unscheduled.message()),
             None => Health::Waiting("the Pod has not started".to_owned()),
         },
@@ -185,7 +185,7 @@ fn service(object: &Value) -> Health {
 
 fn replica_set(object: &Value) -> Health {
     let desired = number(object, "/spec/replicas").unwrap_or(1);
-    let failure = condition(object, "ReplicaFailure").filter(|condition| condition.is("True"));
+    let failure = condition(object, "ReplicaFailure").filter(|condition| condition.has_status("True"));
     if let Some(failure) = failure {
         return Health::Waiting(failure.message());
     }
@@ -264,7 +264,7 @@ fn daemon_set(object: &Value) -> Health {
 }
 
 fn job(object: &Value) -> Health {
-    let is_true = |kind| condition(object, kind).filter(|condition| condition.is("True"));
+    let is_true = |kind| condition(object, kind).filter(|condition| condition.has_status("True"));
     match (is_true("Complete"), is_true("Failed")) {
         (Some(_), _) => Health::Ready,
         (None, Some(failed)) => Health::Failed(failed.message()),
@@ -277,10 +277,10 @@ fn job(object: &Value) -> Health {
 }
 
 fn definition(object: &Value) -> Health {
-    let is_false = |kind| condition(object, kind).filter(|condition| condition.is("False"));
+    let is_false = |kind| condition(object, kind).filter(|condition| condition.has_status("False"));
     match (is_false("NamesAccepted"), is_false("Established")) {
         (Some(refused), _) => Health::Failed(refused.message()),
-        // `NotAccepted` lasts for a moment after the names have been accepted.
+        // `NotAccepted` lasts for a moment after the API server has accepted the names.
         (None, Some(refused)) if !["Installing", "NotAccepted"].contains(&refused.reason()) => {
             Health::Failed(refused.message())
         }

@@ -1,4 +1,4 @@
-//! The inventory records for the members of a set.
+//! The inventory records for the members of a [desired set](crate::desired).
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -13,18 +13,18 @@ use super::entry::OnDelete;
 pub enum MemberKey {
     /// A Kubernetes object.
     Kubernetes {
-        /// The API group; empty for the core group.
+        /// The API group. Empty for the core group.
         group: String,
         /// The kind.
         kind: String,
-        /// The namespace; empty for a cluster-scoped object.
+        /// The namespace. Empty for a cluster-scoped object.
         namespace: String,
         /// The name.
         name: String,
     },
     /// A key of the config store.
     Config {
-        /// The namespace whose partition holds the key.
+        /// The namespace whose [partition](crate::partition) holds the key.
         partition: String,
         /// The key within the partition.
         key: String,
@@ -133,7 +133,8 @@ pub struct Member {
 pub struct MemberFacts {
     /// The name of the entry that last described the member.
     pub entry: String,
-    /// The wave in which the member is deleted, starting at 0. It is `None` in a rebuilt inventory, and such members are deleted last.
+    /// The member's deletion wave, starting at 0. A wave is a group of members that the host may delete concurrently. The value is `None`
+    /// in a rebuilt inventory, and the host deletes such members last.
     pub wave: Option<u32>,
     /// The policy for the member when its owner or its entry is deleted.
     pub on_delete: OnDelete,
@@ -141,7 +142,7 @@ pub struct MemberFacts {
 
 impl Member {
     /// Returns the position in the deletion order. Members that an earlier version of the set removed come first, because nothing in a
-    /// later version depends on them. Ties are ordered by wave.
+    /// later version depends on them. The wave breaks ties.
     pub(super) fn rank(&self) -> (u64, u32) {
         (
             self.removed_in.unwrap_or(u64::MAX),
@@ -150,5 +151,5 @@ impl Member {
     }
 }
 
-/// The members that a set has or may have. A member is recorded before it is created, and its record is dropped after it is deleted.
+/// The members that a set has or may have. The host records a member before creating it, and drops the record after deleting the member.
 pub type Inventory = BTreeMap<MemberKey, Member>;

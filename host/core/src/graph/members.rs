@@ -1,4 +1,4 @@
-//! The host's view of the members of a set.
+//! The host's view of the members of a [desired set](crate::desired).
 
 use std::sync::Arc;
 
@@ -18,9 +18,9 @@ use super::plan::Action;
 #[derive(Debug, Clone, Default)]
 pub struct Members {
     known: IndexMap<MemberKey, KnownMember>,
-    /// The number of entries that the members were arranged for.
+    /// The number of entries at the last call of [`arrange`](Self::arrange).
     entries: usize,
-    /// The identity of the graph that the members were arranged for. `None` if they are not arranged.
+    /// The identity of the graph at the last call of [`arrange`](Self::arrange). `None` if the members are not arranged.
     arranged_for: Option<Arc<()>>,
 }
 
@@ -29,7 +29,7 @@ pub struct Members {
 pub struct KnownMember {
     /// The inventory record. `None` if the member is not in the inventory.
     pub member: Option<Member>,
-    /// The state that was observed last.
+    /// The state that the host observed last.
     pub observation: Observation,
 }
 
@@ -171,12 +171,12 @@ impl Members {
         self.arranged_for = Some(graph.identity.clone());
     }
 
-    /// Returns the members with an entry, in entry order. The members must be arranged.
+    /// Returns the members with an entry, in entry order. Call [`arrange`](Self::arrange) first.
     pub(super) fn of_entries(&self) -> impl Iterator<Item = &KnownMember> {
         self.known.values().take(self.entries)
     }
 
-    /// Returns the inventory members without an entry. The members must be arranged.
+    /// Returns the inventory members without an entry. Call [`arrange`](Self::arrange) first.
     pub(super) fn without_entry(&self) -> impl Iterator<Item = (&MemberKey, &KnownMember)> {
         self.known.iter().skip(self.entries)
     }

@@ -1,4 +1,4 @@
-//! Kubernetes objects as entries of a set.
+//! Kubernetes objects as entries of a [desired set](crate::desired).
 
 use std::fmt;
 
@@ -48,7 +48,8 @@ impl fmt::Display for ObjectError {
     }
 }
 
-/// Reads the identity of an object. An omitted namespace is returned as empty. The host fills it in if the kind is namespaced.
+/// Reads the identity of an object. The namespace is empty if the object omits it. The host fills in the namespace if the kind is
+/// namespaced.
 ///
 /// # Errors
 /// Fails on the first field that is missing or not allowed.

@@ -1,11 +1,11 @@
-//! The state of members at their servers, as far as the host has observed it.
+//! The state of [set members](crate::desired) at their servers, as far as the host has observed it.
 
 use std::collections::HashMap;
 
 use super::member::{Member, MemberKey};
 use crate::time::Timestamp;
 
-/// The observation of each member. A member without an observation has not been read yet.
+/// The observation of each member. A member has no observation until the host reads it.
 pub type Observations = HashMap<MemberKey, Observation>;
 
 /// The state of a member.
@@ -42,7 +42,7 @@ pub struct PresentMember {
     pub owner: MemberOwner,
     /// True if the member's deletion has started.
     pub is_terminating: bool,
-    /// True if the member is marked as about to be pruned.
+    /// True if the host has marked the member for pruning.
     pub is_marked_for_pruning: bool,
     /// True if the member differs from its entry, so that a write would change it.
     pub differs: bool,
@@ -63,7 +63,7 @@ pub enum MemberOwner {
         /// The nonce.
         nonce: String,
     },
-    /// The member belongs to another set or is managed by another controller.
+    /// The member belongs to another set or to another controller.
     Other(String),
 }
 
@@ -101,9 +101,9 @@ pub enum RejectionKind {
 /// The current retry status of a rejected action.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum RetryStatus {
-    /// The action may be retried now.
+    /// The host may retry the action now.
     Due,
-    /// The action may be retried at this time.
+    /// The host may retry the action at this time.
     DueAt(Timestamp),
     /// A retry cannot succeed.
     Final,

@@ -120,7 +120,7 @@ impl AdjacencyList {
         (0..self.len()).map(|index| self.neighbors_of(index))
     }
 
-    /// Returns the adjacency list with every edge reversed. Neighbors that are out of range are skipped.
+    /// Returns the adjacency list with every edge reversed. Skips neighbors that are out of range.
     fn reversed(&self) -> Self {
         let mut offsets = vec![0_usize; self.len()];
         for neighbor in &self.nodes {
@@ -234,13 +234,14 @@ impl Order {
         self.dependents.neighbors_of(index)
     }
 
-    /// Returns the waves in which nodes can be created. Each node is in the earliest wave that its dependencies allow.
+    /// Returns the creation waves. A wave is a group of nodes that do not depend on one another. Each node is in the earliest wave that its
+    /// dependencies allow.
     #[must_use]
     pub fn waves(&self) -> Vec<Vec<usize>> {
         waves(&self.wave_by_node())
     }
 
-    /// Returns the waves in which nodes can be deleted. Each node is in the earliest wave that its dependents allow.
+    /// Returns the deletion waves. Each node is in the earliest wave that its dependents allow.
     #[must_use]
     pub fn deletion_waves(&self) -> Vec<Vec<usize>> {
         waves(&self.deletion_wave_by_node())

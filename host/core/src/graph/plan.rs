@@ -1,4 +1,6 @@
-//! Plans the next actions for the set of an owner that is not being deleted.
+//! Plans the next actions for the [desired set](crate::desired) of an owner that is not being deleted.
+//!
+//! The [inventory](super::member::Inventory) lists the members of the set. To prune is to delete a member that no longer has an entry.
 
 use std::time::Duration;
 
@@ -34,16 +36,16 @@ pub struct PlanInput<'a> {
 /// The limit on the deletions of a plan.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Pruning {
-    /// Prunes up to a percentage of the members. The limit applies only if at least `threshold` members would be pruned.
+    /// Prunes up to a percentage of the members. The limit applies only if the plan would prune at least `threshold` members.
     UpTo {
         /// The maximum share of the inventory's members to prune, in percent.
         percent: u8,
         /// The minimum number of pruned members for the limit to apply. Pruning fewer is always allowed.
         threshold: usize,
     },
-    /// No limit, because a person confirmed the prune.
+    /// Prunes without a limit, because a person confirmed the prune.
     Confirmed,
-    /// Nothing is pruned or recreated, because the set comes from a canary or from a pipeline that stopped early. The set can be ready even
+    /// Prunes and recreates nothing, because the set comes from a canary or from a pipeline that stopped early. The set can be ready even
     /// though members without an entry remain.
     Suspended,
 }
@@ -68,7 +70,7 @@ pub enum Action {
         /// The uid of the member to change. If `None`, the member must be absent.
         uid: Option<String>,
     },
-    /// Mark the member with this uid as about to be pruned.
+    /// Mark the member with this uid for pruning.
     Mark(MemberKey, String),
     /// Delete the member with this uid.
     Delete(MemberKey, String),
@@ -92,12 +94,12 @@ impl Action {
 pub enum EntryState {
     /// The host has not read the entry's member yet.
     Unknown,
-    /// The member cannot be written until another entry is ready.
+    /// The host cannot write the member until another entry is ready.
     Blocked {
         /// The index of the first blocking entry.
         by: usize,
     },
-    /// The member is being written, or is about to be.
+    /// A write of the member is in flight or about to start.
     Writing,
     /// The member may become ready without another action. The text describes what is missing.
     Waiting(String),
@@ -116,9 +118,9 @@ pub enum SetState {
     Ready,
     /// An entry or a deletion failed, and everything that does not depend on it is complete.
     Failed,
-    /// All entries are ready. More members would be pruned than [`Pruning::UpTo`] allows.
+    /// All entries are ready. The plan would prune more members than [`Pruning::UpTo`] allows.
     Unconfirmed {
-        /// The number of members that would be pruned.
+        /// The number of members that the plan would prune.
         pruned: usize,
         /// The number of members in the inventory.
         members: usize,
@@ -142,13 +144,13 @@ pub struct Plan {
 
 /// Plans the next actions. The time is linear in entries, dependencies and members, up to a logarithmic factor.
 ///
-/// - A member is read first, then recorded, and then created.
-/// - An entry is written after its dependencies are ready. An entry that needs no write keeps its state, regardless of its dependencies. If
-///   orders contradict each other, a creation runs before an update.
+/// - The host first reads a member, then records it, and then creates it.
+/// - The host writes an entry after the entry's dependencies are ready. An entry that needs no write keeps its state, regardless of its
+///   dependencies. If orders contradict each other, a creation runs before an update.
 /// - A failed entry blocks its dependents and all pruning, but nothing else.
-/// - Members without an entry are deleted in waves after all entries are ready.
-///   Each wave starts when the members of the previous wave are gone.
-/// - A member is written or deleted only if its uid or nonce proves that it belongs to this set. Deletion needs both.
+/// - After all entries are ready, the host deletes the members without an entry in groups, called waves. Each wave starts when the members
+///   of the previous wave are gone.
+/// - The host writes or deletes a member only if the member's uid or nonce proves that it belongs to this set. Deletion needs both.
 ///
 /// This function also [arranges](Members::arrange) the members for the graph.
 #[must_use]
@@ -325,7 +327,7 @@ impl Wake {
 enum Step {
     Unknown,
     Busy,
-    /// The member must be recorded in the inventory first.
+    /// The host must record the member in the inventory first.
     Record,
     Write {
         uid: Option<String>,
@@ -493,8 +495,8 @@ fn step_for_unserved_kind(entry: &Entry, graph: &Graph) -> Step {
     }
 }
 
-/// Returns the step that follows a rejection of the last write, or `None` if the write may proceed. A member is recreated only if it has
-/// the set's labels.
+/// Returns the step that follows a rejection of the last write, or `None` if the write may proceed. The host recreates only a member that
+/// has the set's labels.
 fn step_after_rejection(
     entry: &Entry,
     observation: &Observation,

@@ -1,4 +1,4 @@
-//! The deletion of members, wave by wave.
+//! Deletes [set members](crate::desired) in waves. A wave is a group of members that the host may delete concurrently.
 
 use super::deletion::TerminationPolicy;
 use super::entry::OnDelete;
@@ -8,14 +8,14 @@ use super::observation::{Observation, Presence, RetryStatus};
 use super::plan::{Action, Budget, Wake};
 use crate::time::Timestamp;
 
-/// The state of a member that is being removed.
+/// The state of a member that the host is removing.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum RemovalState {
     /// The member remains until all entries are ready, or until a confirmation or a promotion allows more pruning.
     Held,
     /// An action for the member is in flight or about to start.
     Busy,
-    /// The member is deleted after another member is gone.
+    /// The host deletes the member after another member is gone.
     Blocked {
         /// The first blocking member.
         by: MemberKey,
@@ -30,7 +30,7 @@ pub enum RemovalState {
 pub(super) struct Removal<'a> {
     policy: TerminationPolicy,
     now: Timestamp,
-    /// True if members are marked before they are deleted.
+    /// True if the host marks members before it deletes them.
     marks_before_deleting: bool,
     members: Vec<(&'a MemberKey, &'a Member, &'a Observation)>,
 }
@@ -168,7 +168,7 @@ impl<'a> Removal<'a> {
     }
 }
 
-/// Returns whether a member is retained when its owner or its entry is deleted.
+/// Returns whether the host retains a member after the deletion of its owner or its entry.
 fn is_retained(key: &MemberKey, on_delete: OnDelete, policy: TerminationPolicy) -> bool {
     match on_delete {
         OnDelete::Retain => true,

@@ -94,7 +94,7 @@ pub(super) fn mismatch_message(field: &str, text: &str, expected: &str) -> Strin
     )
 }
 
-/// Checks that the name could have been generated from `generateName`, which servers use as a prefix.
+/// Checks that a server could have generated the name from `generateName`, which servers use as a prefix.
 fn check_generate_name(metadata: &Fields<'_>, request: &KubernetesRequest) -> Result<(), String> {
     let Some(text) = metadata.get("generateName") else {
         return Ok(());

@@ -16,7 +16,7 @@ impl<'a> Fields<'a> {
     /// Reads the fields of `text`. The names in `identity` must be unambiguous.
     ///
     /// Servers differ in how they treat duplicate fields and case. Some use the first duplicate, others use the last, and some ignore case.
-    /// An object is rejected if these differences could change its identity.
+    /// This function rejects an object if these differences could change its identity.
     ///
     /// # Errors
     /// Fails if `text` is not a JSON object or a name is ambiguous. `subject` names the object in the message.

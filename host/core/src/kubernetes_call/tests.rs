@@ -12,7 +12,7 @@ fn prepare(request: &KubernetesRequest) -> Result<KubernetesCall, String> {
     KubernetesCall::prepare(request, "cfgr/c", "effect")
 }
 
-/// Formats the call as it is sent, or the reason why it is refused.
+/// Formats the call as the host sends it, or the reason why the host refuses it.
 fn describe(request: &KubernetesRequest) -> String {
     match prepare(request) {
         Ok(call) => {

@@ -1,4 +1,4 @@
-//! The actions that a machine asks its caller to execute.
+//! The actions that a [machine](crate::machine) asks its caller to execute.
 
 use std::time::Duration;
 
@@ -9,7 +9,7 @@ use crate::handler::{Cause, HandlerState};
 use crate::pipeline::HandlerRef;
 use crate::time::Timestamp;
 
-/// An action for the caller to execute. The caller must execute actions in the order in which they are returned.
+/// An action for the caller to execute. The caller must execute actions in the order in which the machine returns them.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Action {
     /// Drop this entry. The machine no longer waits for its result.
@@ -17,7 +17,7 @@ pub enum Action {
         /// The token of the entry.
         token: u64,
     },
-    /// Store the state. Later actions must not start until the state is stored.
+    /// Store the state. Later actions must not start until this write has finished.
     Persist,
     /// Publish this notice.
     Notify(MachineNotice),
@@ -35,7 +35,7 @@ pub enum Action {
 /// The description of a handler call that the machine requests.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Entry {
-    /// The token that identifies this entry when its result is reported.
+    /// The token that identifies this entry when the caller reports its result.
     pub token: u64,
     /// The role of the handler in the phase.
     pub role: Role,
@@ -50,7 +50,7 @@ pub struct Entry {
     pub entry: u32,
     /// The attempt number within the entry, starting at 1.
     pub attempt: u32,
-    /// The reason why the handler is entered.
+    /// The reason why the machine enters the handler.
     pub cause: Cause,
     /// The state that the handler's previous entry left.
     pub last: Option<HandlerState>,
@@ -69,7 +69,7 @@ pub struct Entry {
 /// The role of a handler in a phase.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Role {
-    /// A leaf of the tree, or a remedy that runs in its place.
+    /// A leaf of the tree, or a [remedy](super::phase::Remedy) that runs in its place.
     Node,
     /// A handler that evaluates a [`Check`](super::phase::Check).
     Check,
@@ -151,7 +151,7 @@ pub enum MachineNotice {
         /// The phase of the unfinished flow.
         unfinished: String,
     },
-    /// A leaf is entered for the first time.
+    /// The machine entered a leaf for the first time.
     StepStarted {
         /// The path of the leaf.
         path: String,
@@ -165,7 +165,7 @@ pub enum MachineNotice {
         /// The time that the leaf took.
         elapsed: Duration,
     },
-    /// A leaf failed and will be retried.
+    /// A leaf failed, and the machine will retry it.
     StepFailed {
         /// The path of the leaf.
         path: String,
@@ -188,16 +188,16 @@ pub enum MachineNotice {
         /// The path of the leaf.
         path: String,
     },
-    /// A command was refused.
+    /// The machine refused a Command.
     CommandRefused {
-        /// The uid of the command.
+        /// The uid of the Command.
         uid: String,
         /// The reason.
         reason: String,
     },
-    /// A command was executed.
+    /// The machine executed a Command.
     CommandDone {
-        /// The uid of the command.
+        /// The uid of the Command.
         uid: String,
     },
     /// The state names a phase that the machine does not have. The machine takes no action.

@@ -1,4 +1,4 @@
-//! The transition function of a machine.
+//! The transition function of a [machine](crate::machine).
 
 mod commands;
 mod flows;
@@ -18,10 +18,10 @@ use crate::time::Timestamp;
 /// Applies an event to a state. Returns the new state and the actions to execute.
 ///
 /// # Guarantees
-/// - A completed leaf is not entered again unless its phase or flow restarts.
+/// - The machine does not enter a completed leaf again unless the leaf's phase or flow restarts.
 /// - A leaf has at most one entry in progress, and only the result of that entry counts.
-/// - The new state is stored before any action that depends on it. See [`Action::Persist`].
-/// - Time and work are bounded by the size of the tree and the number of phases.
+/// - The caller stores the new state before any action that depends on it. See [`Action::Persist`].
+/// - The size of the tree and the number of phases limit the time that this function takes.
 #[must_use]
 pub fn apply(
     machine: &Machine,

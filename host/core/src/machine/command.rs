@@ -1,11 +1,11 @@
-//! The Commands that a person or another controller can send to a machine.
+//! The Commands that a person or another controller can send to a [machine](crate::machine).
 
 use std::fmt;
 
 use super::tree::RecoverFrom;
 use crate::handler::Signal;
 
-/// A Command. It takes effect once, even if it is delivered several times.
+/// A Command. It takes effect once, even if the machine receives it several times.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Command {
     /// The unique identifier of the Command.
@@ -16,7 +16,7 @@ pub struct Command {
     pub verb: Verb,
 }
 
-/// The user who made a request. Displayed as the name, with `(unverified)` after it unless the API server checked it.
+/// The user who made a request. `Display` prints the name, and appends `(unverified)` unless the API server checked the name.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Requester {
     /// The name of the user.
@@ -42,8 +42,8 @@ pub const APPROVED: &str = "approved";
 /// The operation that a Command requests.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Verb {
-    /// Wakes the leaves that wait for the signal [`APPROVED`], and passes them the requester. Refused if no leaf waits for the signal, so
-    /// that an approval never counts for a later step.
+    /// Wakes the leaves that wait for the signal [`APPROVED`], and passes them the requester. The machine refuses the Command if no leaf
+    /// waits for the signal, so that an approval never counts for a later step.
     Approve,
     /// Interrupts the phase and moves to its `on_error` phase.
     Cancel,

@@ -1,4 +1,4 @@
-//! The events that drive a machine.
+//! The events that drive a [machine](crate::machine).
 
 use std::time::Duration;
 
@@ -10,7 +10,7 @@ use crate::handler::{Outcome, Progress};
 /// An input to a machine.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Event {
-    /// The object was observed.
+    /// The host observed the object.
     Observed {
         /// True if the object's content changed.
         is_changed: bool,
@@ -39,7 +39,7 @@ pub enum Event {
         /// The token of the [`Entry`](super::action::Entry).
         token: u64,
     },
-    /// A [`Check`](super::phase::Check) was evaluated.
+    /// The host evaluated a [`Check`](super::phase::Check).
     Checked {
         /// The token of the [`Action::Check`](super::action::Action::Check).
         token: u64,
@@ -48,9 +48,9 @@ pub enum Event {
     },
     /// Time has passed.
     Tick,
-    /// An object that a leaf waits for now has this version. A leaf that has already seen this version is not woken again.
+    /// An object that a leaf waits for now has this version. The machine does not wake a leaf that has already seen this version.
     Changed(ObservedVersion),
-    /// A Command was received.
+    /// The host received a Command.
     Command(Command),
 }
 

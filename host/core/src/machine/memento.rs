@@ -1,4 +1,4 @@
-//! The stored form of a state.
+//! The stored form of the state of a [machine](crate::machine).
 //!
 //! The public part is for people and other programs. Its shape follows the original design of the phase machine. This part holds the
 //! phase and, for each phase, a node `{done, startTime, endTime, failed, error, fatal, state}`, where `state` maps names to child nodes. It
@@ -22,7 +22,7 @@ use crate::handler::View;
 /// The display-only fields of a node.
 const DISPLAY_FIELDS: [&str; 5] = ["description", "view", "progress", "details", "guidance"];
 
-/// A state as it is stored.
+/// A state as the host stores it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Memento {
     /// The phase.
@@ -57,7 +57,7 @@ struct EngineRef<'s> {
     modules: BTreeMap<&'s str, &'s str>,
 }
 
-/// The error returned when a stored state cannot be read.
+/// The error for an unreadable stored state.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("the stored {part} cannot be read: {message}")]
 pub struct MementoError {
@@ -97,7 +97,8 @@ impl Memento {
         Ok((memento, sealed))
     }
 
-    /// Returns the nodes without their display-only fields. The seal of a state covers these nodes, the phase and [`engine`](Self::engine).
+    /// Returns the nodes without their display-only fields. The seal of a state is a keyed checksum that covers these nodes, the phase and
+    /// [`engine`](Self::engine).
     ///
     /// # Errors
     /// Fails if the trees are nested too deeply for a document.

@@ -1,4 +1,4 @@
-//! Machines: an object moves from phase to phase, and in each one a tree of handlers does the work.
+//! Machines, which move an object from phase to phase. In each active phase, a tree of handlers does the work.
 //!
 //! [`apply`](apply::apply) is the entry point. It takes a [`State`](state::State), an [`Event`](event::Event) and the time, and returns the
 //! next state and [`Action`](action::Action)s. The state is the only thing that persists, so a host can continue from a stored state after
@@ -6,11 +6,13 @@
 //!
 //! - A *phase* is active, stable or terminal. An active phase has a tree. When the tree completes or fails permanently, another phase
 //!   follows.
-//! - A *leaf* of the tree is a handler. The children of a `serial` node run one after another, and those of a `parallel` node run
-//!   concurrently. A `flow` is a serial node with a name and its own rules.
-//! - The state of a composite node is derived. It is done when all children are done, and failed or fatal when any child is.
-//! - A completed node is not entered again. A failed node is retried unless the failure is fatal. Until the retry, the leaves that run
-//!   in parallel with it are canceled.
+//! - A *leaf* of the tree is a handler. The machine *enters* a leaf to invoke that handler, and each invocation is an *entry*. The children
+//!   of a `serial` node run one after another, and those of a `parallel` node run concurrently. A `flow` is a serial node with a name and
+//!   its own rules.
+//! - A composite node derives its state from its children. It is done when all children are done. It fails when any child fails, and a
+//!   fatal failure of a child is also fatal for the node.
+//! - The machine does not enter a completed node again. It retries a failed node unless the failure is fatal. Until the retry, it cancels
+//!   the leaves that run in parallel with that node.
 //! - A waiting leaf uses no resources apart from its state.
 
 pub mod action;

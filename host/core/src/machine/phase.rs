@@ -1,4 +1,4 @@
-//! The phases of a machine and the transitions between them.
+//! The phases of a [machine](crate::machine) and the transitions between them.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -18,7 +18,7 @@ use crate::pipeline::{HandlerName, HandlerRef};
 pub struct Machine {
     /// The phase in which an object starts.
     pub initial: String,
-    /// The delay before a non-fatal failure is retried.
+    /// The delay before the machine retries after a non-fatal failure.
     pub requeue_after: Duration,
     /// The phases. Their names are unique.
     pub phases: Vec<Phase>,
@@ -39,7 +39,8 @@ pub struct Phase {
     pub kind: PhaseKind,
     /// The parameters for checks and the upkeep handler. They override those of the Configurator. A tree has its own parameters.
     pub parameters: Option<Document>,
-    /// The handler that returns the object's desired set while the phase is idle. If `None`, external changes to members are only reported.
+    /// The handler that returns the object's desired set while the phase is idle. If `None`, the host only reports external changes to
+    /// members.
     pub upkeep: Option<HandlerRef>,
 }
 
@@ -89,12 +90,12 @@ pub struct ErrorCode {
     pub remedy: Remedy,
 }
 
-/// The way in which an error is remedied.
+/// The way to recover from an error.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Remedy {
     /// A person must act. The failure is fatal, regardless of what the handler reports.
     Manual,
-    /// A remedy handler runs, and then the failed handler is entered again.
+    /// A remedy handler runs, and then the machine enters the failed handler again.
     Handler {
         /// The name of the handler in the module.
         handler: String,
@@ -127,8 +128,8 @@ impl Machine {
         machine
     }
 
-    /// Returns each phase whose tree has a flow, with the digest and the [stored form](Node::stored) of the tree. These trees must be
-    /// stored before an object enters a phase.
+    /// Returns each phase whose tree has a flow, with the digest and the [stored form](Node::stored) of the tree. The caller must store
+    /// these trees before an object enters a phase.
     pub fn flow_trees(&self) -> impl Iterator<Item = (&str, String, Document)> {
         self.phases.iter().filter_map(|phase| {
             let tree = self.tree(&phase.name)?;
@@ -159,7 +160,7 @@ impl Machine {
         (!is_known).then_some(digest)
     }
 
-    /// Returns the digest of the tree that is currently declared for this phase.
+    /// Returns the digest of the tree that the machine currently declares for this phase.
     pub(super) fn digest(&self, phase: &str) -> Option<&str> {
         self.digests.get(phase).map(String::as_str)
     }
@@ -219,7 +220,7 @@ impl Machine {
         }
     }
 
-    /// Returns the tree that is currently declared for the phase with this name.
+    /// Returns the tree that the machine currently declares for the phase with this name.
     #[must_use]
     pub fn tree(&self, phase: &str) -> Option<&Node> {
         match &self.phase(phase)?.kind {

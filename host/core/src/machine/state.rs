@@ -1,4 +1,4 @@
-//! The state that a machine keeps for an object between events.
+//! The state that a [machine](crate::machine) keeps for an object between events.
 
 use std::collections::BTreeMap;
 
@@ -16,22 +16,22 @@ mod node;
 
 /// The maximum number of flow executions in the history.
 pub const MAX_HISTORY: usize = 10;
-/// The maximum number of signals kept for later waits. The oldest is dropped first.
+/// The maximum number of signals kept for later waits. The machine drops the oldest signal first.
 pub const MAX_SIGNALS: usize = 32;
-/// The maximum number of Commands that are remembered so that each takes effect only once.
+/// The maximum number of Commands that the machine remembers, so that each takes effect only once.
 pub const MAX_COMMANDS: usize = 64;
 
-/// The state of one object's machine. The default is the state of an object that was never observed.
+/// The state of one object's machine. The default is the state of an object that the host has never observed.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 pub struct State {
     /// The current phase. Empty before the first phase.
     #[serde(skip)]
     pub phase: String,
-    /// The state of each phase's tree, by phase name. The state of a finished phase remains until the phase is entered again.
+    /// The state of each phase's tree, by phase name. The state of a finished phase remains until the object enters the phase again.
     #[serde(skip)]
     pub nodes: BTreeMap<String, NodeState>,
-    /// The phase that was interrupted or has failed, and can be resumed.
+    /// The phase that was interrupted or has failed, and can resume.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unfinished: Option<String>,
     /// The phase to enter after the [`unfinished`](Self::unfinished) phase completes.
@@ -40,10 +40,10 @@ pub struct State {
     /// True if the phase has ended and no phase follows.
     #[serde(skip_serializing_if = "is_default")]
     pub is_halted: bool,
-    /// The reason for interrupting the phase. Set while requests that cannot be canceled are still in flight.
+    /// The reason for interrupting the phase. It is set while requests that the host cannot cancel are still in flight.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub interrupt: Option<String>,
-    /// The next phase that a handler named. Set while requests that cannot be canceled are still in flight.
+    /// The next phase that a handler named. It is set while requests that the host cannot cancel are still in flight.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next: Option<String>,
     /// True if the machine has seen the object's cancellation mark.
@@ -55,7 +55,7 @@ pub struct State {
     /// The signals that no leaf has waited for yet, newest last.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub signals: Vec<Signal>,
-    /// The uids of the Commands that were processed, newest last.
+    /// The uids of the Commands that the machine has processed, newest last.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub commands: Vec<String>,
     /// The finished executions of flows, newest last.
@@ -119,7 +119,7 @@ pub struct LeafState {
     /// The number of remedy runs, by error code.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub remedies: BTreeMap<String, u32>,
-    /// The signal that woke the leaf. It is kept until an entry that received it ends without a failure.
+    /// The signal that woke the leaf. The leaf keeps it until an entry that received it ends without a failure.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub signal: Option<Signal>,
     /// The last seen version of each object that the leaf has waited for. An unchanged object does not wake the leaf again.
@@ -130,7 +130,7 @@ pub struct LeafState {
     pub is_unknown: bool,
 }
 
-/// An object and the version of it that was observed.
+/// An object and the version that the host observed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ObservedVersion {
@@ -148,13 +148,13 @@ impl ObservedVersion {
     }
 }
 
-/// The state of a remedy. A remedy is entered in place of the leaf and has its own private data.
+/// The state of a remedy. A remedy is a handler that runs in place of a failed leaf and has its own private data.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 pub struct RemedyState {
-    /// The code of the error that is being remedied.
+    /// The code of the error that the remedy handles.
     pub code: String,
-    /// The number of times that the remedy was entered again.
+    /// The number of times that the machine entered the remedy again.
     #[serde(skip_serializing_if = "is_default")]
     pub again: u32,
     /// The remedy's private data.
@@ -177,7 +177,7 @@ pub enum LeafStatus {
     /// The leaf has not started, has finished, or was canceled.
     #[default]
     Idle,
-    /// The leaf is ready to be entered.
+    /// The machine may enter the leaf now.
     Ready(Cause),
     /// An entry is in progress.
     Running {
@@ -187,14 +187,15 @@ pub enum LeafStatus {
         #[serde(default, skip_serializing_if = "is_default")]
         is_sent: bool,
     },
-    /// The leaf is entered at the given time, or earlier if the object changes.
+    /// The machine enters the leaf at the given time, or earlier if the object changes.
     Due {
         /// The time at which the leaf is due.
         at: Timestamp,
         /// The reason for entering the leaf.
         cause: Cause,
     },
-    /// The leaf is entered as soon as one of these conditions occurs. Without any condition, it is entered when the object changes.
+    /// The machine enters the leaf as soon as one of these conditions occurs. Without any condition, it enters the leaf when the object
+    /// changes.
     Waiting {
         /// The time at which the wait ends.
         #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -233,7 +234,7 @@ pub struct Execution {
 pub struct StepRecord {
     /// The path of the step within the flow.
     pub path: String,
-    /// The time at which the step was first entered.
+    /// The time at which the machine first entered the step.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub started: Option<Timestamp>,
     /// The time at which the step finished.
@@ -245,7 +246,7 @@ pub struct StepRecord {
     /// The error, if the step failed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub error: Option<String>,
-    /// True if the step was skipped.
+    /// True if a Command skipped the step.
     #[serde(default, skip_serializing_if = "is_default")]
     pub is_skipped: bool,
     /// The output for later steps.

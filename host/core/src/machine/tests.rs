@@ -32,9 +32,9 @@ struct Harness {
     running: BTreeMap<String, Entry>,
     /// The checks that have no result yet.
     checks: Vec<(u64, usize)>,
-    /// The actions since the log was last read.
+    /// The actions since the test last read the log.
     log: String,
-    /// The number of times that the state was stored.
+    /// The number of times that the machine stored its state.
     stored: usize,
 }
 
@@ -51,7 +51,7 @@ impl Harness {
         }
     }
 
-    /// Creates a harness whose object has already been observed.
+    /// Creates a harness whose machine has already observed the object.
     fn started(machine: Machine) -> Self {
         let mut harness = Self::new(machine);
         harness.observe();
@@ -173,7 +173,7 @@ impl Harness {
     }
 }
 
-/// Asserts the actions since the log was last read.
+/// Asserts the actions since the test last read the log.
 #[track_caller]
 fn check(harness: &mut Harness, expected: Expect) {
     expected.assert_eq(&harness.take_log());

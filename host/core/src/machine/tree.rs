@@ -1,4 +1,4 @@
-//! The tree of handlers that runs in a phase.
+//! The tree of handlers that runs in a phase of a [machine](crate::machine).
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -40,14 +40,14 @@ pub enum NodeKind {
     Leaf {
         /// The handler or the pipeline.
         handler: HandlerRef,
-        /// True if the leaf's requests are sent at most once.
+        /// True if the host sends the leaf's requests at most once.
         once: bool,
     },
     /// Children that run one after another. Execution stops at the first child that is not done or has failed.
     Serial(Vec<Node>),
-    /// Children that run concurrently. When one fails, the unfinished children are canceled.
+    /// Children that run concurrently. When one fails, the machine cancels the unfinished children.
     Parallel(Vec<Node>),
-    /// A tree that is declared under a name.
+    /// A named tree.
     #[serde(with = "shared")]
     Flow(Arc<Flow>),
 }
@@ -135,8 +135,8 @@ impl Node {
         Ok((digest_of([document.as_str().as_bytes()]), document))
     }
 
-    /// Restores the tree with this digest from its stored form. Returns `None` if the stored form was modified, or if this version of the
-    /// program cannot parse it.
+    /// Restores the tree with this digest from its stored form. Returns `None` if the stored form does not match the digest, or if this
+    /// version of the program cannot parse it.
     #[must_use]
     pub fn restored(digest: &str, text: &str) -> Option<Self> {
         let matches = digest_of([text.as_bytes()]) == digest;

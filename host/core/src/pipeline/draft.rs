@@ -1,4 +1,4 @@
-//! Merges the outputs of a pipeline's steps into one output.
+//! Merges the outputs of a [pipeline](crate::pipeline)'s steps into one output.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -10,7 +10,7 @@ use crate::output::check_distinct;
 use crate::request::Requests;
 use crate::text::quoted;
 
-/// The merged output of the steps that have been called so far.
+/// The merged output of the steps that the host has called so far.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Draft {
     output: HandlerOutput,

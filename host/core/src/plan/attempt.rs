@@ -11,7 +11,7 @@ use crate::time::Timestamp;
 /// The result of a step in an attempt.
 #[derive(Debug, Clone, PartialEq)]
 pub enum StepEnd {
-    /// The step succeeded, and its dependents may be sent.
+    /// The step succeeded, and the host may send its dependents.
     Ready(RequestResult),
     /// The step succeeded, but its object is not ready.
     Unready {
@@ -37,7 +37,7 @@ pub enum AttemptOutcome {
     Unready(Box<UnreadyPlan>),
 }
 
-/// One attempt to execute a plan with the strategy `graph`. Steps are identified by index.
+/// One attempt to execute a plan with the strategy `graph`. It identifies steps by index.
 #[derive(Debug)]
 pub struct Attempt<'a> {
     steps: &'a [PlannedStep],
@@ -86,7 +86,7 @@ impl<'a> Attempt<'a> {
         let waits = |state: &StepState| matches!(state, StepState::Unready | StepState::Unsent);
         let is_waiting = self.dispatch.states().iter().any(waits);
         match culprit {
-            None if is_waiting => AttemptOutcome::Unready(Box::new(self.unready(now))),
+            None if is_waiting => AttemptOutcome::Unready(Box::new(self.unready_plan(now))),
             culprit => {
                 let culprit = culprit.map_or("", |(step, _)| &*step.request.name);
                 AttemptOutcome::Finished(self.results(culprit, now))
@@ -95,7 +95,7 @@ impl<'a> Attempt<'a> {
     }
 
     fn results(&self, culprit: &str, now: Timestamp) -> Vec<RequestResult> {
-        let ended = self.ended(now);
+        let ended = self.results_so_far(now);
         let result = |(step, ended): (&PlannedStep, Option<RequestResult>)| {
             ended.unwrap_or_else(|| failed(&step.request, not_sent(culprit), now))
         };
@@ -103,7 +103,7 @@ impl<'a> Attempt<'a> {
     }
 
     /// Returns the result of each step, or `None` for a step that has no result yet.
-    fn ended(&self, now: Timestamp) -> Vec<Option<RequestResult>> {
+    fn results_so_far(&self, now: Timestamp) -> Vec<Option<RequestResult>> {
         let states = self.dispatch.states().iter();
         let steps = self.steps.iter().zip(&self.ends).zip(states);
         let result = |((step, end), state): ((&PlannedStep, &Option<StepEnd>), &StepState)| match (
@@ -121,7 +121,7 @@ impl<'a> Attempt<'a> {
         steps.map(result).collect()
     }
 
-    fn unready(&self, now: Timestamp) -> UnreadyPlan {
+    fn unready_plan(&self, now: Timestamp) -> UnreadyPlan {
         let steps = || self.steps.iter().zip(&self.ends);
         let reason = steps().find_map(|(step, end)| {
             let reason = end.as_ref()?.reason()?;
@@ -131,7 +131,7 @@ impl<'a> Attempt<'a> {
             let is_unready = matches!(end, Some(StepEnd::Unready { .. }));
             is_unready && is_sent(step) && step.request.operation.deletes_object()
         };
-        let next_steps = steps().zip(self.ended(now));
+        let next_steps = steps().zip(self.results_so_far(now));
         let next_steps = next_steps.map(|((step, end), result)| PlannedStep {
             action: next_action(&step.action, end.as_ref(), result),
             request: step.request.clone(),
@@ -179,7 +179,7 @@ fn next_action(
     end: Option<&StepEnd>,
     result: Option<RequestResult>,
 ) -> PlannedAction {
-    match (end, sent_by(action), result) {
+    match (end, sent_operation(action), result) {
         (Some(StepEnd::Unready { written_status, .. }), Some(sent), Some(result)) => {
             PlannedAction::Await(Box::new(AwaitedStep {
                 sent: sent.clone(),
@@ -193,7 +193,7 @@ fn next_action(
     }
 }
 
-fn sent_by(action: &PlannedAction) -> Option<&AuthorizedOperation> {
+fn sent_operation(action: &PlannedAction) -> Option<&AuthorizedOperation> {
     match action {
         PlannedAction::Send(sent) => Some(sent),
         PlannedAction::Await(awaited) => Some(&awaited.sent),

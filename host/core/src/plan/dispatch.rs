@@ -1,4 +1,4 @@
-//! Decides when each request of a plan with the strategy `graph` may be sent.
+//! Decides when the host may send each request of a plan with the strategy `graph`.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -8,20 +8,20 @@ use crate::graph::order::Order;
 /// The state of one step.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum StepState {
-    /// The step has not been sent.
+    /// The host has not sent the step.
     Unsent,
-    /// The step succeeded, and its dependents may be sent.
+    /// The step succeeded, and the host may send its dependents.
     Ready,
     /// The step's object is not ready or does not exist, so its dependents must wait.
     Unready,
     /// The step failed.
     Failed,
-    /// The step cannot be sent, because the step with this index failed.
+    /// The host cannot send the step, because the step with this index failed.
     BlockedBy(usize),
 }
 
-/// A scheduler that releases steps as their dependencies become ready. Steps are identified by index. If several steps may be sent, the
-/// lowest index comes first.
+/// A scheduler that releases steps as their dependencies become ready. It identifies steps by index. If several steps can start, the lowest
+/// index comes first.
 #[derive(Debug)]
 pub struct Dispatch<'a> {
     order: &'a Order,
@@ -32,7 +32,7 @@ pub struct Dispatch<'a> {
 }
 
 impl<'a> Dispatch<'a> {
-    /// Creates a scheduler in which no step has been sent.
+    /// Creates a scheduler in which all steps are unsent.
     #[must_use]
     pub fn new(order: &'a Order) -> Self {
         let count = order.sorted().len();
@@ -49,12 +49,12 @@ impl<'a> Dispatch<'a> {
         }
     }
 
-    /// Returns a step that may be sent, and returns each step only once. Returns `None` if no step may be sent until another ends.
+    /// Returns a step that the host may send, and returns each step only once. Returns `None` if no step can start until another ends.
     pub fn next_index(&mut self) -> Option<usize> {
         self.sendable.pop().map(|Reverse(index)| index)
     }
 
-    /// Records the result of a step. If the step failed, its direct and indirect dependents are not sent.
+    /// Records the result of a step. If the step failed, blocks its direct and indirect dependents.
     pub fn end(&mut self, index: usize, state: StepState) {
         if let Some(known) = self.states.get_mut(index) {
             *known = state;
@@ -106,7 +106,7 @@ mod tests {
     use crate::graph::order::Node;
 
     /// Runs a graph in which the edge `a>b` means that b depends on a. Steps end as ready unless `ends` gives another state. Each expected
-    /// line lists the steps that were sent together.
+    /// line lists the steps that the scheduler released together.
     #[track_caller]
     fn check(names: &str, edges: &str, ends: &[(&str, StepState)], expected: Expect) {
         let names: Vec<&str> = names.split(' ').collect();

@@ -1,4 +1,4 @@
-//! The read that checks whether the dependents of a request may be sent.
+//! The read that checks whether the host may send the dependents of a request.
 
 use crate::request::{KubernetesVerb, Operation, Readiness, Request};
 

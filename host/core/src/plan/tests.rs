@@ -31,7 +31,7 @@ fn requests(resource_requests: impl Into<Vec<Request>>) -> Requests {
     }
 }
 
-/// Returns a plan in which everything is allowed and nothing was sent before.
+/// Returns a plan for a first attempt, under rules that allow everything.
 fn unrestricted_plan(requests: Requests) -> Plan {
     let everything = Capabilities::everything();
     planned(requests, &EarlierSuccesses::new(), &everything, &everything)

@@ -1,4 +1,4 @@
-//! The objects that a canary handles.
+//! The objects that a [canary](crate::canary) handles.
 
 use super::Queue;
 use super::batches::{Lane, RunUnit};
@@ -19,8 +19,8 @@ pub struct CanaryObjects {
 
 impl<R> Queue<R> {
     /// Sets the fraction of objects that the canary handles, or `None` to remove the canary. Canary objects run on a different module, so
-    /// they never share a batch with other objects. Splits the waiting batches accordingly, and marks every canary object as not yet having
-    /// finished a canary run.
+    /// they never share a batch with other objects. Splits the waiting batches accordingly, and records that every canary object still
+    /// needs a canary run.
     pub fn set_canary(&mut self, canary: Option<Fraction>, now: Timestamp) {
         self.canary = canary;
         for state in self.objects.values_mut() {
@@ -44,7 +44,7 @@ impl<R> Queue<R> {
         }
     }
 
-    /// Counts the objects that the canary handles. Returns `None` without a canary, or until all objects are listed.
+    /// Counts the objects that the canary handles. Returns `None` without a canary, or until the watch has listed all objects.
     #[must_use]
     pub fn canary_objects(&self) -> Option<CanaryObjects> {
         self.canary.filter(|_| self.is_listed)?;

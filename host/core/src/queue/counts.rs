@@ -19,7 +19,7 @@ pub struct Counts {
     pub waiting: usize,
     /// The number of objects that failed permanently.
     pub failed: usize,
-    /// The number of objects that a server has refused temporarily. They are waiting or being retried.
+    /// The number of objects that a server has refused temporarily. Their retries are pending or in progress.
     pub delayed: usize,
 }
 

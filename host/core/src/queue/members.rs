@@ -1,4 +1,4 @@
-//! Schedules the run of an object when members of its set change.
+//! Schedules the run of an object when members of its [desired set](crate::desired) change.
 
 use super::object_state::Work;
 use super::{Action, AwaitedObjects, MIN_MEMBER_RUN_INTERVAL, Queue, Ticket};

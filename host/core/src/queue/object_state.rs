@@ -25,7 +25,7 @@ pub(super) struct ObjectState {
     pub(super) has_failed: bool,
     /// True if a server refused the last run and that server is not down. Stays true if the object changes.
     pub(super) was_refused: bool,
-    /// True if the last run held its slot for at least [`SUSPECT_THRESHOLD`].
+    /// True if the last run held its [slot](crate::queue) for at least [`SUSPECT_THRESHOLD`].
     pub(super) was_slow: bool,
     /// The start times of the last two runs, newest first.
     pub(super) recent_starts: [Option<Timestamp>; 2],
@@ -100,8 +100,8 @@ impl LiveObject {
         };
     }
 
-    /// Records that a run has ended and will not be retried. If another run was requested in the meantime, schedules that run. Otherwise
-    /// the ended run used the object's current module, so it counts as the canary run.
+    /// Records that a run has ended without a retry. If the object needs another run by now, schedules that run. Otherwise the ended run
+    /// used the object's current module, so it counts as the canary run.
     pub(super) fn end_run(&mut self) {
         if std::mem::take(&mut self.needs_rerun) {
             self.request_run();

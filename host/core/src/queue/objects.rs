@@ -23,7 +23,7 @@ pub struct ObjectObservation {
     pub version: Option<u64>,
     /// The digest of the content, without the fields that the Configurator's own field managers wrote.
     pub content: ContentDigest,
-    /// The projected object.
+    /// The [projected](crate::projection) object.
     pub object: Document,
     /// The `deletionTimestamp`, if the object waits for this Configurator's finalizer.
     pub deleting_since: Option<Timestamp>,
@@ -37,8 +37,8 @@ impl<R> Queue<R> {
         self.listing.insert(namespace.to_owned(), BTreeSet::new());
     }
 
-    /// Completes the listing of a namespace. `recorded` holds objects of the namespace that were handled earlier and may have been deleted
-    /// since. `is_last` is true once every namespace has been listed.
+    /// Completes the listing of a namespace. `recorded` holds objects of the namespace that the host handled earlier and that may no longer
+    /// exist. `is_last` is true once the watch has listed every namespace.
     pub fn listed(
         &mut self,
         namespace: &str,
@@ -150,7 +150,7 @@ impl<R> Queue<R> {
         }
     }
 
-    /// Releases the objects with matching uids to another host, and forgets them. The results of their runs in progress are ignored.
+    /// Releases the objects with matching uids to another host, and forgets them. The queue ignores the results of their runs in progress.
     pub fn release_objects(
         &mut self,
         is_released: impl Fn(&str) -> bool,
@@ -192,7 +192,7 @@ impl<R> Queue<R> {
         self.finish_call(now)
     }
 
-    /// Returns the uids of existing objects, and of objects whose deletion has not been handled yet.
+    /// Returns the uids of existing objects, and of objects whose deletion the host has not handled yet.
     #[must_use]
     pub fn uids(&self) -> BTreeSet<&str> {
         let objects = self.objects.values();
@@ -303,7 +303,7 @@ impl<R> Queue<R> {
         }
     }
 
-    /// Remembers a deleted object until its deletion has been handled.
+    /// Remembers a deleted object until the host has handled its deletion.
     pub(super) fn record_deletion(
         &mut self,
         key: &ObjectRef,

@@ -1,4 +1,4 @@
-//! Handles the outcome of a run. Its objects become idle, are retried, or fail permanently.
+//! Handles the outcome of a run. Its objects become idle, wait for a retry, or fail permanently.
 
 use std::time::Duration;
 
@@ -175,7 +175,7 @@ impl<R> Queue<R> {
         self.paused.insert(ticket, paused);
     }
 
-    /// Frees the slot of a run, and records for its objects whether the run was slow. Returns the run's chain.
+    /// Frees the [slot](crate::queue) of a run, and records for its objects whether the run was slow. Returns the run's chain.
     pub(super) fn release_slot<'a>(
         &mut self,
         ticket: Ticket,
@@ -455,7 +455,7 @@ impl<R> Queue<R> {
             .front()
             .is_some_and(|deleted| deleted.uid == member.uid)
         {
-            // The object's ledger record remains, so a new listing finds it again.
+            // The object stays in the ledger (the record of handled objects), so a new listing finds it again.
             state.deleted.pop_front();
         } else if let Some(live) = &mut state.live {
             live.completed = Some(member.content);

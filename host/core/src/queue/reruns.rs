@@ -36,8 +36,8 @@ impl<R> Queue<R> {
     }
 
     /// Queues another run for each object whose uid matches `is_selected`, though its content is unchanged. This includes objects that
-    /// failed permanently. Runs that are in progress or paused continue, and the new runs follow them. A run that waits for objects is
-    /// abandoned, because those objects may never become ready.
+    /// failed permanently. Runs that are in progress or paused continue, and the new runs follow them. Abandons a run that waits for
+    /// objects, because those objects may never become ready.
     pub fn rerun_matching(
         &mut self,
         is_selected: impl Fn(&str) -> bool,

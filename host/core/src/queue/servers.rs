@@ -9,8 +9,8 @@ use crate::parking::{Server, UnavailableReason};
 use crate::time::Timestamp;
 
 impl<R> Queue<R> {
-    /// Replaces the set of unavailable servers. A run that waits for one of them is held until that server recovers. If a sink's main
-    /// server is down and has already refused a run of this queue, all new runs are held too.
+    /// Replaces the set of unavailable servers. The queue holds back a run that waits for one of them until that server recovers. If a
+    /// sink's main server is down and has already refused a run of this queue, the queue also holds back all new runs.
     pub fn set_unavailable(
         &mut self,
         servers: BTreeMap<Server, UnavailableReason>,
@@ -22,7 +22,7 @@ impl<R> Queue<R> {
                 && before.get(server) != Some(&UnavailableReason::Down)
         });
         if went_down {
-            // A server that is down refuses all objects, so its refusals do not make an object a suspect.
+            // A server that is down refuses all objects, so its refusals do not make an object a suspect (an object that may delay others).
             for state in self.objects.values_mut() {
                 state.was_refused = false;
             }

@@ -1,4 +1,4 @@
-//! Starts runs. Waiting runs get free slots in the order of their wait queues.
+//! Starts runs. Waiting runs get free [slots](crate::queue) in the order of their wait queues.
 
 use std::collections::BTreeSet;
 
@@ -37,7 +37,7 @@ impl<R> Queue<R> {
         }
     }
 
-    /// Returns whether suspects may take a slot, or `None` if no slot is free.
+    /// Returns whether suspects (objects that may delay others) may take a slot, or `None` if no slot is free.
     fn free_slot(&self, now: Timestamp) -> Option<bool> {
         let concurrency = self.configurator.concurrency;
         let is_recent = |started_at: Timestamp| now.since(started_at) < RESERVATION_PERIOD;
@@ -87,7 +87,7 @@ impl<R> Queue<R> {
                 .get(*key)
                 .is_some_and(|state| state.work == Work::Queued(unit.chain))
         };
-        // An object that was removed from its unit and added again appears twice.
+        // An object that left its unit and joined it again appears twice.
         let keys: BTreeSet<&ObjectRef> = unit.keys.iter().collect();
         let members: Vec<RunMember> = keys
             .into_iter()
@@ -172,7 +172,7 @@ impl<R> Queue<R> {
         live.map_or(Attempts::default(), |live| live.retry_state.attempts())
     }
 
-    /// Returns whether new runs are held because they would need a server that is down.
+    /// Returns whether the queue holds back new runs because they would need a server that is down.
     fn is_held(&self) -> bool {
         let mut servers = self.unavailable.iter();
         servers.any(|(server, reason)| {

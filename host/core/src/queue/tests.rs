@@ -88,7 +88,7 @@ impl Harness {
         self.end(name, Finish::Succeeded)
     }
 
-    /// Fails the first run of each object, which makes the objects suspects.
+    /// Fails the first run of each object, which makes the objects suspects (objects that may delay others).
     fn make_suspects(&mut self, names: &[&str]) -> &mut Self {
         for name in names {
             let failed = Finish::Failed {

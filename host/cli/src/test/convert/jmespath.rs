@@ -47,7 +47,7 @@ pub fn field(parent: &str, name: &str) -> String {
 struct Parser<'a> {
     rest: &'a str,
     scope: &'a Scope,
-    /// The current nesting depth. Also used to number filter variables.
+    /// The current nesting depth. The translator also uses it to number filter variables.
     depth: usize,
 }
 
@@ -250,7 +250,7 @@ mod tests {
     }
 
     #[test]
-    fn other_expressions_are_refused() {
+    fn unsupported_or_malformed_expressions_are_refused() {
         check("sort(ports)", expect!["the function sort is unsupported"]);
         check("ports[]", expect![[r#"unsupported syntax at "]""#]]);
         check("$other", expect!["the binding $other is not set"]);

@@ -38,7 +38,7 @@ pub fn read(paths: &BTreeSet<PathBuf>) -> Option<anyhow::Result<Value>> {
     (!numbered.is_empty()).then(|| Ok(json!({"spec": {"template": false, "steps": steps?}})))
 }
 
-/// Converts one step. Kuttl runs deletions first, then applies, and then assertions.
+/// Converts one step. Kuttl first deletes objects, then applies objects, and then checks assertions.
 fn step(files: &Files<'_>) -> anyhow::Result<Value> {
     let (mut operations, mut timeout) = (Vec::new(), None);
     for (operation, file) in files {

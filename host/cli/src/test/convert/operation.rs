@@ -11,7 +11,7 @@ use serde_json::{Map, Value, json};
 use super::scope::{Scope, evaluate};
 use super::{assertion, documents};
 
-/// The operations that only print diagnostics. They are dropped, because a failed test collects its own artifacts.
+/// The operations that only print diagnostics. The converter drops them, because a failed test collects its own artifacts.
 const COLLECTORS: [&str; 4] = ["describe", "events", "get", "podLogs"];
 /// The fields of an operation other than its action.
 const OPTIONS: [&str; 3] = ["compiler", "description", "continueOnError"];
@@ -171,7 +171,7 @@ fn expected_error(action: &Value, object: &Value, scope: &Scope) -> anyhow::Resu
             ("($error!=null)", Value::Bool(fails)) => fails.then(|| json!({})),
             ("($error==null)", Value::Bool(passes)) => (!passes).then(|| json!({})),
             ("($error)", Value::Null) => None,
-            ("($error)", Value::String(message)) => Some(json!({"message": as_applied(message)})),
+            ("($error)", Value::String(message)) => Some(json!({"message": to_apply_message(message)})),
             _ => bail!("the check {key} is unsupported"),
         });
     }
@@ -180,7 +180,7 @@ fn expected_error(action: &Value, object: &Value, scope: &Scope) -> anyhow::Resu
 
 /// Converts the expected error message of a `create` to the message of an `apply`. Chainsaw creates an object, but a step applies it, and
 /// the API server reports an unknown field differently for each.
-fn as_applied(message: &str) -> String {
+fn to_apply_message(message: &str) -> String {
     match message.split_once("strict decoding error: unknown field ") {
         Some((_, field)) => format!(
             ".{}: field not declared in schema",

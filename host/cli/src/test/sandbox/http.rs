@@ -10,7 +10,7 @@ use configurator_host::sinks::http::HttpSink;
 use configurator_host::sinks::{Scope, Sink};
 use tokio::runtime::Handle;
 
-/// A sink that sends requests in real time. Virtual time is paused meanwhile, so each response appears to be instant.
+/// A sink that sends requests in real time. Virtual time pauses meanwhile, so each response appears to be instant.
 #[derive(Clone)]
 pub struct InstantHttp {
     pub sink: Arc<HttpSink>,

@@ -1,4 +1,4 @@
-//! The modules of all sandboxes. Each is read and compiled once.
+//! The modules of all sandboxes. The program reads and compiles each module once.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -24,7 +24,7 @@ pub struct SharedModules {
 }
 
 impl SharedModules {
-    /// Loads these files. Load errors are ignored here, because a host reports them when it needs the module.
+    /// Loads these files. Ignores load errors, because a host reports them when it needs the module.
     pub async fn load(
         directory: ModuleDirectory,
         files: impl IntoIterator<Item = String>,

@@ -1,4 +1,4 @@
-//! Templates: prepared APIs that sandboxes are forked from. Each kind of test has its own template.
+//! Templates, which are prepared APIs. Each sandbox starts with a fork of a template. Each kind of test has its own template.
 
 use configurator_apiserver::{ApiServer, ApiServerOptions};
 use configurator_core::request::ObjectRef;
@@ -16,7 +16,7 @@ use crate::test::options::DEFAULT_NODES;
 use crate::test::suite::Suite;
 use crate::{embedded, manifests};
 
-/// A prepared API that sandboxes are forked from. No host runs on it.
+/// A prepared API that each sandbox forks. No host runs on it.
 #[derive(Clone)]
 pub struct Template {
     pub api: ApiServer,
@@ -28,8 +28,8 @@ pub struct Template {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Controller {
     kind: &'static str,
-    /// True if the controller reuses instances. False for tests that use CEL. CEL's map iteration order depends on the earlier calls of an
-    /// instance, so a replay would differ.
+    /// True if the controller reuses instances. It is false for tests that use CEL. CEL's map iteration order depends on the earlier calls
+    /// of an instance, so a replay would differ.
     reuses_instances: bool,
 }
 

@@ -123,7 +123,7 @@ impl<'a> TestEnvironment<'a> {
                 let tasks = host.tasks();
                 let running = tokio::spawn(host.run(std::future::pending()));
                 self.restart.notified().await;
-                // Simulate a crash: no task gets time to finish.
+                // Simulate a crash. No task gets time to finish.
                 running.abort();
                 tasks.abort();
                 tasks.wait().await;
@@ -201,8 +201,8 @@ impl<'a> TestEnvironment<'a> {
     }
 }
 
-/// Returns the delay of Events. It is zero in real time. It is also zero if faults are allowed, because a restart of the host would lose
-/// the delayed Events.
+/// Returns the delay of Events. It is zero in real time. It is also zero if the test may inject faults, because a restart of the host would
+/// lose the delayed Events.
 const fn event_delay(sandbox: &Sandbox) -> Duration {
     match sandbox.is_virtual && !sandbox.allows_faults {
         true => EVENT_DELAY,
@@ -210,7 +210,7 @@ const fn event_delay(sandbox: &Sandbox) -> Duration {
     }
 }
 
-/// Returns a client that waits for the delayed Events to be written before it reads Events.
+/// Returns a client that reads Events only after the host has written the delayed Events.
 fn client(api: ApiServer, event_delay: Duration) -> Client {
     let send = tower::service_fn(move |request: http::Request<Body>| {
         let waits = !event_delay.is_zero()

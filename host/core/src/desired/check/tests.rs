@@ -380,7 +380,7 @@ fn invalid_entries_are_rejected_before_any_write() {
 }
 
 #[test]
-fn termination_is_checked() {
+fn termination_policies_and_pre_terminate_requests_are_validated() {
     let policy = |policy: Termination| DesiredSet {
         termination_policy: Some(policy),
         ..set([config_map("a")])

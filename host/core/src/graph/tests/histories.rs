@@ -83,7 +83,7 @@ impl Version {
         self.is_before(&self.orders.update, first, second, by_default)
     }
 
-    /// Returns whether one entry is deleted before another, directly or transitively.
+    /// Returns whether one entry precedes another in the deletion order, directly or transitively.
     fn is_deleted_before(&self, first: &Entry, second: &Entry) -> bool {
         self.entries.iter().any(|next| {
             let by_default = first.depends_on.contains(&next.name);
@@ -322,7 +322,7 @@ impl History {
         }
     }
 
-    /// Stops the host and starts another. Each action in flight is randomly executed or lost.
+    /// Stops the host and starts another. Randomly executes or drops each action in flight.
     fn crash(&mut self) {
         for action in std::mem::take(&mut self.in_flight) {
             if self.rng.once_in(2) {

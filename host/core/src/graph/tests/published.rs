@@ -45,7 +45,7 @@ fn check_deletion(before: &[&str], rejecting: &[&str], expected: Expect) {
 // ---- Java Operator SDK: reconciliation ----
 
 #[test]
-fn a_diamond_is_reconciled_from_its_top_to_its_bottom() {
+fn a_diamond_graph_is_created_in_dependency_order() {
     check(
         &[],
         &["dr1", "dr2: dr1", "dr3: dr1", "dr4: dr3 dr2"],
@@ -177,7 +177,7 @@ fn members_are_deleted_in_reverse_order() {
 }
 
 #[test]
-fn a_diamond_whose_middle_cannot_be_deleted_keeps_its_top() {
+fn a_rejected_deletion_keeps_the_dependencies_of_the_member() {
     check(
         &["d1", "d2: d1", "error: d1", "d3: error d2", "other"],
         &["other"],
@@ -199,7 +199,7 @@ fn a_diamond_whose_middle_cannot_be_deleted_keeps_its_top() {
 // ---- Java Operator SDK: clean-up ----
 
 #[test]
-fn a_diamond_is_cleaned_up_from_its_bottom_to_its_top() {
+fn a_diamond_graph_is_deleted_in_reverse_dependency_order() {
     check_deletion(
         &["dd1", "dr1: dd1", "dd2: dd1", "dd3: dr1 dd2"],
         &[],

@@ -59,7 +59,7 @@ pub(super) struct Object {
     pub(super) owner: MemberOwner,
     pub(super) is_marked_for_pruning: bool,
     pub(super) is_terminating: bool,
-    /// The version of the entry that was written last.
+    /// The version of the entry that the host wrote last.
     pub(super) content: u64,
     pub(super) health: Health,
     pub(super) unready_since: Timestamp,
@@ -247,7 +247,7 @@ impl Server {
             }
             Action::Delete(key, uid) => {
                 let rejection = self.rejections.get(key).cloned();
-                // The host also sends the resource version, so an object whose labels have changed is not deleted.
+                // The host also sends the resource version, so the server does not delete an object whose labels have changed.
                 let is_ours =
                     |object: &mut Object| matches!(object.owner, MemberOwner::ThisSet { .. });
                 if rejection.is_none() && self.with_uid(key, uid).is_some_and(is_ours) {

@@ -121,7 +121,7 @@ impl<'m> Engine<'m> {
         }
         let root = self.state.nodes.entry(phase.to_owned()).or_default();
         let state = path.split('/').skip(1).fold(root, |state, name| {
-            // A node counts as started if one of its descendants is skipped.
+            // A node counts as started if a Command skips one of its descendants.
             state.start_time.get_or_insert(now);
             state.children.entry(name.to_owned()).or_default()
         });

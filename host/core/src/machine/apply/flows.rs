@@ -1,4 +1,4 @@
-//! Records flows in the history, and resumes them.
+//! Records the flows of a [machine](crate::machine) in the history, and resumes them.
 
 use std::collections::BTreeMap;
 

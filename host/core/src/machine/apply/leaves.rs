@@ -1,4 +1,4 @@
-//! Enters leaves with their inputs, and cancels entries.
+//! Enters the leaves of a [machine](crate::machine) with their inputs, and cancels entries.
 
 use super::Engine;
 use crate::document::Document;

@@ -1,4 +1,4 @@
-//! Transitions between phases.
+//! Transitions between the phases of a [machine](crate::machine).
 
 use super::Engine;
 use super::leaves::{LeafInputs, NodePosition};
@@ -178,8 +178,8 @@ impl<'m> Engine<'m> {
     /// Switches to the phase `to`. Returns whether there is work to do.
     pub(super) fn go_to(&mut self, to: &str) -> bool {
         let from = std::mem::replace(&mut self.state.phase, to.to_owned());
-        // Entering the first phase depends on no earlier state. If that phase has a tree, the state is stored only when its first step
-        // ends.
+        // Entering the first phase depends on no earlier state. If that phase has a tree, the machine stores the state only when the first
+        // step ends.
         self.is_dirty |= !from.is_empty() || self.tree(to).is_none();
         self.state.is_halted = false;
         self.state.interrupt = None;

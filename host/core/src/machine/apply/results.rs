@@ -1,4 +1,4 @@
-//! Handles the result of an entry.
+//! Handles the result of an entry, which is one invocation of a leaf's handler by a [machine](crate::machine).
 
 use std::time::Duration;
 
@@ -155,7 +155,7 @@ impl<'m> Engine<'m> {
                         leaf.leaf.signal = Some(self.state.signals.remove(at));
                         LeafStatus::Ready(Cause::Again)
                     }
-                    None => waiting(wake, now),
+                    None => waiting_status(wake, now),
                 };
             }
         }
@@ -171,7 +171,7 @@ impl<'m> Engine<'m> {
             return;
         };
         let is_sent = matches!(leaf.leaf.status, LeafStatus::Running { is_sent: true, .. });
-        // At-most-once requests are never sent again, regardless of the error.
+        // The host never resends at-most-once requests, regardless of the error.
         let is_sent_once = running.is_once && is_sent;
         leaf.leaf.status = LeafStatus::Idle;
         leaf.failed = true;
@@ -291,7 +291,7 @@ impl<'m> Engine<'m> {
     }
 }
 
-fn waiting(wake: Wake, now: Timestamp) -> LeafStatus {
+fn waiting_status(wake: Wake, now: Timestamp) -> LeafStatus {
     LeafStatus::Waiting {
         until: wake.after.map(|after| now.after(after)),
         signals: wake.signals,

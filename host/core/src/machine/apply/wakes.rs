@@ -1,4 +1,4 @@
-//! Handles events other than handler results, such as an observed object, a timer, or recovery after a crash.
+//! Handles [machine](crate::machine) events other than handler results, such as an observed object, a timer, or recovery after a crash.
 
 use super::Engine;
 use super::leaves::join_path;
@@ -156,7 +156,7 @@ impl<'m> Engine<'m> {
             });
         });
         self.settle();
-        // Persist the change even for a leaf that cannot be entered yet.
+        // Persist the change even for a leaf that the machine cannot enter yet.
         if let Some(root) = self.state.root() {
             let is_dirty = &mut self.is_dirty;
             root.for_each(&mut |node| {

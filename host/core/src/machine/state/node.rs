@@ -1,4 +1,4 @@
-//! The state of one node of a phase's tree, and its errors.
+//! The state of one node of a [phase's tree](crate::machine), and its errors.
 
 use std::collections::BTreeMap;
 
@@ -16,7 +16,7 @@ use crate::time::Timestamp;
 pub struct NodeState {
     /// True if the node has finished, successfully or not.
     pub done: bool,
-    /// The time at which the node was first entered, or `None` if it never was.
+    /// The time at which the machine first entered the node, or `None` if the node has not started.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub start_time: Option<Timestamp>,
     /// The time at which the node finished.
@@ -35,25 +35,25 @@ pub struct NodeState {
         skip_serializing_if = "Vec::is_empty"
     )]
     pub errors: Vec<NodeError>,
-    /// The state of each child, by name. Children that were never entered are absent.
+    /// The state of each child, by name. Children that have not started are absent.
     #[serde(rename = "state", skip_serializing_if = "BTreeMap::is_empty")]
     pub children: BTreeMap<String, NodeState>,
     /// True if a composite node itself has failed, because it is empty or has timed out.
     #[serde(rename = "isBroken", skip_serializing_if = "is_default")]
     pub has_own_failure: bool,
-    /// For a root node, the number of the visit that it started with.
+    /// The number of the phase visit that the node started with. Only a root node uses this field.
     #[serde(skip_serializing_if = "is_default")]
     pub visit: u64,
-    /// For a root node whose tree has a flow, the digest of the tree that it started with.
+    /// The digest of the tree that the node started with. Only the root of a tree with a flow has this digest.
     #[serde(skip)]
     pub tree: Option<String>,
-    /// For a root node whose entries are pinned to a module, the digest of the module that it started with.
+    /// The digest of the module that the node started with. Only the root of a phase that is pinned to a module has this digest.
     #[serde(skip)]
     pub module: Option<String>,
-    /// True if this execution of a flow is recorded in the history.
+    /// True if the history contains this execution of a flow.
     #[serde(skip_serializing_if = "is_default")]
     pub is_recorded: bool,
-    /// The reason why the node was skipped, and the person who requested it.
+    /// The reason for skipping the node, and the person who requested the skip.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub skipped: Option<String>,
     /// The state that is specific to a leaf.
@@ -174,7 +174,7 @@ impl NodeState {
             || self.children.values().any(Self::is_running)
     }
 
-    /// Returns whether the node or a leaf below it has requests in flight that cannot be canceled.
+    /// Returns whether the node or a leaf below it has requests in flight that the host cannot cancel.
     pub(in crate::machine) fn is_sent(&self) -> bool {
         matches!(self.leaf.status, LeafStatus::Running { is_sent: true, .. })
             || self.children.values().any(Self::is_sent)

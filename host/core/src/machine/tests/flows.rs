@@ -479,7 +479,7 @@ fn a_flow_keeps_the_tree_that_it_started_with() {
             PhaseEntered { from: "Work", to: "Done" }
         "#]],
     );
-    // A restarted phase uses the current declaration, and so does a resumed phase.
+    // Both a restarted phase and a resumed phase use the current declaration.
     harness.command("1", Verb::Restart);
     harness.done("Work/a");
     assert!(harness.running.contains_key("Work/c"));

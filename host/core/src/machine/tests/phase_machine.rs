@@ -184,7 +184,7 @@ fn a_handler_receives_its_last_state() {
     assert!(!network.failed);
     assert!(!network.done);
     assert_eq!(network.start_time, None);
-    // Completed leaves are not entered again.
+    // The machine does not enter completed leaves again.
     assert_eq!(
         entered,
         ["容器迁移", "实例迁移", "实例迁移", "存储迁移", "存储迁移"]

@@ -1,4 +1,4 @@
-//! Tests of which leaves are entered, and of the effects of their results.
+//! Tests of which leaves a [machine](crate::machine) enters, and of the effects of their results.
 
 use expect_test::expect;
 use serde_json::json;
@@ -204,7 +204,8 @@ fn a_waiting_leaf_sees_each_object_version_once_regardless_of_the_declaration() 
     harness.dispatch(changed("1"));
     check(&mut harness, expect![[""]]);
 
-    // A new step was declared before the leaf, so the leaf runs later. The change that woke it is stored at once.
+    // The declaration now has a new step before the leaf, so the leaf runs later. The machine immediately stores the change that woke the
+    // leaf.
     harness.machine = single_phase(serial("", vec![leaf("before"), leaf("a")]));
     harness.dispatch(changed("2"));
     check(
@@ -411,7 +412,7 @@ fn a_once_request_is_recorded_before_sending_and_its_outcome_is_unknown_after_a_
     let token = harness.running["Work/once"].token;
     assert!(harness.running["Work/once"].once);
     harness.crash();
-    // The entry sent nothing before the crash, so the leaf is entered again.
+    // The entry sent nothing before the crash, so the machine enters the leaf again.
     check(
         &mut harness,
         expect![[r#"
@@ -432,7 +433,7 @@ fn a_once_request_is_recorded_before_sending_and_its_outcome_is_unknown_after_a_
         persist
     "#]],
     );
-    // The entry can no longer be canceled.
+    // A Command can no longer cancel the entry.
     harness.command("c1", Verb::Cancel);
     check(
         &mut harness,
@@ -531,7 +532,7 @@ fn a_superseded_entry_restarts_with_the_same_number() {
         enter Work 1/1 Recovered
     "#]],
     );
-    // The new entry has its own token, so events of the dropped entry are ignored.
+    // The new entry has its own token, so the machine ignores events of the dropped entry.
     harness.dispatch(Event::Superseded { token });
     check(&mut harness, expect![[""]]);
 }

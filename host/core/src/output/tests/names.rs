@@ -108,7 +108,7 @@ fn named_request() -> impl Strategy<Value = Request> {
 
 proptest! {
     #[test]
-    fn names_are_valid_when_every_key_has_one_meaning(
+    fn names_are_valid_when_result_keys_do_not_collide(
         requests in prop::collection::vec(named_request(), 0..6),
     ) {
         let names: BTreeSet<&str> = requests.iter().map(|request| request.name.as_str()).collect();

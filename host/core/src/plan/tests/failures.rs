@@ -278,7 +278,7 @@ fn an_unsent_request_is_not_a_failure_of_its_own() {
 }
 
 #[test]
-fn a_batch_is_complete_when_only_the_culprits_requests_were_not_sent() {
+fn a_batch_is_complete_when_only_failed_objects_have_unsent_requests() {
     let request_for =
         |name: &str, object: &str| modified(get(name), |it| it.of = Some(key(object)));
     check(

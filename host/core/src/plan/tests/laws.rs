@@ -2,8 +2,8 @@
 
 use super::*;
 
-/// Generates a request and the response of its sink. Names are assigned later, so that they are unique.
-fn settled_request() -> impl Strategy<Value = (Request, Option<FaultKind>)> {
+/// Generates a request and the response of its sink. The caller assigns the names, so that they are unique.
+fn request_with_outcome() -> impl Strategy<Value = (Request, Option<FaultKind>)> {
     let group = prop::option::weighted(0.4, prop::sample::select(vec!["g", "h"]));
     let of = prop::option::of(prop::sample::select(vec!["a", "b", "c"]));
     let on_error = prop::option::of(prop::sample::select(vec![
@@ -31,8 +31,8 @@ fn settled_request() -> impl Strategy<Value = (Request, Option<FaultKind>)> {
     )
 }
 
-fn settled_requests() -> impl Strategy<Value = Vec<(Request, Option<FaultKind>)>> {
-    prop::collection::vec(settled_request(), 0..10).prop_map(|mut settled| {
+fn requests_with_outcomes() -> impl Strategy<Value = Vec<(Request, Option<FaultKind>)>> {
+    prop::collection::vec(request_with_outcome(), 0..10).prop_map(|mut settled| {
         for (n, (request, _)) in settled.iter_mut().enumerate() {
             request.name = format!("r{n}");
         }
@@ -48,7 +48,7 @@ fn position(name: &str) -> usize {
 proptest! {
     #[test]
     fn every_result_is_passed_on_once_unless_it_is_dropped_or_its_object_failed(
-        settled in settled_requests(), is_last: bool, is_batch: bool,
+        settled in requests_with_outcomes(), is_last: bool, is_batch: bool,
     ) {
         let conclusion = concluded(&settled, is_last, is_batch);
         let mut seen: BTreeSet<&str> = BTreeSet::new();
@@ -93,7 +93,7 @@ proptest! {
 
     #[test]
     fn the_conclusion_reports_the_most_severe_uncaught_failure(
-        settled in settled_requests(), is_last: bool, is_batch: bool,
+        settled in requests_with_outcomes(), is_last: bool, is_batch: bool,
     ) {
         let conclusion = concluded(&settled, is_last, is_batch);
         let uncaught = |request: &Request, fault: FaultKind| {
@@ -134,7 +134,7 @@ proptest! {
 
     #[test]
     fn only_successes_of_the_same_mutation_are_reused(
-        before in settled_requests(), now in settled_requests(),
+        before in requests_with_outcomes(), now in requests_with_outcomes(),
     ) {
         let sent: Vec<Request> = before.iter().map(|(request, _)| request.clone()).collect();
         let earlier = unrestricted_plan(requests(sent));
@@ -167,7 +167,7 @@ proptest! {
     }
 
     #[test]
-    fn waves_contain_every_step_once_and_in_order(settled in settled_requests()) {
+    fn waves_contain_every_step_once_and_in_order(settled in requests_with_outcomes()) {
         let requested: Vec<Request> = settled.into_iter().map(|(request, _)| request).collect();
         let plan = unrestricted_plan(requests(requested));
         let waves = plan.waves();

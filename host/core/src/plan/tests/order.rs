@@ -1,4 +1,4 @@
-//! Tests of the order in which requests are sent.
+//! Tests of the order in which the host sends requests.
 
 use super::*;
 

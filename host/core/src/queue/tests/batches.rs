@@ -25,7 +25,7 @@ fn batches_fill_by_size_and_by_delay() {
 }
 
 #[test]
-fn a_batch_that_fails_is_halved_until_the_culprit_is_alone() {
+fn a_failed_batch_is_halved_until_the_failing_object_runs_alone() {
     let mut batched = configurator();
     batched.concurrency = 1;
     batched.batch = Some(BatchOptions {

@@ -51,10 +51,10 @@ fn check_invariants(harness: &Harness) {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(512))]
 
-    /// No object is ever in two runs at once. Once the queue is quiet, every existing object has passed its phases in its newest version,
-    /// and every deleted object has passed the deletion phases.
+    /// No object is ever in two runs at once. Once the queue has no more work, every existing object has passed its phases in its newest
+    /// version, and every deleted object has passed the deletion phases.
     #[test]
-    fn every_object_ends_in_its_newest_version(
+    fn the_newest_version_of_every_object_is_eventually_processed(
         events in prop::collection::vec(any_event(), 0..60),
         batched: bool,
     ) {

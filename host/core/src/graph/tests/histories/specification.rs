@@ -1,4 +1,4 @@
-//! The specification: the actions that are allowed, and the state in which a set must end.
+//! The specification: the actions that the host may execute, and the state in which a set must end.
 
 use std::collections::BTreeMap;
 
@@ -78,7 +78,7 @@ impl History {
                     && object.is_some_and(|object| object.owner == MemberOwner::Unowned)
                     && !self.has_third_parties
                 {
-                    // An object that was released can get an entry again before the inventory forgets it.
+                    // An object that the host released can get an entry again before the inventory forgets it.
                     let is_known = self.server.inventory[key].uid == *uid;
                     let is_adopted = entry.on_existing == OnExisting::Adopt;
                     assert!(is_known || is_adopted, "{key} is overwritten");
@@ -161,7 +161,7 @@ impl History {
                 || (self.server.immutable.contains(&entry.key)
                     && object.is_some()
                     && entry.on_immutable == OnImmutable::Fail)
-                // An immutable object may have been adopted or left behind by an earlier version.
+                // An earlier version of the set may have adopted an immutable object or left it behind.
                 || (is_foreign && self.server.immutable.contains(&entry.key));
             if is_unblocked && !has_problem {
                 assert!(self.is_ready(entry), "{} never became ready", entry.key);

@@ -1,4 +1,4 @@
-//! The order and concurrency in which members are created.
+//! Tests of the order and concurrency with which the host creates members.
 
 use expect_test::expect;
 

@@ -4,7 +4,7 @@ use super::generator::PHASES;
 use super::spec::{Activity, Spec};
 use super::*;
 
-/// The engine, the specification, and a snapshot of both from when the state was last stored.
+/// The engine, the specification, and a snapshot of both from the last write of the state.
 pub struct Comparison {
     pub machine: Machine,
     pub harness: Harness,
@@ -97,7 +97,7 @@ impl Comparison {
                 self.harness.dispatch(Event::Tick);
             }
             10 => {
-                // Simulate a crash: the engine and the specification return to the last stored state.
+                // Simulate a crash. The engine and the specification return to the last stored state.
                 let (stored, spec) = self.stored.clone();
                 self.spec = spec;
                 let (memento, _) = Memento::of(&machine, &stored).unwrap();

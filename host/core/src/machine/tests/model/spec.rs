@@ -18,7 +18,7 @@ pub struct Leaf {
     signal: Option<String>,
     /// The version of the object that the leaf last saw.
     seen: Option<u8>,
-    /// The error code that is being remedied.
+    /// The code of the error that the remedy handles.
     pub remedy: Option<&'static str>,
     /// The number of times that the leaf's remedy has run.
     remedies: u32,

@@ -1,4 +1,4 @@
-//! The reactions of the specification to events and commands.
+//! The reactions of the specification to events and Commands.
 
 use super::*;
 
@@ -66,7 +66,7 @@ impl Spec {
         self.settle(machine, now);
     }
 
-    /// Drops a superseded entry. Returns whether the leaf is entered again.
+    /// Drops a superseded entry. Returns whether the machine enters the leaf again.
     pub fn superseded(&mut self, machine: &Machine, path: &str, now: Timestamp) -> bool {
         let leaf = self.leaves.get_mut(path).unwrap();
         let is_dropped = !leaf.is_sent;
