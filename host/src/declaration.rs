@@ -1,4 +1,6 @@
 //! Validates a Configurator resource and converts it to a [`Configurator`].
+//!
+//! A *set* consists of the objects, keys and secrets (its *members*) that should exist for one watched object (its *owner*).
 
 mod capabilities;
 mod chain;
@@ -129,7 +131,7 @@ pub fn check(
             DeletionBySpec::Finalizer => DeletionDetection::Finalizer,
         },
         phases: match teardown {
-            // The sets are being torn down, but their owners are not being deleted, so no deletion phases run.
+            // The host is tearing down the sets, but their owners are not being deleted, so no deletion phases run.
             Some(_) => Vec::new(),
             None => chain::phases("spec.deletion.phases", &spec.deletion.phases)?,
         },
@@ -141,7 +143,7 @@ pub fn check(
     if key.namespace.is_empty() {
         namespace::check_partitions(&mut rules)?;
     } else {
-        // The namespace uid is looked up later. No namespace has an empty uid, so this placeholder partition is empty.
+        // The host looks up the namespace uid later. No namespace has an empty uid, so this placeholder partition is empty.
         partition = Partition::of_namespace(&key.namespace, "");
         for module in spec.all_modules() {
             namespace::check_module(module, &key.namespace)?;

@@ -1,7 +1,7 @@
 //! Declarative requests, which the host sends without waiting for the result.
 //!
-//! The newest request for a target supersedes an older one that has not succeeded yet. A newer request never interrupts an attempt in
-//! flight, because the two could arrive in the wrong order.
+//! A *target* is the resource that a request changes. The newest request for a target supersedes an older one that has not succeeded yet. A
+//! newer request never interrupts an attempt in flight, because the two could arrive in the wrong order.
 
 mod targets;
 
@@ -38,11 +38,11 @@ pub const MAX_TARGETS_PER_NAMESPACE: usize = 1_000;
 pub struct DeclarativeJob {
     /// The operation to execute.
     pub operation: AuthorizedOperation,
-    /// The context that the request is sent in, including its Configurator.
+    /// The context of the request, including its Configurator.
     pub scope: Scope,
     /// The request's name.
     pub request_name: String,
-    /// The object that the request is sent for.
+    /// The object on whose behalf the host sends the request.
     pub owner: Option<Subject>,
     /// The retry policy.
     pub retry: RetryPolicy,

@@ -14,7 +14,7 @@ use configurator_core::request::{ObjectRef, api_version};
 use crate::metrics::Metrics;
 use crate::resource::kind_of;
 
-/// The capacity of the Event queue. Further Events are dropped and counted.
+/// The capacity of the Event queue. The publisher drops and counts further Events.
 pub const QUEUE_CAPACITY: usize = 1024;
 /// The number of queued Events that ends a delay early, so that the delay cannot fill the queue.
 const MAX_DELAYED: usize = 64;
@@ -75,7 +75,7 @@ impl Subject {
     }
 }
 
-/// An Event that the host publishes. Holds no secret.
+/// An Event that the host publishes. It holds no secret.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct HostEvent {
     /// The object that the Event is about.
@@ -84,10 +84,10 @@ pub struct HostEvent {
     pub is_warning: bool,
     /// The reason, as one CamelCase word.
     pub reason: String,
-    /// The action taken, or its target. Events with the same subject, reason and action form one series, which keeps the first message.
-    /// Truncated to 128 bytes.
+    /// The action taken, or its target. Events with the same subject, reason and action form one series, which keeps the first message. The
+    /// host truncates the action to 128 bytes.
     pub action: String,
-    /// The human-readable message. Truncated to 1,024 bytes.
+    /// The human-readable message. The host truncates it to 1,024 bytes.
     pub message: String,
 }
 
@@ -139,8 +139,8 @@ impl Publisher {
     }
 }
 
-/// Publishes queued Events until every [`Publisher`] is dropped. An Event that cannot be published is logged and discarded. Each Event waits
-/// up to `delay` to be batched with later ones.
+/// Publishes queued Events until every [`Publisher`] is dropped. Logs and discards an Event that it cannot publish. Each Event waits up to
+/// `delay` so that later Events can join its batch.
 pub async fn publish(client: Client, mut events: mpsc::Receiver<HostEvent>, delay: Duration) {
     let recorder = Recorder::new(
         client,

@@ -1,4 +1,6 @@
-//! Executes a plan: sends its requests to the sinks and collects the results.
+//! Executes a plan, which holds the requests of a handler. Sends the requests to the sinks and collects the results.
+//!
+//! A *sink* is the part of the host that executes requests.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -31,7 +33,7 @@ mod preview;
 /// The `Idempotency-Key` of each HTTP request that gets one, by the request's name.
 pub(crate) type IdempotencyKeys = BTreeMap<String, String>;
 
-/// The context that the requests of a plan are sent in.
+/// The context in which the host sends the requests of a plan.
 #[derive(Clone, Copy)]
 pub(crate) struct SendContext<'a> {
     /// The run that sends the requests.
@@ -75,13 +77,13 @@ pub struct Executor {
 pub struct PlanOutcome {
     /// One result per step, in order. If requests remain, it holds one result per entry of [`sent`](Self::sent) instead.
     pub results: Vec<RequestResult>,
-    /// The indexes of the steps that were sent. Set only if requests remain.
+    /// The indexes of the steps that the executor sent. Set only if requests remain.
     pub sent: Vec<usize>,
     /// The requests that remain because they wait for objects. Set only for the strategy `graph`.
     pub unready: Option<Box<UnreadyPlan>>,
     /// True if a request changed anything on a server.
     pub has_written: bool,
-    /// Objects of the watched kind that were written, with their new version.
+    /// The objects of the watched kind that the requests wrote, with their new version.
     pub own_writes: Vec<(ObjectRef, u64)>,
 }
 
@@ -92,7 +94,7 @@ struct StepResult {
 }
 
 impl StepResult {
-    /// Returns the result of a step for which nothing was sent.
+    /// Returns the result of a step that sent nothing.
     const fn unchanged(result: RequestResult) -> Self {
         Self {
             result,
@@ -127,9 +129,9 @@ impl Executor {
 
     /// Executes a plan that has no dependency order. For other plans, see [`execute_graph`](Self::execute_graph).
     ///
-    /// The requests of each wave run concurrently, up to the Configurator's concurrency, or one at a time if the plan is serial. After an
-    /// uncaught failure, the rest of a serial plan and all later waves are not sent. Each request waits until memory is available for its
-    /// response.
+    /// A plan runs in successive groups of requests, called *waves*. The requests of each wave run concurrently, up to the Configurator's
+    /// concurrency, or one at a time if the plan is serial. After an uncaught failure, the executor skips the rest of a serial plan and all
+    /// later waves. Each request waits until memory is available for its response.
     pub(crate) async fn execute(&self, plan: &Plan, sending: SendContext<'_>) -> PlanOutcome {
         let mut settled: Vec<(usize, StepResult)> = Vec::with_capacity(plan.steps.len());
         let mut culprit: Option<String> = None;
@@ -144,7 +146,7 @@ impl Executor {
                         Some(culprit) => self.not_sent(step, culprit),
                         None => self.step(index, step, sending).await,
                     };
-                    record_culprit(&mut culprit, step, &result);
+                    record_first_failure(&mut culprit, step, &result);
                     settled.push((index, result));
                 }
                 continue;
@@ -157,7 +159,7 @@ impl Executor {
                 futures::stream::iter(in_flight).buffer_unordered(sending.max_in_flight());
             while let Some((index, result)) = concurrent.next().await {
                 if let Some(step) = plan.steps.get(index) {
-                    record_culprit(&mut culprit, step, &result);
+                    record_first_failure(&mut culprit, step, &result);
                 }
                 settled.push((index, result));
             }
@@ -309,7 +311,7 @@ impl Executor {
     }
 }
 
-/// Returns the object that a request is sent for: the object that it names, or else the run's first object.
+/// Returns the object on whose behalf the host sends a request. This is the object that the request names, or else the run's first object.
 fn owner<'a>(step: &PlannedStep, run: &'a Run) -> Option<&'a RunMember> {
     let members = run.members();
     match &step.request.of {
@@ -346,7 +348,7 @@ pub(crate) fn scope_for(run: &Run, object: Option<&RunMember>, request_name: &st
     }
 }
 
-fn record_culprit(culprit: &mut Option<String>, step: &PlannedStep, settled: &StepResult) {
+fn record_first_failure(culprit: &mut Option<String>, step: &PlannedStep, settled: &StepResult) {
     if culprit.is_none() && settled.result.error.is_some() && step.on_error == OnError::Fail {
         *culprit = Some(step.request.name.clone());
     }

@@ -23,7 +23,7 @@ use crate::preview::Previewer;
 use crate::shards::Election;
 use crate::tasks::{TaskKind, Tasks};
 
-/// A host that has not been started.
+/// A host that has not started yet.
 pub struct Host {
     context: Arc<HostContext>,
     tasks: Tasks,
@@ -78,7 +78,7 @@ impl Host {
     }
 
     /// Runs until `shutdown` resolves, then stops in two stages. First, nothing new starts and current runs may finish. After the grace
-    /// period, the remaining tasks are dropped. The next start repairs any unfinished work.
+    /// period, the host drops the remaining tasks. The next start repairs any unfinished work.
     pub async fn run(self, shutdown: impl Future<Output = ()>) {
         let (tasks, clock, grace) = (self.tasks(), self.context.clock.clone(), self.grace);
         self.start();

@@ -1,9 +1,9 @@
 //! Idempotency keys, which make each mutating HTTP request take effect once.
 //!
-//! The `Idempotency-Key` of a request identifies its effect. It is a MAC over the Configurator, the object, the cause of the run, the entry,
-//! and the request's name, method, URL and body. The host stores the cause of a run before it sends the first such request, and replaces the
-//! cause when the [trigger](configurator_core::trigger) changes. It also stores the request, sealed, and resends it unchanged until a
-//! response arrives. The cause and the request are in the config store:
+//! The `Idempotency-Key` of a request identifies its effect. It is a MAC over the Configurator, the object, the cause of the run, the entry
+//! (the handler invocation), and the request's name, method, URL and body. The host stores the cause of a run before it sends the first
+//! such request, and replaces the cause when the [trigger](configurator_core::trigger) changes. It also stores the request in sealed
+//! (encrypted) form, and resends it unchanged until a response arrives. The cause and the request are in the config store:
 //!
 //! ```text
 //! effects/{uid of the configurator}/{uid of the object}/{scope}/cause      {"object", "trigger", "scheduledAt", "cause"}
@@ -40,9 +40,9 @@ const EFFECTS: &str = "effects/";
 const CAUSE: &str = "cause";
 /// The header that carries the key.
 const HEADER: &str = "idempotency-key";
-/// The largest request that is stored, in bytes before sealing. For a larger request, the host calls the handler again.
+/// The largest request that the host stores, in bytes before sealing. For a larger request, the host calls the handler again.
 const MAX_STORED: usize = 512 << 10;
-/// The number of objects in a batch whose causes are read concurrently.
+/// The number of objects in a batch whose causes the host reads concurrently.
 const CONCURRENT_READS: usize = 16;
 
 /// The effects of one Configurator's HTTP requests.
@@ -53,7 +53,7 @@ pub(crate) struct Effects {
     /// True if the Configurator may send HTTP requests.
     is_enabled: bool,
     clock: SharedClock,
-    /// The store keys of requests that got a response but could not be removed yet.
+    /// The store keys of requests that got a response but that the host could not remove yet.
     completed: Mutex<HashSet<String>>,
 }
 
@@ -75,7 +75,7 @@ struct ObjectEffects {
 /// The keys of a plan's HTTP requests.
 #[derive(Debug, Default)]
 pub(crate) struct KeyedPlan {
-    /// The plan with stored requests substituted for the requests that are resent. `None` if the plan is unchanged.
+    /// The plan with stored requests substituted for the requests that the host resends. `None` if the plan is unchanged.
     pub(crate) plan: Option<Plan>,
     /// The `Idempotency-Key` of each request that has one, by name.
     pub(crate) keys: IdempotencyKeys,
@@ -118,8 +118,8 @@ impl Effects {
         }
     }
 
-    /// Assigns idempotency keys to the HTTP requests of a plan. Before it returns, it stores their cause and each request, so that the
-    /// request is resent unchanged until it gets a response. Does nothing for a plan without such requests.
+    /// Assigns idempotency keys to the HTTP requests of a plan. Before it returns, it stores their cause and each request, so that the host
+    /// can resend the request unchanged until a response arrives. Does nothing for a plan without such requests.
     ///
     /// # Errors
     /// Fails if a store is unavailable. The caller must then send nothing.
@@ -287,7 +287,8 @@ impl Effects {
         store.write(vec![Write::DeletePrefix(prefix)], fences).await
     }
 
-    /// Reads the effects of members that were not read yet. Returns the writes that must come before their requests are sent.
+    /// Reads the effects of the run's objects, unless the run already has them. Returns the writes that must precede the requests of these
+    /// objects.
     async fn load_missing<'m>(
         &self,
         run: &Run,
@@ -427,7 +428,7 @@ fn entry_of(run: &Run, request: &str) -> String {
     digest_of([entry.phase, &number, request].map(str::as_bytes))
 }
 
-/// Returns the objects that a request is sent for.
+/// Returns the objects on whose behalf the host sends a request.
 fn members_of<'r>(step: &PlannedStep, run: &'r Run) -> &'r [RunMember] {
     let members = run.members();
     match &step.request.of {
@@ -439,7 +440,7 @@ fn members_of<'r>(step: &PlannedStep, run: &'r Run) -> &'r [RunMember] {
     }
 }
 
-/// Returns the stable part of a request. Headers are omitted, since they may hold a credential that expires.
+/// Returns the stable part of a request. Omits the headers, because they may hold a credential that expires.
 fn without_headers(request: &HttpRequest) -> HttpRequest {
     HttpRequest {
         headers: Vec::new(),

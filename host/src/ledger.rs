@@ -3,7 +3,7 @@
 //! The config store has one key per object: `ledger/{uid of the configurator}/{uid}` with `{"namespace", "name", "nonce"}`. The host writes
 //! this key before the first side effect for the object, and removes the key when the deletion phases are done.
 //!
-//! An object can reappear with the same uid while its record is being removed, because a label selects it again. Each new record therefore
+//! An object can reappear with the same uid while the host removes its record, because a label selects it again. Each new record therefore
 //! gets a random number, its *nonce*. A removal applies only to the record with that nonce.
 
 use std::collections::{BTreeSet, HashMap};
@@ -47,7 +47,7 @@ const fn is_zero(nonce: &u64) -> bool {
     *nonce == 0
 }
 
-/// A record that is due for removal. A later record of the same object has another nonce and is kept.
+/// A record that is due for removal. A later record of the same object has another nonce and stays.
 #[derive(Debug)]
 pub struct EndedRecord {
     key: String,
@@ -97,7 +97,8 @@ impl Ledger {
         Ok(found)
     }
 
-    /// Records the objects that are not recorded yet, in one transaction that commits only if the fences still hold.
+    /// Records the objects that are not recorded yet, in one transaction that commits only if the fences still hold. A *fence* is a config
+    /// store key that names the host that may write.
     ///
     /// # Errors
     /// Fails if the store cannot be written. The caller must then not act on the objects.
@@ -119,7 +120,7 @@ impl Ledger {
         let nonce = u64::from_be_bytes(random()?);
         let writes = new
             .iter()
-            .map(|(key, uid)| Write::Put(self.key(uid), text(key, nonce)))
+            .map(|(key, uid)| Write::Put(self.key(uid), serialize_record(key, nonce)))
             .collect();
         self.store.write(writes, fences).await?;
         let mut recorded = self.recorded.lock().unwrap_or_else(PoisonError::into_inner);
@@ -151,19 +152,19 @@ impl Ledger {
         recorded.retain(|uid, _| !is_released(uid));
     }
 
-    /// Stops tracking an object, and returns the record to [remove](Self::remove). From now on the object is recorded
-    /// again before it is handled.
+    /// Stops tracking an object, and returns the record to [remove](Self::remove). From now on the host must record the object again before
+    /// it handles the object.
     #[must_use]
     pub fn end(&self, key: &ObjectRef, uid: &str) -> Option<EndedRecord> {
         let mut recorded = self.recorded.lock().unwrap_or_else(PoisonError::into_inner);
         let nonce = recorded.remove(uid)?;
         Some(EndedRecord {
             key: self.key(uid),
-            text: text(key, nonce),
+            text: serialize_record(key, nonce),
         })
     }
 
-    /// Removes a record, unless the object was recorded again meanwhile.
+    /// Removes a record, unless a host has recorded the object again meanwhile.
     ///
     /// # Errors
     /// Fails if the store cannot be written. The host will then detect the deletion again.
@@ -182,7 +183,7 @@ impl Ledger {
     }
 }
 
-fn text(key: &ObjectRef, nonce: u64) -> String {
+fn serialize_record(key: &ObjectRef, nonce: u64) -> String {
     let record = Record {
         namespace: key.namespace.clone(),
         name: key.name.clone(),

@@ -367,7 +367,7 @@ impl Metrics {
         self.recordings_dropped.clone()
     }
 
-    /// Returns the metrics for the sets of a Configurator.
+    /// Returns the metrics for the desired sets of a Configurator.
     pub(crate) fn sets_of(&self, configurator: &ObjectRef) -> SetMetrics {
         self.sets.of(configurator)
     }

@@ -11,33 +11,34 @@ pub use configurator_core::run::RunEnd;
 use configurator_core::run::{Call, Run};
 use configurator_guest::module::Module;
 
-/// An observer of runs. Its methods are called on the tasks that drive the runs, so they must be fast. Every method does nothing by default.
+/// An observer of runs. The host calls its methods on the tasks that drive the runs, so they must be fast. Every method does nothing by
+/// default.
 ///
 /// Outputs and results include secrets. An observer must redact anything that it stores or prints.
 pub trait RunObserver: Send + Sync + 'static {
-    /// Returns whether a handler may be called. If false, the run pauses permanently. Intended for an observer that counts calls and then
-    /// stops the host.
+    /// Returns whether the host may call a handler. If false, the run pauses permanently. Use this in an observer that counts calls and
+    /// then stops the host.
     fn may_call(&self, _run: &Run) -> bool {
         true
     }
 
-    /// Called just before the host calls a handler in this module.
+    /// Runs just before the host calls a handler in this module.
     fn before_call(&self, _run: &Run, _call: &Call, _module: &Module) {}
 
-    /// May change the output of a handler before the host checks it. Mutation tests use this.
+    /// Lets the observer change the output of a handler before the host checks it. Mutation tests use this.
     fn alter_output(&self, _run: &Run, _call: &Call, _output: &mut HandlerOutput) {}
 
-    /// Called after a handler call.
+    /// Runs after a handler call.
     fn after_call(&self, _run: &Run, _call: &Call, _result: &Result<HandlerOutput, CallFault>) {}
 
-    /// Called after the requests of an output were executed or individually refused. If the whole output is refused, only the end of the run
-    /// reports that.
+    /// Runs after the host has executed or refused each request of an output. If the host refuses the whole output, only the end of the run
+    /// reports the refusal.
     fn after_requests(&self, _run: &Run, _phase: &str, _plan: &Plan, _results: &[RequestResult]) {}
 
-    /// Called when a run ends or pauses.
+    /// Runs when a run ends or pauses.
     fn on_run_end(&self, _run: &Run, _end: &RunEnd) {}
 
-    /// Called with a notice about the machine of an object.
+    /// Receives a notice about the machine of an object.
     fn on_machine_notice(
         &self,
         _configurator: &ObjectRef,
@@ -46,10 +47,10 @@ pub trait RunObserver: Send + Sync + 'static {
     ) {
     }
 
-    /// Called with a notice about a whole Configurator.
+    /// Receives a notice about a whole Configurator.
     fn on_notice(&self, _configurator: &ObjectRef, _notice: &Notice) {}
 
-    /// Called once after each [`Notice::Loading`], when the load succeeds, fails or is canceled.
+    /// Runs once after each [`Notice::Loading`], when the load succeeds, fails or is canceled.
     fn on_load_end(&self, _configurator: &ObjectRef) {}
 }
 
@@ -109,7 +110,7 @@ pub enum Notice {
         /// The module's digest.
         digest: String,
     },
-    /// The module was swapped. New runs use the new module.
+    /// The host swapped the module. New runs use the new module.
     Swapped {
         /// The digest of the previous module.
         before: String,
@@ -123,7 +124,7 @@ pub enum Notice {
         /// The percentage of objects that it handles.
         percent: u8,
     },
-    /// The canary was rolled back. New runs use the stable module.
+    /// The host rolled the canary back. New runs use the stable module.
     RolledBack {
         /// The digest of the canary.
         digest: String,
@@ -137,7 +138,7 @@ pub enum Notice {
         /// A description of the problem.
         message: String,
     },
-    /// Every object that existed at start has settled.
+    /// Every object that existed at startup has settled, which means that it no longer delays the host's readiness.
     Bootstrapped {
         /// The number of objects.
         objects: usize,

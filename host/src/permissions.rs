@@ -131,7 +131,7 @@ pub enum Scope {
     Namespace(String),
 }
 
-/// The target of a permission. Targets are printed in their sort order.
+/// The target of a permission. `configurator rbac` prints targets in their sort order.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct RuleTarget {
     /// The API group. Empty means the core group.
@@ -198,7 +198,7 @@ impl Permissions {
         ] {
             self.grant(everywhere, group, resource, &[], &["list", "watch"]);
         }
-        // Used to detect permission changes for the ServiceAccounts that the host impersonates.
+        // The host detects permission changes for the ServiceAccounts that it impersonates.
         let rbac = "rbac.authorization.k8s.io";
         for resource in [
             "clusterrolebindings",
@@ -208,7 +208,7 @@ impl Permissions {
         ] {
             self.grant(everywhere, rbac, resource, &[], &["list", "watch"]);
         }
-        // Used to check which cluster owns an etcd config store, and to find the partitions of deleted namespaces.
+        // The host checks which cluster owns an etcd config store, and finds the stored data of deleted namespaces.
         let verbs = ["get", "list", "watch"];
         self.grant(everywhere, "", "namespaces", &[], &verbs);
         let host_namespace = &Scope::Namespace(namespace.to_owned());
@@ -238,7 +238,7 @@ impl Permissions {
             self.grant(&scope, &group, &plural, &[name], &["patch"]);
         }
         if configurator.sets.is_some() {
-            // Used to check whether a Configurator that is being deleted has sets.
+            // The host checks whether a Configurator that is being deleted has sets.
             self.grant(&scope, &group, "objectsets", &[], &["list"]);
         }
         if let Some(account) = &configurator.service_account {
@@ -271,7 +271,7 @@ impl Permissions {
         let Some(machine) = &configurator.machine else {
             return;
         };
-        // Used to find out whether the API server checks who creates Commands.
+        // The host detects whether the API server checks who creates Commands.
         let admission = "admissionregistration.k8s.io";
         for resource in [
             "validatingadmissionpolicies",
@@ -388,7 +388,7 @@ impl Permissions {
         }
         let scopes = self.scopes(owner, path, &rule.namespaces);
         let names = self.names(owner, path, &rule.names);
-        for (group, resource) in pairs(&rule.api_groups, &rule.resources) {
+        for (group, resource) in group_resource_pairs(&rule.api_groups, &rule.resources) {
             for scope in &scopes {
                 if rule.watch {
                     self.grant(scope, group, resource, &[], &["list", "watch"]);
@@ -558,7 +558,7 @@ fn companion_scope(scope: &Scope, watched: &WatchedResource) -> Scope {
     }
 }
 
-fn pairs<'r>(
+fn group_resource_pairs<'r>(
     groups: &'r [String],
     resources: &'r [String],
 ) -> impl Iterator<Item = (&'r str, &'r str)> {

@@ -23,7 +23,7 @@ pub const MIN_LENGTH: usize = 6;
 #[derive(Debug, Clone, Default)]
 pub struct Redactor {
     needles: BTreeSet<String>,
-    /// Built on first use, because most runs that have secrets log nothing.
+    /// The matcher for the secrets. The redactor builds it on first use, because most runs that have secrets log nothing.
     finder: OnceLock<Option<AhoCorasick>>,
 }
 
@@ -76,7 +76,7 @@ impl Redactor {
         );
     }
 
-    /// Returns the texts that are replaced.
+    /// Returns the texts that this redactor replaces.
     pub(crate) const fn needles(&self) -> &BTreeSet<String> {
         &self.needles
     }
@@ -90,7 +90,7 @@ impl Redactor {
     fn add(&mut self, values: impl Iterator<Item = Value>) {
         let before = self.needles.len();
         for value in values {
-            collect(&value, &mut self.needles);
+            collect_needles(&value, &mut self.needles);
         }
         if self.needles.len() > before {
             self.finder.take();
@@ -103,7 +103,7 @@ impl Redactor {
         self.needles.is_empty()
     }
 
-    /// Returns the text with its secrets redacted. If the search cannot be built, redacts the whole text.
+    /// Returns the text with its secrets redacted. If building the matcher fails, redacts the whole text.
     #[must_use]
     pub fn redact(&self, text: &str) -> String {
         if self.is_empty() {
@@ -125,7 +125,7 @@ impl Redactor {
         if self.is_empty() {
             return value;
         }
-        let clean = self.clean(value);
+        let clean = self.redact_nested(value);
         let shows_secret = self
             .finder()
             .is_none_or(|finder| finder.is_match(&clean.to_string()));
@@ -135,7 +135,7 @@ impl Redactor {
         }
     }
 
-    fn clean(&self, value: Value) -> Value {
+    fn redact_nested(&self, value: Value) -> Value {
         match value {
             Value::Null | Value::Bool(_) => value,
             Value::String(text) => self.redact(&text).into(),
@@ -146,10 +146,10 @@ impl Redactor {
                     clean => clean.into(),
                 }
             }
-            Value::Array(items) => items.into_iter().map(|item| self.clean(item)).collect(),
+            Value::Array(items) => items.into_iter().map(|item| self.redact_nested(item)).collect(),
             Value::Object(fields) => fields
                 .into_iter()
-                .map(|(name, field)| (self.redact(&name), self.clean(field)))
+                .map(|(name, field)| (self.redact(&name), self.redact_nested(field)))
                 .collect(),
         }
     }
@@ -165,14 +165,14 @@ impl Redactor {
     }
 }
 
-fn collect(value: &Value, needles: &mut BTreeSet<String>) {
+fn collect_needles(value: &Value, needles: &mut BTreeSet<String>) {
     match value {
         Value::String(text) if text.len() >= MIN_LENGTH => needles.extend(encodings(text)),
         Value::Number(number) if number.to_string().len() >= MIN_LENGTH => {
             needles.insert(number.to_string());
         }
-        Value::Array(items) => items.iter().for_each(|item| collect(item, needles)),
-        Value::Object(fields) => fields.values().for_each(|field| collect(field, needles)),
+        Value::Array(items) => items.iter().for_each(|item| collect_needles(item, needles)),
+        Value::Object(fields) => fields.values().for_each(|field| collect_needles(field, needles)),
         Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => {}
     }
 }

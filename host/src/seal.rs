@@ -1,4 +1,4 @@
-//! Seals states, so that the host can detect a state that it did not write.
+//! Seals states, so that the host can detect a state that it did not write. A *seal* is a keyed checksum.
 
 use std::sync::Arc;
 
@@ -12,7 +12,7 @@ use tokio::sync::OnceCell;
 
 use crate::sinks::secretstore::SecretStore;
 
-/// The name of the key in the secret store. No capability lets a handler reach it: see
+/// The name of the key in the secret store. No capability lets a handler reach it. See
 /// [`Capabilities`](configurator_core::capability::Capabilities).
 const KEY_NAME: &str = "configurator.dev/state-key";
 

@@ -13,10 +13,10 @@ use crate::clock::Clock;
 use crate::sinks::response_budget::RunResponses;
 
 /// The number of requests at the start of each plan that are exempt from the limit. An object can be a suspect merely because its last run
-/// failed. The exemption keeps a run with few requests from waiting behind a run with very many.
+/// failed. The exemption keeps a run with few requests from waiting behind a run with many requests.
 const EXEMPT_REQUESTS: usize = 16;
 /// The length of the pause after a request, as a multiple of the request's duration. With a fast server, the requests of suspects are in
-/// flight a quarter of the time. A multiple of 1 was too short: the writer of an embedded store stayed busy half of the time.
+/// flight a quarter of the time. A multiple of 1 was too short, because the writer of an embedded store stayed busy half of the time.
 const PAUSE_FACTOR: u32 = 3;
 /// The longest pause after a request. A few concurrent requests cannot saturate a server that responds more slowly than this.
 const MAX_PAUSE: Duration = Duration::from_millis(30);
@@ -54,11 +54,11 @@ impl SuspectRequests {
         self.max_in_flight
     }
 
-    /// Waits until the request with this index in its plan may be sent to the sink. The request holds its slot until the result is dropped.
-    /// Drop it only after a [`pause`].
+    /// Waits until the host may send the request with this index in its plan. The request holds its slot until you drop the result. Drop it
+    /// only after a [`pause`].
     ///
-    /// A run that holds the reserve of `responses`, or obtains it while waiting, proceeds immediately, because requests that hold a slot may
-    /// be waiting for the reserve. For the same reason, a request must not hold memory for its response while it waits here.
+    /// A run that holds the memory reserve of `responses`, or obtains it while waiting, proceeds immediately, because requests that hold a
+    /// slot may be waiting for the reserve. For the same reason, a request must not hold memory for its response while it waits here.
     pub(crate) async fn acquire(
         &self,
         index: usize,

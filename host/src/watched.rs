@@ -24,8 +24,8 @@ const CANCELLED: &str = "cancelled";
 /// The name of the metadata field.
 const METADATA: &str = "metadata";
 
-/// An object of any kind. Only its namespace, name, uid and resource version are parsed at first. The declared fields are parsed when the
-/// object is observed.
+/// An object of any kind. At first, the host parses only its namespace, name, uid and resource version. It parses the declared fields when
+/// it observes the object.
 #[derive(Debug, Clone)]
 pub struct LazyObject {
     meta: ObjectMeta,
@@ -37,13 +37,13 @@ pub struct LazyObject {
     metadata: OnceLock<Value>,
 }
 
-/// The reason why an object cannot be handled. The host skips the object and the watch continues.
+/// The reason why the host cannot handle an object. The host skips the object and the watch continues.
 #[derive(Debug, thiserror::Error)]
 pub enum WatchedError {
     /// The server sent an object without a name or uid.
     #[error("the server returned an object without {0}")]
     Incomplete(&'static str),
-    /// The object cannot be read.
+    /// The host cannot parse the object.
     #[error("the object {key} cannot be read: {source}")]
     Unreadable {
         /// The object's namespace and name.
@@ -93,7 +93,7 @@ impl LazyObject {
     #[must_use]
     pub fn label(&self, name: &str) -> Option<String> {
         let labels = self.labels.as_deref()?.get();
-        // Valid labels contain no escapes, so they can be borrowed.
+        // Valid labels contain no escapes, so the parser can borrow them.
         let labels: BTreeMap<&str, &str> = serde_json::from_str(labels).ok()?;
         labels.get(name).copied().map(str::to_owned)
     }
@@ -189,7 +189,7 @@ impl LazyObject {
             .get("deletionTimestamp")
             .and_then(Value::as_str)
             .and_then(|at| at.parse().ok());
-        // During the teardown of a Configurator, each owner's set is handled as if the owner were deleted.
+        // During the teardown of a Configurator, the host handles each object's desired set as if the object were deleted.
         let deleting_since = deleting_since
             .or(configurator.teardown().map(|teardown| teardown.started_at))
             .filter(|_| self.has_finalizer(finalizer));
@@ -263,7 +263,7 @@ impl<'de> Deserialize<'de> for LazyObject {
     }
 }
 
-/// A visitor that reads an object. Kubernetes sends an event's type before its object, so the object can be read in place.
+/// A visitor that reads an object. Kubernetes sends an event's type before its object, so the visitor can read the object in place.
 struct ObjectVisitor;
 
 impl<'de> Visitor<'de> for ObjectVisitor {
@@ -303,7 +303,7 @@ impl<'de> Visitor<'de> for ObjectVisitor {
     }
 }
 
-/// The fields of metadata that are needed to route an event.
+/// The fields of metadata that the host needs to route an event.
 #[derive(Default, Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct RoutingMetadata {
@@ -346,12 +346,12 @@ enum Depth {
     Manager,
 }
 
-/// The entries of `managedFields` that are kept.
+/// The entries of `managedFields` that the parser keeps.
 #[derive(Clone, Copy)]
 enum Managers {
-    /// No entries. The field is omitted.
+    /// The parser omits the whole field.
     None,
-    /// Only the entries of hosts. The other entries are unused, and often larger than the rest of the object.
+    /// The parser keeps only the entries of hosts. The other entries are unused, and often larger than the rest of the object.
     HostsOnly,
 }
 

@@ -1,4 +1,4 @@
-//! Simulated workloads for the embedded API: Deployments, Jobs and similar kinds get Pods that become ready.
+//! Simulated workloads for the embedded API. Deployments, Jobs and similar kinds get Pods that become ready.
 //!
 //! The controllers are ordinary ClusterConfigurators that use the module in `configurators/workloads`.
 
@@ -20,7 +20,7 @@ const DEFINITIONS: &str = include_str!("../../configurators/workloads/crd.yaml")
 const CONFIGURATORS: &str = include_str!("../../configurators/workloads/configurator.yaml");
 const DEFAULTS: &str = include_str!("../../configurators/workloads/defaults/cluster.yaml");
 
-/// The reason why the workloads could not be installed.
+/// The reason why installing the workloads failed.
 #[derive(Debug, thiserror::Error)]
 pub enum WorkloadsError {
     /// A built-in manifest is malformed.

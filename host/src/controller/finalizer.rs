@@ -34,9 +34,10 @@ pub struct Finalizer {
 struct FinalizerState {
     /// Objects that have the finalizer, or are about to get it.
     placed: HashSet<String>,
-    /// Objects whose finalizer is to be released. Watch events of these objects may be stale.
+    /// Objects whose finalizer the host is about to release. Watch events of these objects may be stale.
     releasing: HashSet<String>,
-    /// The highest resource version at which an object was released. A watch event for any object at this version or earlier may be stale.
+    /// The highest resource version at which the host released an object. A watch event for any object at this version or earlier may be
+    /// stale.
     released: Option<u64>,
 }
 
@@ -153,7 +154,7 @@ impl Finalizer {
         Ok(changed.await?.is_changed)
     }
 
-    /// Removes the finalizer, so that the object can be deleted. Keeps the finalizer if it was placed again after
+    /// Removes the finalizer, so that the object can be deleted. Keeps the finalizer if the host placed it again after
     /// [`mark_for_release`](Self::mark_for_release), or during the release.
     ///
     /// # Errors

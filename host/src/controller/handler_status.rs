@@ -7,12 +7,13 @@ use serde_json::Value;
 
 use crate::tasks::mutex::lock;
 
-/// The status fields of all leaves so far. An apply removes the fields that it omits, so each apply must contain all fields.
+/// The status fields that all handlers have returned so far. An apply removes the fields that it omits, so each apply must contain all
+/// fields.
 #[derive(Default)]
 pub(crate) struct HandlerStatus {
     /// The fields that the API has accepted.
     fields: Mutex<Value>,
-    /// The fields including updates that are not written yet. The lock serializes the applies of parallel leaves.
+    /// The fields including pending updates. The lock serializes the applies of parallel handlers.
     deferred: tokio::sync::Mutex<Option<Value>>,
     /// The response to the last apply.
     applied: Mutex<Option<Value>>,
@@ -36,7 +37,7 @@ impl HandlerStatus {
         json_patch::merge(deferred.get_or_insert_with(|| self.fields()), update);
     }
 
-    /// Writes the deferred updates and `update`, if there are any. If the API rejects them, all are dropped. Deferred updates survive an
+    /// Writes the deferred updates and `update`, if there are any. If the API rejects them, drops all of them. Deferred updates survive an
     /// outage.
     ///
     /// `write` returns the object, or `None` if it is deleted.

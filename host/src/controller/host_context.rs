@@ -66,7 +66,7 @@ pub(crate) struct HostContext {
     pub(crate) rbac_changes: NamespaceChanges,
     /// Limits concurrent permission reviews.
     pub(crate) reviews: Arc<Semaphore>,
-    /// The Configurator whose permissions are not reviewed.
+    /// The Configurator whose permissions the host does not review.
     pub(crate) unreviewed: Option<ObjectRef>,
     /// Limits the rate at which runs start in each namespace.
     pub(crate) run_rates: RunRates,
@@ -78,7 +78,7 @@ pub(crate) struct HostContext {
     /// True if requests to Kubernetes name their Configurator. Configurators then share no watch.
     pub(crate) identifies_requests: bool,
     pub(crate) state_retention: Duration,
-    /// The time for which the host keeps a partition after finding that its Namespace is missing.
+    /// The time for which the host keeps a namespace's part of the stores after finding that the Namespace is missing.
     pub(crate) partition_grace: Duration,
     pub(crate) seed: u64,
     /// The shards that this host holds, if sharding is enabled.
@@ -87,7 +87,7 @@ pub(crate) struct HostContext {
     pub(crate) claims: Option<Arc<ClaimClient>>,
     /// The Configurators that this host runs.
     pub(crate) scope: HostScope,
-    /// The key that seals machine states.
+    /// The key that seals machine states with a checksum.
     pub(crate) state_key: Arc<HostKey>,
     /// The flows that are defined as separate resources. `None` until they are known.
     pub(crate) flows: watch::Sender<Option<Arc<FlowSet>>>,

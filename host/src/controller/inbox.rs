@@ -1,4 +1,6 @@
 //! The mailbox for events that reach an object's machine before or during a turn.
+//!
+//! A *turn* is one period in which the host executes a machine's actions, until the machine has to wait or is done.
 
 use std::collections::VecDeque;
 use std::sync::{Mutex, PoisonError};
@@ -33,7 +35,7 @@ pub(crate) struct Inbox {
 }
 
 impl Inbox {
-    /// Adds an event unless an equal one is queued. For an awaited object, only the latest version is kept.
+    /// Adds an event unless an equal one is queued. For an awaited object, keeps only the latest version.
     pub(crate) fn put(&self, event: InboxEvent) {
         let mut events = self.events.lock().unwrap_or_else(PoisonError::into_inner);
         if let InboxEvent::Changed(seen) = &event {

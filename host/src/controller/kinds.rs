@@ -33,7 +33,7 @@ impl Scope {
     }
 }
 
-/// An event of either kind. Cluster-scoped objects are converted to the namespaced type, without a namespace.
+/// An event of either kind. The watch converts cluster-scoped objects to the namespaced type, without a namespace.
 pub(super) type KindEvent<N> = (Scope, watcher::Result<Event<DeserializeGuard<N>>>);
 
 /// Watches both kinds in the whole cluster.

@@ -1,4 +1,7 @@
 //! Executes the actions of one object's machine until it has nothing left to do for now.
+//!
+//! One such period is a *turn*. A *leaf* is a handler in a phase's tree. An *entry* is one invocation of a handler by a machine, including
+//! all attempts. The *upkeep* is the handler that returns an object's desired set in a stable or terminal phase.
 
 mod actions;
 mod checkpoint;
@@ -55,7 +58,8 @@ use crate::watched::is_marked_cancelled;
 /// The maximum time that the config store may lag behind the newest state revision while steps run back to back.
 const RECORD_AFTER: Duration = Duration::from_secs(1);
 
-/// The suffix of the key under which a remedy's results are kept. The suffix separates them from the results of the leaf.
+/// The key suffix that separates a remedy's results from the results of its leaf. A *remedy* is a handler that runs after an error, before
+/// the machine retries the failed handler.
 const REMEDY: &str = "\0";
 
 type Results = Vec<(String, ResultEntry)>;
@@ -93,7 +97,7 @@ impl MachineContext {
 enum LeafEnd {
     /// An entry.
     Entry(Box<RunOutcome<Run>>),
-    /// A check that is evaluated by a handler.
+    /// A check that a handler evaluates.
     Check(u64, Box<RunOutcome<Run>>),
     /// The upkeep of the phase.
     Upkeep(Box<RunOutcome<Run>>),
@@ -126,7 +130,7 @@ pub(crate) struct TurnParts {
     pub(crate) permit: Option<Arc<Permit>>,
     /// The slot that the runs of the turn's entries share.
     pub(crate) slot: Arc<Slot>,
-    /// Canceled when no new work may start. Work in progress is finished and stored.
+    /// The signal to start no new work. The turn still finishes and stores the work in progress.
     pub(crate) stop: CancellationToken,
 }
 
@@ -147,7 +151,7 @@ struct MachineRun {
     aborts: HashMap<u64, AbortHandle>,
     gate: SendingGate,
     sending: mpsc::Receiver<(u64, oneshot::Sender<()>)>,
-    /// True if the object is not known to have changed since it was read.
+    /// True if the host has seen no change to the object since it read the object.
     is_fresh: bool,
     /// The object as handlers see it, cached until the object changes.
     handler_view: Option<Document>,
@@ -173,7 +177,7 @@ struct TurnWrites {
 
 /// Runs one turn of an object's machine.
 ///
-/// The future may be dropped at any await. State that must not be lost is stored before any action that depends on it.
+/// The caller may drop the future at any await. The turn stores the state before any action that depends on it.
 pub(crate) async fn take_turn(parts: TurnParts) -> RunReport {
     let start = parts.start.clone();
     let machine_context = parts.machine_context.clone();
@@ -281,7 +285,7 @@ impl MachineRun {
         } else {
             let is_canceled = is_marked_cancelled(memory.handle.object.get("metadata"));
             events.push_back(Event::Observed {
-                // An object that is seen for the first time does not count as changed.
+                // An object that the host sees for the first time does not count as changed.
                 is_changed: member.event == WatchEvent::Modified,
                 is_canceled,
             });
@@ -357,7 +361,7 @@ impl MachineRun {
         if self.checkpoint.deadline().is_some() && !self.memory.pending.contains(&Action::Persist) {
             self.memory.pending.push_front(Action::Persist);
         }
-        // At-most-once requests that still wait for permission are not sent.
+        // Cancel the at-most-once requests that still wait for permission.
         self.sending.close();
         while self.sending.try_recv().is_ok() {}
         // Keep the outcomes of the work in progress. The next turn processes them first.

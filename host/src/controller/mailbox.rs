@@ -5,7 +5,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use tokio::sync::Notify;
 
 /// Messages for one task, which takes all of them at once. Unlike a channel, an empty mailbox allocates nothing. That matters because every
-/// Configurator has several.
+/// Configurator has several mailboxes.
 pub(super) struct Mailbox<T> {
     messages: Mutex<Vec<T>>,
     changed: Notify,

@@ -3,7 +3,10 @@
 //! A [`supervisor`] watches the Configurators and starts a reconciler ([`reconciler`]) for each. The reconciler loads the module, keeps one
 //! [`worker`] running, and writes the status through its status reporter ([`status_reporter`]). The worker watches the objects and takes
 //! the next object from the queue of `configurator-core`. The [`driver`] takes each run through its phases. In a machine, a run is a turn
-//! of one object's machine: `machine_run` executes the machine's actions and uses the driver for each handler entry.
+//! of one object's machine. `machine_run` executes the machine's actions and uses the driver for each handler entry.
+//!
+//! A *turn* is one period in which the host executes a machine's actions, until the machine has to wait or is done. An *entry* is one
+//! invocation of a handler by a machine, including all attempts.
 
 mod awaited;
 pub mod canary;

@@ -29,7 +29,7 @@ pub(crate) struct KnownNamespace {
 /// Namespaces by their names.
 pub(crate) type NamespaceSet = BTreeMap<String, KnownNamespace>;
 
-/// All namespaces. `None` until they are listed.
+/// All namespaces. `None` until the first listing completes.
 #[derive(Debug, Clone)]
 pub(crate) struct Namespaces(watch::Sender<Option<Arc<NamespaceSet>>>);
 
@@ -45,12 +45,12 @@ impl Namespaces {
         self.0.subscribe()
     }
 
-    /// Returns the namespaces, or `None` until they are listed.
+    /// Returns the namespaces, or `None` until the first listing completes.
     pub(crate) fn known(&self) -> Option<Arc<NamespaceSet>> {
         self.0.borrow().clone()
     }
 
-    /// Evaluates a selector, now and at each change. Returns `None` if the namespaces are not listed within 5 s.
+    /// Evaluates a selector, now and at each change. Returns `None` if the first listing does not complete within 5 s.
     pub(crate) async fn selected(&self, selector: Selector) -> Option<SelectedNamespaces> {
         let mut all = self.subscribe();
         let listed = tokio::time::timeout(LIST_TIMEOUT, all.wait_for(Option::is_some)).await;

@@ -222,12 +222,12 @@ fn missing_refusal(message: String) -> Refusal {
 /// Watches the ConfigMaps and Secrets that provide a Configurator's parameters.
 pub(crate) struct ParameterSources {
     streams: SelectAll<BoxStream<'static, (Source, Option<String>)>>,
-    /// The resource versions that were read.
+    /// The resource versions that the host read.
     versions: BTreeMap<Source, Option<String>>,
 }
 
 impl ParameterSources {
-    /// Waits until a source differs from the version that was read.
+    /// Waits until a source differs from the version that the host read.
     pub(crate) async fn changed(&mut self) {
         while let Some((source, version)) = self.streams.next().await {
             let previous = self.versions.insert(source, version.clone());

@@ -1,4 +1,6 @@
 //! Monitors the servers behind the sinks, and reports which are unavailable.
+//!
+//! A *sink* is the part of the host that executes requests. A *probe* is the host's health check of a server.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -33,7 +35,7 @@ pub struct Availability {
 
 impl Availability {
     /// Creates a tracker in which every server is available. `seed` determines the jitter of probes. If a server requests a delay longer
-    /// than `max_retry_after`, it is probed after `max_retry_after`.
+    /// than `max_retry_after`, the host probes it after `max_retry_after`.
     #[must_use]
     pub fn new(
         seed: u64,

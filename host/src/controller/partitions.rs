@@ -1,4 +1,5 @@
-//! Removes the partitions of deleted namespaces from the config store and the secret store.
+//! Removes the partitions of deleted namespaces from the config store and the secret store. A *partition* is the part of both stores that
+//! belongs to one namespace.
 //!
 //! If the host sees the deletion of a namespace, it removes the partition immediately. A partition is an *orphan* if its namespace is
 //! missing and the host did not see the deletion. A restore that changes uids turns all partitions into orphans, so the host keeps them for
@@ -23,7 +24,7 @@ use crate::cluster::faults::fault_of;
 use crate::shards::{Permit, Shards, changed};
 use crate::sinks::configstore::segments_below;
 
-/// The delay between a removal and the next scan for partitions. The scan is needed because a request sent before the removal can take
+/// The delay between a removal and the next scan for partitions. The host scans again because a request sent before the removal can take
 /// effect after it. The delay doubles with each failure.
 const RESCAN_DELAY: Duration = Duration::from_secs(15);
 /// The maximum number of doublings, which caps the delay at about an hour.

@@ -52,7 +52,7 @@ pub(crate) struct PendingCommands {
     by_target: BTreeMap<ObjectRef, Vec<String>>,
     /// The Commands, ordered by expiry time and uid.
     expiries: BTreeMap<(Timestamp, String), ObjectRef>,
-    /// True if a finished Command was dropped from tracking because of the limit.
+    /// True if the host stopped tracking a finished Command because of the limit.
     has_more: bool,
     /// The uids seen by each listing in progress, by namespace (empty for all namespaces).
     listing: BTreeMap<String, BTreeSet<String>>,
@@ -168,7 +168,7 @@ impl PendingCommands {
         }
     }
 
-    /// Records that a Command finished at this time. It is deleted after its own TTL or the host's TTL, whichever is shorter.
+    /// Records that a Command finished at this time. The Command expires after its own TTL or the host's TTL, whichever is shorter.
     pub(crate) fn record_finished(
         &mut self,
         key: ObjectRef,
@@ -214,7 +214,7 @@ impl PendingCommands {
         expired
     }
 
-    /// Returns whether the Commands must be listed again because some finished Commands are untracked.
+    /// Returns whether the caller must list the Commands again because some finished Commands are untracked.
     pub(crate) fn take_relist_request(&mut self) -> bool {
         self.expiries.is_empty() && std::mem::take(&mut self.has_more)
     }

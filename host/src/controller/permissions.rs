@@ -1,7 +1,7 @@
 //! Checks whether the cluster grants the permissions that a Configurator needs.
 //!
 //! The reconciler runs the review concurrently with its worker, which never waits for the result. The review shows users a missing
-//! permission before an object fails because of it. Once the permission is granted, the host retries permanently failed objects.
+//! permission before an object fails because of it. Once the cluster grants the permission, the host retries permanently failed objects.
 
 use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -32,13 +32,13 @@ use crate::resource::FailureStatus;
 const CONCURRENCY: usize = 8;
 /// The maximum number of concurrent reviews on a host. A change to one role can affect all of the host's Configurators.
 pub const MAX_REVIEWS: usize = 4;
-/// The maximum number of access checks in one review. Further permissions are not checked.
+/// The maximum number of access checks in one review. The review skips further permissions.
 pub const MAX_ACCESS_CHECKS: usize = 256;
 /// The maximum number of denied permissions that the condition lists.
 const MAX_LISTED_PERMISSIONS: usize = 10;
 /// The interval between reviews.
 const REVIEW_INTERVAL: Duration = Duration::from_secs(300);
-/// The interval between reviews while a permission is denied or the cluster cannot be queried.
+/// The interval between reviews while the cluster denies a permission or the access checks fail.
 const REFUSED_REVIEW_INTERVAL: Duration = Duration::from_secs(20);
 
 /// A permission, and the identity that needs it.
@@ -78,7 +78,7 @@ pub enum PermissionVerdict {
         /// The number of required permissions.
         needed: usize,
     },
-    /// The cluster could not be queried.
+    /// A request for an access check failed.
     CheckFailed {
         /// The error message.
         message: String,
@@ -149,7 +149,7 @@ pub struct ReviewOutcome {
 struct Subject {
     configurator: Arc<Configurator>,
     watched: WatchedResource,
-    /// True if a status write was denied. The host learns that a handler writes statuses only when the handler returns a status.
+    /// True if the cluster denied a status write. The host learns that a handler writes statuses only when the handler returns a status.
     writes_statuses: bool,
 }
 
@@ -176,7 +176,7 @@ pub struct PermissionReview {
 }
 
 impl PermissionReview {
-    /// Creates an idle reviewer. No review runs until `start` is called.
+    /// Creates an idle reviewer. No review runs until you call `start`.
     #[must_use]
     pub fn new(client: Client, permits: Arc<Semaphore>, clock: SharedClock, seed: u64) -> Self {
         Self {
@@ -229,7 +229,7 @@ impl PermissionReview {
             return;
         };
         let refused = || report.failures.iter().filter(|failed| is_refusal(failed));
-        // A failed status write is reported under the request name `status`.
+        // The worker reports a failed status write under the request name `status`.
         subject.writes_statuses |= refused().any(|failed| failed.request == "status");
         let failed_objects = refused().count();
         let has_increased =
@@ -298,7 +298,7 @@ impl PermissionReview {
             PermissionVerdict::Refused { permissions, .. } => {
                 (REFUSED_REVIEW_INTERVAL, permissions.clone())
             }
-            // No permission is known to have been granted, so keep the previous denials.
+            // A failed check confirms no permission, so keep the previous denials.
             PermissionVerdict::CheckFailed { .. } => {
                 (REFUSED_REVIEW_INTERVAL, self.refused.clone())
             }

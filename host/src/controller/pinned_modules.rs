@@ -38,7 +38,7 @@ pub(crate) struct PinnedModules {
 }
 
 impl PinnedModules {
-    /// Creates the cache for a Configurator. If runs are recorded, the recorder stores the modules with them.
+    /// Creates the cache for a Configurator. If recording is enabled, the recorder also stores the modules.
     pub(crate) fn new(
         host: &HostContext,
         resource: &Configurator,
@@ -87,7 +87,7 @@ impl PinnedModules {
     /// Returns the module with this digest.
     ///
     /// # Errors
-    /// Fails if neither the source nor a stored copy has the module, or if it cannot be loaded. The message gives the reason.
+    /// Fails if neither the source nor a stored copy has the module, or if the module fails to load. The message gives the reason.
     pub(crate) async fn get(&self, digest: &str) -> Result<RunModule, String> {
         if let Some(module) = self.cached(digest) {
             self.cache(&module);

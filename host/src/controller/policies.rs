@@ -31,7 +31,7 @@ use crate::resource::Configurator;
 use crate::resource::policy::ConfiguratorPolicy;
 use crate::sinks::{Scope, Sink, Sinks};
 
-/// The longest wait for the policies when a Configurator is loaded.
+/// The longest wait for the policies when the host loads a Configurator.
 const WAIT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The effect if no ConfiguratorPolicy selects a namespace.
@@ -147,7 +147,7 @@ impl NamespacePolicy {
 /// A ConfiguratorPolicy after parsing.
 #[derive(Debug, Clone)]
 enum ParsedPolicy {
-    /// Selects these namespaces. If the policy has an error, it denies everything in them.
+    /// A policy that selects these namespaces. If the policy has an error, it denies everything in them.
     Selecting(Selector, Result<Arc<Policy>, String>),
     /// The selector is invalid or the resource cannot be parsed, so the policy denies everything in all namespaces.
     InvalidSelector(String),
@@ -170,7 +170,8 @@ pub(crate) struct Policies {
 }
 
 impl Policies {
-    /// Creates an evaluator that denies everything in all namespaces until the policies are listed. `host` is the policy of the host.
+    /// Creates an evaluator that denies everything in all namespaces until the host has listed the policies. `host` is the policy of the
+    /// host.
     pub(crate) fn new(host: Ceiling, default_policy: DefaultPolicy) -> Self {
         let unknown_reason = "the ConfiguratorPolicies are not listed yet".to_owned();
         Self {

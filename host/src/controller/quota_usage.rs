@@ -53,7 +53,7 @@ impl QuotaUsage {
         self.changes.notify(&key.namespace);
     }
 
-    /// Sets the number of objects of a Configurator that was added.
+    /// Sets the number of objects of a tracked Configurator.
     pub(crate) fn set_objects(&self, key: &ObjectRef, metadata: &ObjectMeta, number: u64) {
         let mut objects = self.objects();
         let in_namespace = objects.get_mut(&key.namespace);
@@ -68,12 +68,12 @@ impl QuotaUsage {
         }
     }
 
-    /// Records that all Configurators of the cluster have been added.
+    /// Records that the host has added all Configurators of the cluster.
     pub(crate) fn set_listed(&self) {
         self.is_listed.send_replace(true);
     }
 
-    /// Waits up to 5 s until all Configurators of the cluster have been added.
+    /// Waits up to 5 s until the host has added all Configurators of the cluster.
     pub(crate) async fn wait_until_listed(&self) {
         let mut is_listed = self.is_listed.subscribe();
         let listed = is_listed.wait_for(|is_listed| *is_listed);

@@ -1,4 +1,8 @@
-//! Keeps one Configurator running: loads its module, writes its status, and replaces its worker when the Configurator changes.
+//! Keeps one Configurator running. The reconciler loads its module, writes its status, and replaces its worker when the Configurator
+//! changes.
+//!
+//! A *claim* is a Lease that records which group of hosts runs a Configurator. A *refusal* is the reason why the host does not run a
+//! Configurator's newest generation.
 
 mod account;
 mod check;
@@ -79,7 +83,7 @@ pub(crate) struct Reconciler {
     host: Arc<HostContext>,
     tasks: Tasks,
     desired: ResourceReceiver,
-    /// Canceled when the resource leaves the scope of the host.
+    /// The signal that the resource has left the scope of the host.
     leaving: CancellationToken,
     reporter: Reporter,
     worker: Option<WorkerHandle>,
@@ -105,7 +109,7 @@ pub(crate) struct Reconciler {
     requested_rollback: Option<String>,
     /// The kind whose objects may still have finalizers from an earlier generation. Set if the current generation places no finalizers.
     kind_to_release: Option<Box<ApiResource>>,
-    /// The set deletion policy that was last reported in an Event while the Configurator is being deleted.
+    /// The set deletion policy that the host last reported in an Event while the Configurator is being deleted.
     reported_sets_policy: Option<SetsDeletionSpec>,
     flows: watch::Receiver<Option<Arc<FlowSet>>>,
     /// The change count of the flows at the last check.
@@ -126,7 +130,7 @@ pub(crate) struct Reconciler {
     claiming: Option<BoxFuture<'static, Result<(), ClaimFault>>>,
     /// The time of the next claim attempt.
     retry_claim_at: Option<Timestamp>,
-    /// The error of the last claim attempt. A repeated error is logged only once.
+    /// The error of the last claim attempt. The reconciler logs a repeated error only once.
     last_claim_error: Option<String>,
     /// True if, at the last check, older Configurators had used up the Configurator quota.
     is_over_quota: bool,
@@ -294,7 +298,8 @@ impl Reconciler {
         is_new && resource.metadata.deletion_timestamp.is_none()
     }
 
-    /// Reports the permissions that the cluster denies. Once a missing permission is granted, retries the objects that waited for it.
+    /// Reports the permissions that the cluster denies. Once the cluster grants a missing permission, retries the objects that waited for
+    /// it.
     fn on_reviewed(&mut self, reviewed: ReviewOutcome) {
         self.observed.permitted = self.permissions.verdict().cloned();
         if reviewed.has_granted
@@ -348,7 +353,8 @@ impl Reconciler {
     async fn reconcile(&mut self, resource: &Arc<resource::Configurator>) {
         self.recheck_at = None;
         let generation = resource.metadata.generation.unwrap_or_default();
-        // A Configurator that is being deleted keeps running until its sets are gone, because their members are deleted with their owners.
+        // A Configurator that is being deleted keeps running until its sets are gone, because the host deletes their members with their
+        // owners.
         if resource.metadata.deletion_timestamp.is_some() && !self.is_blocked(resource).await {
             self.observed.generation = generation;
             self.loading = None;
@@ -360,7 +366,7 @@ impl Reconciler {
         let is_running =
             self.observed.running.as_ref().is_some_and(is_same) && self.worker.is_some();
         if is_running && self.observed.refusal.is_none() {
-            // Any load in progress belongs to this generation: a change at the source triggered it.
+            // Any load in progress belongs to this generation, because a change at the source triggered it.
             self.observed.generation = generation;
         } else {
             self.load(resource);

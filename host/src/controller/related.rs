@@ -18,7 +18,7 @@ use super::object_watches::ObjectEvent;
 use crate::clock::{SharedClock, sleep_until};
 use crate::watched::LazyObject;
 
-/// The maximum number of events that one poll reads, so that a busy kind does not hold up the worker.
+/// The maximum number of events that one poll reads, so that a busy kind does not delay the worker.
 const EVENTS_PER_POLL: usize = 256;
 /// The maximum number of entries in a batch. A larger batch affects all objects instead.
 const MAX_BATCH: usize = 10_000;

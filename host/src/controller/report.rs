@@ -1,4 +1,6 @@
 //! The readiness reports of a host and of each Configurator.
+//!
+//! An object has *settled* when it no longer delays the host's readiness.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -8,16 +10,17 @@ use tokio::sync::watch;
 
 /// The readiness report of a host.
 ///
-/// A run is reported before it has any effect. Once an effect is visible, the report therefore stays unsettled until the run ends.
+/// The worker reports a run before the run has any effect. Once an effect is visible, the report therefore stays unsettled until the run
+/// ends.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct HostReport {
-    /// True once the Configurators are listed.
+    /// True once the host has listed the Configurators.
     pub is_listed: bool,
     /// The report of each Configurator, keyed by `NAMESPACE/NAME`, or by `NAME` for a ClusterConfigurator.
     pub reconcilers: BTreeMap<String, ReconcilerReport>,
     /// The Configurators that are outside the host's scope, named in the same way.
     pub out_of_scope: BTreeSet<String>,
-    /// The reason why the Configurators currently cannot be watched.
+    /// The reason why the host currently cannot watch the Configurators.
     pub watch_error: Option<String>,
 }
 
@@ -64,7 +67,7 @@ impl HostReport {
     }
 }
 
-/// Updates one reconciler's entry in the host report, until it is retired.
+/// Updates one reconciler's entry in the host report, until you call `retire`.
 #[derive(Debug, Clone)]
 pub struct Reporter {
     reports: watch::Sender<HostReport>,
@@ -96,7 +99,7 @@ impl Reporter {
         });
     }
 
-    /// Removes the Configurator from the report. Later updates from any clone are ignored.
+    /// Removes the Configurator from the report. Later updates from any clone have no effect.
     pub fn retire(&self) {
         self.reports.send_if_modified(|host_report| {
             let was_retired = self.is_retired.swap(true, Ordering::Relaxed);

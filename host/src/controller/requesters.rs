@@ -18,7 +18,7 @@ use crate::clock::SharedClock;
 use crate::resource::admission::{commands_binding, commands_policy};
 use crate::resource::command::{Command, RequesterStatus};
 
-/// The time for which the result of a check is cached.
+/// The time for which the host caches the result of a check.
 const CACHE_TTL: Duration = Duration::from_secs(10);
 /// The timeout for the check. After a timeout, requesters count as unverified.
 const TIMEOUT: Duration = Duration::from_secs(2);
@@ -100,7 +100,7 @@ impl Requesters {
         install_times.min()
     }
 
-    /// Returns all objects of a kind that are not being deleted, or `None` if they cannot be listed.
+    /// Returns all objects of a kind that are not being deleted, or `None` if the listing fails.
     async fn list_all<K>(&self) -> Option<Vec<AdmissionObject>>
     where
         K: Resource<DynamicType = ()> + Clone + Debug + DeserializeOwned + Serialize,

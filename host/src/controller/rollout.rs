@@ -19,7 +19,7 @@ pub struct Rollout {
 struct Modules {
     stable: ModuleHandle,
     canary: Option<(Fraction, ModuleHandle)>,
-    /// The digest of the last canary that was rolled back.
+    /// The digest of the last canary that the host rolled back.
     rolled_back: Option<String>,
 }
 
@@ -30,7 +30,7 @@ struct ModuleHandle {
 }
 
 impl Rollout {
-    /// Creates a rollout with this stable module. `rolled_back` is the digest of the last canary that was rolled back.
+    /// Creates a rollout with this stable module. `rolled_back` is the digest of the last canary that the host rolled back.
     #[must_use]
     pub fn new(module: Arc<Module>, rolled_back: Option<String>) -> Self {
         Self {
@@ -58,7 +58,7 @@ impl Rollout {
         }
     }
 
-    /// Returns the module that was chosen for a run, or the stable module as a fallback.
+    /// Returns the module that a run chose, or the stable module as a fallback.
     #[must_use]
     pub fn module_for(&self, module: &RunModule) -> Arc<Module> {
         module.get().unwrap_or_else(|| self.stable())
@@ -90,8 +90,8 @@ impl Rollout {
         canary.is_some_and(|(_, canary)| canary.handle.digest() == module.digest())
     }
 
-    /// Returns whether the module with this digest was the last canary that was rolled back. A phase that is pinned to it continues with
-    /// another module.
+    /// Returns whether the module with this digest was the last canary that the host rolled back. A phase that is pinned to it continues
+    /// with another module.
     #[must_use]
     pub fn is_rolled_back(&self, digest: &str) -> bool {
         let modules = self.modules.read();

@@ -11,7 +11,7 @@ use configurator_core::time::Timestamp;
 use super::policies::Policies;
 use crate::shards::Shards;
 
-/// The burst size: how much of the quota may be used at once after an idle period.
+/// The burst size, which is the part of the quota that a namespace may use at once after an idle period.
 const BURST: Duration = Duration::from_secs(1);
 
 /// The run rates of all namespaces on this host. Clones share them.
@@ -98,7 +98,7 @@ mod tests {
         assert_eq!((at_once, reserved[99]), (10, millis(1_009_000)));
         // Another namespace does not wait for these runs.
         assert!(rates.reserve("team-b", 10, now) <= now);
-        // Quota that was not used during an idle period does not accumulate.
+        // Unused quota does not accumulate during an idle period.
         let later = millis(2_000_000);
         let reserved = (0..100).map(|_| rates.reserve("team-a", 10, later));
         assert_eq!(reserved.filter(|at| *at <= later).count(), 10);

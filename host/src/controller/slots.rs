@@ -1,4 +1,7 @@
 //! Concurrency slots of runs. A run lends its slot to other runs during a long call or while it reads a large response.
+//!
+//! A *turn* is one period in which the host executes a machine's actions, until the machine has to wait or is done. An *entry* is one
+//! invocation of a handler by a machine, including all attempts.
 
 use std::future::Future;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -16,7 +19,7 @@ use crate::clock::SharedClock;
 const LONG_CALL: Duration = Duration::from_millis(20);
 
 /// The concurrency slot of a run, or of a turn of a machine. A Configurator has `concurrency` slots. The entries of a machine share one
-/// slot, which is lent only while none of the running entries needs it.
+/// slot. The machine lends it only while none of the running entries needs it.
 pub(crate) struct Slot {
     is_suspect: bool,
     ticket: Ticket,
@@ -39,7 +42,7 @@ enum SlotState {
     Held,
     /// Other runs may use the slot.
     Lent,
-    /// The slot was requested back. Users wait for the grant.
+    /// The run has requested the slot back. Its users wait until the worker grants the request.
     Reclaimed(Grant),
 }
 
@@ -55,7 +58,7 @@ pub(crate) type SlotMailbox = Mailbox<SlotEvent>;
 pub(crate) enum SlotEvent {
     /// Other runs may use the slot.
     Lent(Ticket),
-    /// The run needs a slot again. It continues when the sender is used or dropped.
+    /// The run needs a slot again. It continues when the worker uses or drops the sender.
     Reclaimed(Ticket, oneshot::Sender<()>),
     /// The run has continued, whether or not a slot was free.
     ForceReclaimed(Ticket),
@@ -169,7 +172,7 @@ impl SlotUser {
         self.0.is_suspect
     }
 
-    /// Makes a call. If it takes longer than 20 ms, the slot is lent until it returns. The run then waits for a free slot, unless
+    /// Makes a call. If it takes longer than 20 ms, lends the slot until the call returns. The run then waits for a free slot, unless
     /// `has_reserve` returns true. A run that holds the memory reserve for [responses](crate::sinks::response_budget) must not wait for
     /// runs that wait for that reserve.
     pub(crate) async fn call<T>(
@@ -188,7 +191,7 @@ impl SlotUser {
         output
     }
 
-    /// Sends requests. If `slow` completes first, the slot is lent until the responses arrive. The run then takes the slot back without
+    /// Sends requests. If `slow` completes first, lends the slot until the responses arrive. The run then takes the slot back without
     /// waiting, because other runs may be waiting for the memory that its responses hold.
     pub(crate) async fn send<T>(
         &self,
@@ -382,7 +385,7 @@ mod tests {
         let with = |actions: &[(usize, Action)]| [&both, actions].concat();
         check(&with(&[(0, Lend)]), &[], &[]);
         check(&with(&[(0, Lend), (1, Lend)]), &["lent"], &[]);
-        // The slot is requested once, and granted to all waiting entries.
+        // The entries request the slot once, and all waiting entries get the grant.
         let reclaimed = with(&[(0, Lend), (1, Lend), (0, Reclaim), (1, Reclaim)]);
         check(&reclaimed, &["lent", "reclaimed"], &[0, 1]);
         // An entry that must not wait lets the others continue.

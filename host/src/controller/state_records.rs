@@ -2,7 +2,10 @@
 //! states that are too large for their object, and the trees that flows started with.
 //!
 //! The records are keyed by the Configurator's name, so that a recreated Configurator continues its machines. When a Configurator is
-//! deleted, its records are retained for a while. `retired/<name>` holds the start of that period.
+//! deleted, the host *retires* its records, which means that it keeps them for a retention period. `retired/<name>` holds the start of that
+//! period.
+//!
+//! A *memento* is the stored form of a machine's state. A *seal* is a keyed checksum that reveals changes by other writers.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -27,7 +30,7 @@ const STATES: &str = "states/";
 const TREES: &str = "trees/";
 const RETIRED: &str = "retired/";
 
-/// The record of one object's state. It determines which states are accepted: the recorded state, and later states that name it as
+/// The record of one object's state. It determines which states the host accepts: the recorded state, and later states that name it as
 /// their base.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Entry {
@@ -44,7 +47,7 @@ pub(crate) struct Entry {
 }
 
 impl Entry {
-    /// Creates an entry for a state that is not stored yet. No previously stored state is accepted as its successor.
+    /// Creates an entry for a state that is not stored yet. The host accepts no previously stored state as its successor.
     ///
     /// # Errors
     /// Fails if the operating system cannot supply random bytes.
@@ -142,7 +145,7 @@ impl StateRecords {
         Ok(retired.collect())
     }
 
-    /// Marks the records as retired: no Configurator with this name has existed since `retired_at`.
+    /// Marks the records as retired, which means that no Configurator with this name has existed since `retired_at`.
     ///
     /// # Errors
     /// Fails if the config store cannot be written.
@@ -165,7 +168,7 @@ impl StateRecords {
         self.config.write(vec![write], fences).await
     }
 
-    /// Removes the records if their retirement time is still `retired_at`. The states that they cover are no longer accepted afterwards.
+    /// Removes the records if their retirement time is still `retired_at`. The host then rejects the states that they covered.
     ///
     /// # Errors
     /// Fails if the config store cannot be written.
@@ -270,7 +273,7 @@ impl StateRecords {
         Ok(Some((nodes.unwrap_or_default(), engine)))
     }
 
-    /// Stores the nodes and the engine part of a state in the config store.
+    /// Stores the `nodes` and `engine` fields of a `Memento` in the config store.
     ///
     /// # Errors
     /// Fails if the config store cannot be written.
@@ -285,7 +288,7 @@ impl StateRecords {
         self.config.write(vec![write], fences).await
     }
 
-    /// Returns the write that stores the nodes and the engine part of a state.
+    /// Returns the write that stores the `nodes` and `engine` fields of a `Memento`.
     pub(crate) fn offload_write(&self, uid: &str, revision: u64, memento: &Memento) -> Write {
         let offloaded = json!({"nodes": memento.nodes, "engine": memento.engine.as_str()});
         Write::Put(self.offloaded_key(uid, revision), offloaded.to_string())

@@ -46,7 +46,7 @@ struct Node {
     additional_properties: Option<Box<RawValue>>,
 }
 
-/// Checks that a CustomResourceDefinition preserves the fields where states are stored.
+/// Checks that a CustomResourceDefinition preserves the fields in which the host stores states.
 ///
 /// # Errors
 /// Fails with a message that names what the definition lacks and how to fix it.

@@ -1,9 +1,9 @@
 //! Stores the machine states of objects in the object's status, in a ConfigMap or in the config store.
 //!
-//! A stored state consists of the phase and the nodes, which people and programs read, and a text that only the host reads:
+//! A stored state consists of the phase and the nodes, which people and programs read, and the *memento*, a text that only the host reads:
 //! `2.<revision>.<base>.<seal>.<engine>`. The revision counts the writes. The engine part is the private state of the machine's engine. The
-//! seal covers the base, the object's uid, the revision, the phase, the nodes and the engine part, so the host detects changes by other
-//! writers.
+//! *seal* is a keyed checksum. It covers the base, the object's uid, the revision, the phase, the nodes and the engine part, so the host
+//! detects changes by other writers.
 //!
 //! A seal alone does not prevent restoring an old state, or copying a state to another Configurator. The config store therefore has an
 //! entry for each object and Configurator (`revisions/<name of the Configurator>/<uid>`). The entry holds the revision and the seal of one
@@ -12,13 +12,13 @@
 //! so a state of another Configurator never has a matching base. Each update of the record invalidates all states that were stored earlier
 //! or concurrently.
 //!
-//! Not every step is recorded. A step that must not be repeated is recorded before it executes.
+//! The host does not record the state at every step. If a step must not run twice, the host records the state before it executes the step.
 //!
 //! A state larger than [`MAX_INLINE_SIZE`] bytes goes to the config store, under `states/<name of the Configurator>/<uid>/<revision>`. The
 //! object or ConfigMap then holds only the phase and a memento without the engine part.
 //!
 //! A flow continues with the tree that it started with, even if the declaration changes. Before the host stores the first state, it stores
-//! the trees that contain flows under `trees/<name of the Configurator>/<digest>`. They are kept as long as the other records.
+//! the trees that contain flows under `trees/<name of the Configurator>/<digest>`. It keeps these trees as long as the other records.
 
 mod location;
 mod memento;
@@ -55,9 +55,9 @@ const MAX_INLINE_SIZE: usize = 256 * 1024;
 pub(crate) struct StateStore {
     client: Client,
     resource: ApiResource,
-    /// The machine, including the trees of earlier declarations that were loaded so far.
+    /// The machine, including the trees of earlier declarations that the host has loaded so far.
     machine: Mutex<Arc<Machine>>,
-    /// Set once the trees are stored.
+    /// A cell that is set once the host has stored the trees.
     trees_stored: OnceCell<()>,
     location: StateLocation,
     configurator: ObjectRef,
@@ -108,7 +108,7 @@ pub(crate) enum LoadedState {
     Gone,
     /// The stored state, or the default state if nothing is stored yet.
     State(Box<StateHandle>, Box<State>),
-    /// The stored state was not written by a host, or is an older state. The string gives the reason.
+    /// No host wrote the stored state, or it is an older state. The string gives the reason.
     Untrusted(Box<StateHandle>, String),
 }
 
@@ -147,7 +147,7 @@ impl StateStore {
     /// Loads the current object and its state.
     ///
     /// # Errors
-    /// Fails if a server that holds a part of the state cannot be queried.
+    /// Fails if a request for any part of the state fails.
     pub(crate) async fn load(&self, key: &ObjectRef, uid: &str) -> Result<LoadedState, Fault> {
         let seals = self.key.get().await?;
         let Some(object) = self.object(key, uid).await? else {
@@ -243,7 +243,7 @@ impl StateStore {
         Ok(LoadedState::State(handle, Box::new(state)))
     }
 
-    /// Returns the declared machine, including the trees of earlier declarations that were loaded so far.
+    /// Returns the declared machine, including the trees of earlier declarations that the host has loaded so far.
     pub(crate) fn machine(&self) -> Arc<Machine> {
         let machine = self.machine.lock();
         machine.unwrap_or_else(PoisonError::into_inner).clone()

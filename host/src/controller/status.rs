@@ -38,9 +38,9 @@ pub mod conditions {
     pub const RECONCILING: &str = "Reconciling";
     /// The newest generation cannot run until a user changes the Configurator or the rule that forbids it.
     pub const STALLED: &str = "Stalled";
-    /// The module of this generation was fetched, checked and described.
+    /// The host has fetched and checked the module of this generation, and has read its description.
     pub const MODULE_LOADED: &str = "ModuleLoaded";
-    /// Every object that existed at start has settled.
+    /// Every object that existed at startup has settled, which means that it no longer delays the host's readiness.
     pub const BOOTSTRAPPED: &str = "Bootstrapped";
     /// Something is wrong, but the Configurator keeps running.
     pub const DEGRADED: &str = "Degraded";
@@ -104,7 +104,7 @@ impl Refusal {
     }
 }
 
-/// The observed state of a Configurator, from which its status is built.
+/// The observed state of a Configurator, from which the host builds its status.
 #[derive(Debug, Clone, Default)]
 pub struct ObservedState {
     /// The newest generation.
@@ -136,8 +136,8 @@ pub struct ObservedState {
 }
 
 impl ObservedState {
-    /// Returns the refusal that keeps the newest generation from running. Returns `None` if only a newer module of the running generation
-    /// was refused, because that generation continues with its current module.
+    /// Returns the refusal that keeps the newest generation from running. Returns `None` if the host refused only a newer module of the
+    /// running generation, because that generation continues with its current module.
     fn blocking_refusal(&self) -> Option<&Refusal> {
         let runs_newest = self
             .running
@@ -181,7 +181,7 @@ pub fn status_of(
         .into_iter()
         .map(|(name, (status, reason, message))| {
             let since = Transition::of(before, name, status);
-            let since = since.cloned().unwrap_or_else(|| time(now));
+            let since = since.cloned().unwrap_or_else(|| to_kubernetes_time(now));
             Condition {
                 type_: name.to_owned(),
                 status: status.to_owned(),
@@ -488,7 +488,7 @@ fn boolean_condition(
     (if is_true { "True" } else { "False" }, reason, message)
 }
 
-fn time(now: Timestamp) -> Time {
+fn to_kubernetes_time(now: Timestamp) -> Time {
     Time(
         k8s_openapi::jiff::Timestamp::from_second(now.as_millis().div_euclid(1000))
             .unwrap_or_default(),

@@ -16,7 +16,7 @@ use crate::shards::{ConfiguratorClaim, Shards};
 
 /// The delay before a scheduled status write.
 const INTERVAL: Duration = Duration::from_secs(1);
-/// The delay before a failed write is retried.
+/// The delay before the host retries a failed write.
 const RETRY_DELAY: Duration = Duration::from_secs(5);
 
 /// The status entries of the hosts that share the objects.
@@ -82,7 +82,7 @@ impl StatusReporter {
         claim.is_none_or(|claim| claim.holds_shard_of(&self.uid))
     }
 
-    /// Returns the status entries of the other live hosts.
+    /// Returns the status entries of the other running hosts.
     pub(super) fn other_hosts(&self) -> Vec<HostStatus> {
         let Some(shards) = &self.shards else {
             return Vec::new();
@@ -91,7 +91,7 @@ impl StatusReporter {
         others
     }
 
-    /// Returns the status entries of the other hosts in two lists: departed hosts and live hosts.
+    /// Returns the status entries of the other hosts in two lists: hosts that have left the group, and running hosts.
     fn departed_and_live_hosts(&self, shards: &Shards) -> (Vec<HostStatus>, Vec<HostStatus>) {
         let members = shards.members();
         let host_statuses = self.host_statuses.borrow();
@@ -138,7 +138,7 @@ impl StatusReporter {
         }
     }
 
-    /// Writes this host's entry, and removes the entries of departed hosts.
+    /// Writes this host's entry, and removes the entries of hosts that have left the group.
     async fn publish_host_entry(&mut self, shards: &Shards, state: &ObservedState) {
         let held = u16::try_from(shards.held().len()).unwrap_or(u16::MAX);
         let host_entry =

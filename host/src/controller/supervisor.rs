@@ -1,4 +1,6 @@
 //! Watches the Configurators and ClusterConfigurators, and starts a reconciler for each.
+//!
+//! The *scope* of a host consists of the Configurators that its `namespaces` and `selector` settings select.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -49,12 +51,12 @@ pub(crate) struct Supervisor {
     reports: watch::Sender<HostReport>,
     /// The Configurators found by the listings in progress.
     listing: BTreeMap<Scope, Vec<ObjectRef>>,
-    /// The kinds that have been listed.
+    /// The kinds that the supervisor has listed.
     listed: BTreeSet<Scope>,
-    /// The watch error of each kind that cannot be watched.
+    /// The watch error of each kind that the supervisor cannot watch.
     errors: BTreeMap<Scope, String>,
-    /// Set if records of deleted Configurators may remain. `Some(true)` also covers Configurators that were deleted while no host was
-    /// running.
+    /// The pending cleanup, if records of deleted Configurators may remain. `Some(true)` also covers Configurators that were deleted while
+    /// no host was running.
     sweep_due: Option<bool>,
     flows: FlowSet,
     /// The flows found by the listings in progress.

@@ -1,9 +1,9 @@
 //! Removes the host's records of deleted Configurators.
 //!
-//! The ledger and the idempotency records of HTTP requests are keyed by the Configurator's uid and are removed with it. The state records
-//! are keyed by its name and outlive it, like the states in the objects. A recreated Configurator therefore continues its machines, and
-//! still rejects states older than the recorded ones. If the Configurator is not recreated within the retention period, the state records
-//! are removed, and every state that they covered is rejected from then on.
+//! The ledger and the idempotency records of HTTP requests are keyed by the Configurator's uid, and the host removes them with the
+//! Configurator. The state records are keyed by its name and outlive it, like the states in the objects. A recreated Configurator therefore
+//! continues its machines, and still rejects states older than the recorded ones. If the Configurator is not recreated within the retention
+//! period, the host removes the state records. From then on, it rejects every state that they covered.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -45,7 +45,7 @@ pub(super) async fn remove_records(host: &HostContext, uid: &str) -> Result<(), 
     Effects::remove_all(host.config_store.as_ref(), uid, fences).await
 }
 
-/// Marks the state records of a deleted Configurator as retired. They are removed when the retention period ends.
+/// Marks the state records of a deleted Configurator as retired. The host removes them when the retention period ends.
 ///
 /// # Errors
 /// Fails if the config store cannot be written.
@@ -91,8 +91,8 @@ pub(super) async fn sweep(host: Arc<HostContext>, is_thorough: bool) {
         if recorded.owners.is_empty() && recorded.uids.is_empty() && claimed.is_empty() {
             return Ok(());
         }
-        // List the Configurators after the records and the claims, because another host may have started a new one meanwhile.
-        let existing = configurators(&host).await?;
+        // List the Configurators after the records and the claims, because another host may have started a new Configurator meanwhile.
+        let existing = list_configurators(&host).await?;
         if let Some(claims) = claims {
             let swept = claims.delete_orphaned(claimed, &existing.uids).await;
             swept.map_err(|error| fault_of("the Leases", false, &error))?;
@@ -124,7 +124,7 @@ pub(super) async fn sweep(host: Arc<HostContext>, is_thorough: bool) {
     }
 }
 
-async fn configurators(host: &HostContext) -> Result<Names, Fault> {
+async fn list_configurators(host: &HostContext) -> Result<Names, Fault> {
     let mut existing = Names::default();
     for kind in [
         ApiResource::erase::<ClusterConfigurator>(&()),

@@ -1,4 +1,7 @@
 //! Watches the objects of one Configurator and starts their runs.
+//!
+//! A *turn* is one period in which the host executes a machine's actions, until the machine has to wait or is done. A *set* consists of the
+//! objects, keys and secrets (its *members*) that should exist for one watched object (its *owner*).
 
 mod commands;
 mod events;
@@ -83,15 +86,15 @@ pub struct WorkerParts {
     pub declarative: DeclarativeRequests,
     /// The availability of the servers.
     pub availability: Arc<Availability>,
-    /// With a machine: limits of its Commands.
+    /// The limits on Commands, if the Configurator has a machine.
     pub command_limits: CommandLimits,
-    /// With a machine: detects whether the API server verifies the requesters of Commands.
+    /// Detects whether the API server verifies the requesters of Commands. Only machines use this.
     pub(crate) requesters: Arc<Requesters>,
     /// Spawns runs.
     pub tasks: Tasks,
     /// The seed for jitter.
     pub seed: u64,
-    /// If hosts share the objects: the claim that determines whether this host runs the Configurator, and for which objects.
+    /// The claim that determines whether this host runs the Configurator, and for which objects. `None` without sharding.
     pub(crate) claim: Option<ConfiguratorClaim>,
     /// Updates the host report immediately.
     pub reporter: Reporter,
@@ -197,7 +200,7 @@ struct EndedRun {
     ticket: Ticket,
     /// The result, or `None` if the run was aborted.
     report: Option<RunReport>,
-    /// While this permit is held, no other host starts a run of these objects.
+    /// The permit that keeps other hosts from starting a run of these objects.
     permit: Option<Arc<Permit>>,
 }
 
@@ -221,7 +224,7 @@ struct Worker {
     unavailable: watch::Receiver<BTreeMap<Server, UnavailableReason>>,
     /// The last refusal message of each sink. Cleared when the sink's server becomes available again.
     refused: BTreeMap<SinkName, String>,
-    /// The reason why the record of previously handled objects cannot be read.
+    /// The reason why the worker cannot read the record of previously handled objects.
     ledger_error: Option<(SinkName, String)>,
     /// The number of watches whose first listing is incomplete.
     pending_listings: usize,
@@ -235,11 +238,11 @@ struct Worker {
     is_unreported: bool,
     has_reported_settled: bool,
     cleanups: Option<Cleanups>,
-    /// With a machine: the mailboxes of objects that are in a run or about to start one.
+    /// The mailboxes of the machines that are in a run or about to start one.
     inboxes: HashMap<ObjectRef, Arc<Inbox>>,
-    /// With a machine: the in-memory state of each object's machine.
+    /// The in-memory state of each object's machine.
     machine_memories: HashMap<ObjectRef, Box<MachineMemory>>,
-    /// With a machine: Commands that wait for their object or have finished.
+    /// The Commands that wait for their object or have finished.
     pending: PendingCommands,
     /// The API requests for those Commands.
     command_tasks: CommandTasks,
@@ -249,19 +252,19 @@ struct Worker {
     streams: SelectAll<ObjectStream>,
     /// The watches of related kinds, if there are any.
     related: Option<RelatedStream>,
-    /// With a machine: the watch of Commands.
+    /// The watch of Commands, if the Configurator has a machine.
     command_events: CommandStream,
     /// Notifications of shard changes, if hosts share the objects.
     changes: Option<watch::Receiver<()>>,
     /// The previously handled objects, kept until the first listings are complete.
     recorded: Vec<(ObjectRef, String)>,
-    /// With a machine: the objects that the machines wait for.
+    /// The objects that the machines wait for, if the Configurator has a machine.
     awaited: Option<Box<AwaitedWatches>>,
-    /// With sets: the watches of their members.
+    /// The watches of members, if the Configurator has sets.
     member_watches: Option<Box<MemberWatches>>,
-    /// With sets: the objects whose members changed during their current run.
+    /// The objects whose members changed during their current run.
     members_changed: BTreeSet<ObjectRef>,
-    /// With sets: yields the owners of store members that were changed externally.
+    /// Yields the owners of store members that another client changed, if the Configurator has sets.
     drifts: Option<BoxStream<'static, ObjectRef>>,
 }
 
@@ -309,7 +312,7 @@ impl Worker {
             }
         }
         self.stop_watching();
-        // Finish the cleanups in progress, so that they are not repeated after a restart.
+        // Finish the cleanups in progress, so that the host does not repeat them after a restart.
         if let Some(cleanups) = self.cleanups.take() {
             cleanups.finish().await;
         }
@@ -387,8 +390,8 @@ fn watch_options(parts: &WorkerParts) -> WatchOptions {
     }
 }
 
-/// Returns a stream of the owners whose store members were changed externally, or `None` if the Configurator has no sets. The stream also
-/// evicts idle sets from memory. Sets of machines are not evicted, because a phase without an upkeep could not restore them.
+/// Returns a stream of the owners whose store members another client changed, or `None` if the Configurator has no sets. The stream also
+/// evicts idle sets from memory. It keeps the sets of machines, because a phase without an `upkeep` handler could not restore them.
 fn drifts(parts: &WorkerParts) -> Option<BoxStream<'static, ObjectRef>> {
     let (sets, clock) = (parts.context.sets.clone()?, &parts.context.clock);
     let options = parts.configurator.sets.as_ref()?;

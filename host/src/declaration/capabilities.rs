@@ -82,7 +82,7 @@ pub fn capabilities(spec: &CapabilitiesSpec) -> Result<Capabilities, Declaration
     })
 }
 
-/// Returns the corresponding sink verb, or `None` for `watch`, which the sink does not execute.
+/// Returns the corresponding request verb, or `None` for `watch`, which a handler cannot request.
 fn kubernetes_verb(verb: KubernetesVerbSpec) -> Option<KubernetesVerb> {
     Some(match verb {
         KubernetesVerbSpec::Get => KubernetesVerb::Get,

@@ -1,4 +1,4 @@
-//! Validates the phases of a chain.
+//! Validates the phases of a chain. A *chain* is a sequence of phases that each run executes in order.
 
 use configurator_core::configurator::{BatchOptions, Phase};
 

@@ -1,4 +1,4 @@
-//! The flows that are defined as separate resources.
+//! The flows that are defined as separate resources. A *flow* is a named sequence of steps.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,6 @@
 //! Checks the handler or pipeline of a phase or node, and its parameters.
+//!
+//! A *pipeline* is a sequence of handlers (its *steps*) that edit one plan. A *node* is an element of a phase's tree.
 
 use std::collections::BTreeMap;
 

@@ -20,9 +20,10 @@ use crate::resource::machine::{
     StatePlaceSpec, StateSpec,
 };
 
-/// The default delay before a non-fatal failure is retried.
+/// The default delay before the host retries a non-fatal failure.
 const REQUEUE_AFTER: Duration = Duration::from_secs(60);
-/// The default number of attempts for a remedy.
+/// The default number of attempts for a remedy. A *remedy* is a handler that runs after an error, before the machine retries the failed
+/// handler.
 const REMEDY_ATTEMPTS: u32 = 3;
 
 /// Checks `spec.machine`.

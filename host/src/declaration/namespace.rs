@@ -1,4 +1,6 @@
 //! Confines a Configurator to its namespace.
+//!
+//! A *partition* is the part of the config store and the secret store that belongs to one namespace.
 
 use configurator_core::capability::Capabilities;
 use configurator_core::configurator::Watch;
@@ -38,7 +40,7 @@ pub(super) fn service_account(
 
 /// Checks the name of a ServiceAccount.
 pub(super) fn check_account_name(name: &str) -> Result<(), DeclarationError> {
-    // Other characters are invalid in an object name and cannot be sent as an impersonated user.
+    // Other characters are invalid in an object name and in the name of an impersonated user.
     let is_name_byte =
         |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || b"-.".contains(&byte);
     if name.is_empty() || name.len() > 253 || !name.bytes().all(is_name_byte) {
@@ -123,7 +125,7 @@ fn partitions(rules: &mut Capabilities) -> impl Iterator<Item = (String, &mut Ve
         )
 }
 
-/// Checks that the module is not read from another namespace.
+/// Checks that the Configurator reads no module from another namespace.
 pub(super) fn check_module(
     declared: DeclaredModule<'_>,
     namespace: &str,
@@ -141,7 +143,7 @@ pub(super) fn check_module(
     )
 }
 
-/// Checks that no parameters are read from another namespace.
+/// Checks that the Configurator reads no parameters from another namespace.
 pub(super) fn check_parameters(
     specs: &[ParametersSourceSpec],
     namespace: &str,

@@ -1,4 +1,4 @@
-//! The targets of declarative requests in progress.
+//! The targets of declarative requests in progress. The host sends a *declarative request* without waiting for its result.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -33,7 +33,7 @@ impl Targets {
     /// Adds a new target.
     ///
     /// # Errors
-    /// Fails if there are too many targets. The error is the limit that was reached.
+    /// Fails if there are too many targets. The error is the limit that the new target would exceed.
     pub(super) fn insert(&mut self, name: String, target: Target) -> Result<(), usize> {
         if self.by_name.len() >= MAX_TARGETS {
             return Err(MAX_TARGETS);

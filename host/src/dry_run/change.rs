@@ -1,4 +1,6 @@
 //! One entry of a preview.
+//!
+//! An *owner* is a watched object whose run the preview simulates.
 
 use std::fmt;
 
@@ -12,9 +14,9 @@ pub struct Change {
     pub action: ChangeAction,
     /// The target: `Kind.group namespace/name`, `config-store key KEY`, `secret-store secret NAME`, or an endpoint.
     pub object: String,
-    /// The request or entry that causes the change, the reason for a deletion, or the condition that is awaited.
+    /// The request or entry that causes the change, the reason for a deletion, or the condition that the host waits for.
     pub reason: String,
-    /// The fields that differ, ordered by path. Values of secrets are redacted.
+    /// The fields that differ, ordered by path. The preview redacts the values of secrets.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub fields: Vec<FieldChange>,
     /// The reason why the real change may differ. `None` means that the change is exact, unless something else changes first.
@@ -30,7 +32,7 @@ pub enum ChangeAction {
     Create,
     /// Changes fields.
     Update,
-    /// Makes an existing object a member of the set, and may change fields.
+    /// Makes an existing object a member of the owner's desired set, and may change fields.
     Adopt,
     /// Deletes the object. Kubernetes then also deletes its dependents.
     Delete,
@@ -86,7 +88,7 @@ pub enum Approximation {
     Generated,
     /// The host has simulated the write, because the stores have no dry run.
     Store,
-    /// The handler was called with simulated results.
+    /// The preview called the handler with simulated results.
     LaterPhase,
     /// The handler's real input differs because the owner is new, is part of a batch, or is in the middle of a phase.
     Input,

@@ -16,7 +16,7 @@ const VOLATILE: [&str; 5] = [
     "resourceVersion",
     "uid",
 ];
-/// The fields of a Secret that are shown. Annotations are hidden, because kubectl copies the data into an annotation.
+/// The fields of a Secret that a diff shows. A diff hides annotations, because kubectl copies the data into an annotation.
 const PUBLIC: [&str; 7] = [
     "/apiVersion",
     "/kind",
@@ -34,13 +34,13 @@ pub(crate) fn diff(before: Option<&Value>, after: Option<&Value>) -> Vec<FieldCh
     fields
 }
 
-/// Like [`diff`], but ignores volatile metadata and set marks, and redacts the values of a Secret.
+/// Works like [`diff`], but ignores volatile metadata and the labels and annotations of desired sets. Redacts the values of a Secret.
 pub(super) fn diff_objects(
     before: Option<&Value>,
     after: &Value,
     is_secret: bool,
 ) -> Vec<FieldChange> {
-    let mut fields = diff(before.map(content).as_ref(), Some(&content(after)));
+    let mut fields = diff(before.map(comparable_content).as_ref(), Some(&comparable_content(after)));
     for field in &mut fields {
         if is_secret && !PUBLIC.iter().any(|public| field.path.starts_with(public)) {
             for value in field.before.iter_mut().chain(&mut field.after) {
@@ -51,7 +51,7 @@ pub(super) fn diff_objects(
     fields
 }
 
-fn content(object: &Value) -> Value {
+fn comparable_content(object: &Value) -> Value {
     let mut object = object.clone();
     marks::remove(&mut object);
     if let Some(Value::Object(metadata)) = object.get_mut("metadata") {

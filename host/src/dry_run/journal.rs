@@ -1,4 +1,4 @@
-//! Collects the changes for one owner.
+//! Collects the changes for one owner. An *owner* is a watched object whose run the preview simulates.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
@@ -80,7 +80,7 @@ impl Journal {
         self.state().changes.is_empty()
     }
 
-    /// Returns whether a request was not sent, which leaves its response unknown.
+    /// Returns whether the preview skipped a request, which leaves its response unknown.
     pub(crate) fn has_unsent(&self) -> bool {
         self.state()
             .changes
@@ -93,7 +93,7 @@ impl Journal {
         update(&mut self.state().redactor);
     }
 
-    /// Returns a redactor for every secret that was read, replaced or written.
+    /// Returns a redactor for every secret that the preview read, replaced or wrote.
     pub(crate) fn redactor(&self) -> Redactor {
         self.state().redactor.clone()
     }

@@ -1,4 +1,4 @@
-//! A Kubernetes sink that sends writes as dry runs.
+//! A Kubernetes sink that sends writes as dry runs. A *sink* is the part of the host that executes requests.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
@@ -102,7 +102,7 @@ impl DryRunKubernetes {
     }
 
     /// Returns whether the plan changes an object of this resource whose namespace or name is `name`.
-    async fn changes(&self, resource: &str, name: &str) -> bool {
+    async fn changes_object(&self, resource: &str, name: &str) -> bool {
         self.changed
             .lock()
             .await
@@ -113,7 +113,7 @@ impl DryRunKubernetes {
     }
 
     async fn changes_schema(&self, request: &KubernetesRequest) -> bool {
-        self.changes(
+        self.changes_object(
             "customresourcedefinitions",
             &format!("{}.{}", request.plural, request.group),
         )
@@ -191,7 +191,7 @@ impl DryRunKubernetes {
         earlier: Option<Value>,
     ) -> Result<Effect, Fault> {
         let request = call.request();
-        let (before, is_unreadable) = match self.stored(call).await {
+        let (before, is_unreadable) = match self.read_stored(call).await {
             Ok(object) => (Some(object), false),
             Err(kube::Error::Api(status)) if matches!(status.code, 403..=405) => {
                 (None, status.code == 403)
@@ -261,7 +261,7 @@ impl DryRunKubernetes {
         })
     }
 
-    async fn stored(&self, call: &KubernetesCall) -> Result<Value, kube::Error> {
+    async fn read_stored(&self, call: &KubernetesCall) -> Result<Value, kube::Error> {
         let request = http::Request::get(call.object_url()).body(Vec::new());
         self.client
             .request(request.map_err(kube::Error::HttpError)?)
@@ -285,11 +285,11 @@ impl DryRunKubernetes {
                     .then_some(Approximation::EarlierWrite);
             }
             403 if fault.message.contains("error looking up service account") => {
-                self.changes("serviceaccounts", &request.namespace).await
+                self.changes_object("serviceaccounts", &request.namespace).await
             }
             404 if creates => {
                 self.changes_schema(request).await
-                    || self.changes("namespaces", &request.namespace).await
+                    || self.changes_object("namespaces", &request.namespace).await
             }
             400 | 422 | 500 => self.changes_schema(request).await,
             _ => false,

@@ -12,7 +12,7 @@ use super::Journal;
 use super::change::{Approximation, ChangeAction};
 use crate::sinks::secretstore::{Secret, SecretStore, is_host_secret, version_conflict};
 
-/// A view of a store with the planned writes applied on top. Secret values are not recorded as changes in the journal.
+/// A view of a store with the planned writes applied on top. The changes in the journal omit secret values.
 pub(crate) struct SecretOverlay {
     store: Arc<dyn SecretStore>,
     journal: Arc<Journal>,

@@ -1,4 +1,4 @@
-//! The sinks of a preview that need no server.
+//! The sinks of a preview that need no server. A *sink* is the part of the host that executes requests.
 
 use std::sync::Arc;
 

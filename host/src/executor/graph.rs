@@ -132,7 +132,7 @@ impl Executor {
         executed
     }
 
-    /// Executes one step. Also returns the result of its request, if it was sent.
+    /// Executes one step. Also returns the result of its request, if the step sent the request.
     async fn execute_step(
         &self,
         step: GraphStep<'_>,

@@ -1,4 +1,7 @@
 //! The builder of a host, and the defaults of its settings.
+//!
+//! A *sink* is the part of the host that executes requests. A *partition* is the part of the config store and the secret store that belongs
+//! to one namespace.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -57,16 +60,16 @@ use crate::sinks::secretstore::{
 use crate::sinks::{Sink, Sinks};
 use crate::tasks::Tasks;
 
-/// The reason why a host could not be built.
+/// The reason why building a host failed.
 #[derive(Debug, thiserror::Error)]
 pub enum BuildError {
-    /// No client was given.
+    /// The builder has no client.
     #[error("a host needs a Kubernetes client: call `client`")]
     NoClient,
-    /// The engine for modules could not be started.
+    /// The engine for modules failed to start.
     #[error(transparent)]
     Guest(#[from] GuestError),
-    /// The key for the in-memory secret store could not be created.
+    /// The builder could not create the key for the in-memory secret store.
     #[error(transparent)]
     Secrets(#[from] crate::sinks::secretstore::KeyError),
     /// The sharding settings are invalid.
@@ -85,7 +88,7 @@ pub const DEFAULT_STATE_RETENTION: Duration = Duration::from_secs(30 * 24 * 3600
 /// The default time for which the host keeps a partition whose Namespace is missing.
 pub const DEFAULT_PARTITION_GRACE: Duration = Duration::from_secs(7 * 24 * 3600);
 
-/// Builds a [`Host`]. Only [`client`](Self::client) is required. Stores that you omit are kept in memory.
+/// Builds a [`Host`]. Only [`client`](Self::client) is required. If you omit a store, the host uses an in-memory store.
 #[derive(Default)]
 pub struct HostBuilder {
     cluster: Option<Cluster>,
@@ -139,7 +142,7 @@ impl HostBuilder {
         self
     }
 
-    /// Sets the secret store. Default: in memory, sealed with a random key.
+    /// Sets the secret store. Default: in memory, encrypted with a random key.
     #[must_use]
     pub fn secret_store(mut self, store: impl SecretStore) -> Self {
         self.secret_store = Some(Arc::new(store));
@@ -247,7 +250,7 @@ impl HostBuilder {
         self
     }
 
-    /// Sets the options of the module runtime. Ignored if a shared runtime is set.
+    /// Sets the options of the module runtime. They have no effect if you set a shared runtime.
     #[must_use]
     pub fn guest_options(mut self, options: GuestOptions) -> Self {
         self.guest_options = Some(options);
@@ -263,22 +266,22 @@ impl HostBuilder {
         self
     }
 
-    /// Sets where large responses are processed. Ignored if handlers are called in virtual time. Default: [`Background::default`], which an
-    /// embedded API shares.
+    /// Sets where the host processes large responses. This has no effect if the host calls handlers in virtual time. Default:
+    /// [`Background::default`], which an embedded API shares.
     #[must_use]
     pub fn background(mut self, background: Background) -> Self {
         self.background = background;
         self
     }
 
-    /// Sets how handlers are called. Default: in parallel.
+    /// Sets how the host calls handlers. Default: in parallel.
     #[must_use]
     pub fn call_mode(mut self, mode: CallMode) -> Self {
         self.call_mode = mode;
         self
     }
 
-    /// Records runs, so that their calls can be replayed. Default: no recording.
+    /// Records runs, so that you can replay their calls. Default: no recording.
     #[must_use]
     pub fn recorder(mut self, recorder: Recorder) -> Self {
         self.recorder = Some(recorder);
@@ -299,7 +302,7 @@ impl HostBuilder {
         self
     }
 
-    /// Sets the longest `Retry-After` that the host honors. Longer values are capped at this. Default: 1 h.
+    /// Sets the longest `Retry-After` that the host honors. The host reduces longer values to this limit. Default: 1 h.
     #[must_use]
     pub fn max_retry_after(mut self, max_retry_after: Duration) -> Self {
         self.max_retry_after = Some(max_retry_after);
@@ -330,8 +333,8 @@ impl HostBuilder {
         self
     }
 
-    /// Sets the Command limits for each Configurator with a machine. Default: 1,000 pending Commands, and finished Commands are deleted
-    /// after seven days.
+    /// Sets the Command limits for each Configurator with a machine. Default: 1,000 pending Commands, and the host deletes finished
+    /// Commands after seven days.
     #[must_use]
     pub fn command_limits(mut self, limits: CommandLimits) -> Self {
         self.command_limits = limits;
@@ -364,8 +367,8 @@ impl HostBuilder {
         self
     }
 
-    /// Sets the key that seals machine states. Default: the key in the secret store under `configurator.dev/state-key`, which is created if
-    /// missing.
+    /// Sets the key that seals machine states. Default: the key in the secret store under `configurator.dev/state-key`. The host creates
+    /// that key if it is missing.
     #[must_use]
     pub fn state_key(mut self, key: StateKey) -> Self {
         self.state_key = Some(key);
@@ -406,7 +409,7 @@ impl HostBuilder {
             Some(guest) => guest,
             None => GuestRuntime::new(self.guest_options.unwrap_or_default())?,
         };
-        // Virtual time must not advance while a response is read.
+        // Virtual time must not advance while the host reads a response.
         let background = match &self.call_mode {
             CallMode::Parallel => self.background,
             CallMode::Inline | CallMode::Charged(_) => Background::inline(),

@@ -1,4 +1,7 @@
 //! Metrics of desired sets.
+//!
+//! A *set* consists of the objects, keys and secrets (its *members*) that should exist for one watched object (its *owner*). An *entry*
+//! describes one member.
 
 use configurator_core::request::ObjectRef;
 use prometheus_client::encoding::EncodeLabelSet;
@@ -49,7 +52,7 @@ pub(crate) struct SetCounts {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub(crate) struct MemberCounts {
     pub(crate) ready: u32,
-    /// Members that are being written or read, or are not ready yet.
+    /// Members that the host is writing or reading, or that are not ready yet.
     pub(crate) waiting: u32,
     /// Members that wait for other members.
     pub(crate) blocked: u32,

@@ -4,7 +4,8 @@ use configurator_core::fault::Fault;
 
 use crate::objects;
 
-/// The reason why a preview failed. A run that would fail is not a preview error: see [`OwnerPreview::errors`](super::OwnerPreview::errors).
+/// The reason why a preview failed. A run that would fail is not a preview error. See
+/// [`OwnerPreview::errors`](super::OwnerPreview::errors).
 #[derive(Debug, thiserror::Error)]
 pub enum PreviewError {
     /// The request refers to something that does not exist, or the host rejects the Configurator.

@@ -1,4 +1,6 @@
 //! Previews the machine of an owner, from its stored state until it has to wait.
+//!
+//! An *owner* is a watched object whose run the preview simulates. A *leaf* is a handler in a phase's tree.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;

@@ -1,8 +1,10 @@
-//! Previews the changes that a Configurator would make, and undoes the last change of a set. See `docs/plan.md` for usage.
+//! Previews the changes that a Configurator would make, and undoes the last change of a desired set. See `docs/plan.md` for usage.
 //!
 //! A preview calls the real handlers and checks their output as a run does. It executes reads, sends Kubernetes writes as dry runs, keeps
 //! store writes in memory, and sends nothing to HTTP endpoints or extensions. It bypasses [decorated
 //! sinks](crate::host::HostBuilder::decorate_sinks).
+//!
+//! An *owner* is a watched object whose run the preview simulates.
 
 mod error;
 mod machine;
@@ -32,7 +34,7 @@ use crate::controller::reconciler::preview::{PreviewConfigurator, load};
 pub use crate::dry_run::change::{Approximation, Change, ChangeAction, FieldChange};
 use crate::{objects, resource};
 
-/// The number of owners that are previewed concurrently. Each sends one request at a time.
+/// The number of owners that the host previews concurrently. Each sends one request at a time.
 const CONCURRENCY: usize = 4;
 
 /// A handle that computes previews on a running host, one at a time.
@@ -56,16 +58,16 @@ impl Previewer {
     /// Returns the changes that the host would make. Changes nothing.
     ///
     /// # Errors
-    /// Fails if the Configurator or a named owner cannot be loaded, or the deadline passes.
+    /// Fails if the host cannot load the Configurator or a named owner, or if the deadline passes.
     pub async fn plan(&self, request: PreviewRequest) -> Result<Preview, PreviewError> {
         self.handle(request, false).await
     }
 
-    /// Like [`plan`](Self::plan), for [`Subject::Undone`] or [`Subject::Released`]. If the preview has no errors, also annotates the owner
-    /// so that the host executes the plan.
+    /// Works like [`plan`](Self::plan), for [`Subject::Undone`] or [`Subject::Released`]. If the preview has no errors, also annotates the
+    /// owner so that the host executes the plan.
     ///
     /// # Errors
-    /// Fails in the same cases as `plan`, or if the owner cannot be annotated.
+    /// Fails in the same cases as `plan`, or if the host cannot annotate the owner.
     pub async fn undo(&self, request: PreviewRequest) -> Result<Preview, PreviewError> {
         self.handle(request, true).await
     }

@@ -19,7 +19,7 @@ use crate::resource::key_of;
 const PAGE_SIZE: u32 = 100;
 const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";
 
-/// An object that the handlers are called for.
+/// An object for which the preview calls the handlers.
 #[derive(Clone)]
 pub(super) struct Owner {
     pub(super) object: Value,
@@ -68,7 +68,7 @@ impl OwnerFinder<'_> {
     ) -> Result<Vec<Owner>, PreviewError> {
         let mut owners = Vec::new();
         match subject {
-            Subject::All => return self.all(limit).await,
+            Subject::All => return self.list_all(limit).await,
             Subject::Undone { owner, .. } | Subject::Released(owner) => {
                 owners.push(self.get_by_name(owner).await?)
             }
@@ -79,7 +79,7 @@ impl OwnerFinder<'_> {
             }
             Subject::Applied(manifests) => {
                 for manifest in manifests {
-                    owners.push(self.applied(manifest).await?);
+                    owners.push(self.dry_run_apply(manifest).await?);
                 }
             }
             Subject::Deleted(keys) => {
@@ -99,7 +99,7 @@ impl OwnerFinder<'_> {
         Ok(owners)
     }
 
-    async fn all(&self, limit: usize) -> Result<Vec<Owner>, PreviewError> {
+    async fn list_all(&self, limit: usize) -> Result<Vec<Owner>, PreviewError> {
         let watch = &self.loaded.configurator.watch;
         let namespaces = match self.loaded.is_namespaced && !watch.namespaces.is_empty() {
             true => watch.namespaces.clone(),
@@ -138,7 +138,7 @@ impl OwnerFinder<'_> {
     }
 
     /// Returns the object as `kubectl apply` would leave it.
-    async fn applied(&self, manifest: &Value) -> Result<Owner, PreviewError> {
+    async fn dry_run_apply(&self, manifest: &Value) -> Result<Owner, PreviewError> {
         let resource = &self.loaded.resource;
         let (api_version, kind) = (text(manifest, "/apiVersion"), text(manifest, "/kind"));
         if api_version != resource.api_version || kind != resource.kind {

@@ -1,4 +1,6 @@
 //! The result of a preview.
+//!
+//! An *owner* is a watched object whose run the preview simulates.
 
 use configurator_core::request::ObjectRef;
 use serde::{Deserialize, Serialize};
@@ -10,7 +12,7 @@ use crate::redaction::{REDACTED, Redactor};
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Preview {
-    /// The digest of the main module that was called.
+    /// The digest of the main module that the preview called.
     pub module: String,
     /// The watched kind.
     pub kind: String,
@@ -30,7 +32,7 @@ pub struct OwnerPreview {
     pub irreversible: Vec<String>,
     /// The changes and waits, in an order that the host may use.
     pub changes: Vec<Change>,
-    /// Notes, such as why the preview ends before the owner has settled.
+    /// Notes, such as why the preview ends before the host would be done with the owner.
     pub notes: Vec<String>,
     /// The failures that the run would encounter, including missing permissions.
     pub errors: Vec<String>,

@@ -1,4 +1,6 @@
 //! The request for a preview.
+//!
+//! An *owner* is a watched object whose run the preview simulates.
 
 use configurator_core::request::ObjectRef;
 use serde::{Deserialize, Serialize};
@@ -44,7 +46,7 @@ pub enum Subject {
     Applied(Vec<Value>),
     /// These objects, as if they were deleted.
     Deleted(Vec<ObjectRef>),
-    /// One object, as if its set were restored to an earlier revision.
+    /// One object, as if its desired set were restored to an earlier revision.
     Undone {
         /// The object.
         owner: ObjectRef,

@@ -1,4 +1,6 @@
 //! Drives the run of one owner on dry-run sinks.
+//!
+//! An *owner* is a watched object whose run the preview simulates. A *sink* is the part of the host that executes requests.
 
 use std::sync::Arc;
 
@@ -332,7 +334,7 @@ impl<'a> Runner<'a> {
             };
         };
         self.record_status(run, owner).await;
-        failure.map_or(Ok(()), |failure| Err(failed(&failure, &refusals)))
+        failure.map_or(Ok(()), |failure| Err(failure_reason(&failure, &refusals)))
     }
 
     async fn call(
@@ -401,7 +403,7 @@ impl<'a> Runner<'a> {
 }
 
 /// Reports a failure, together with every other permission that the same plan lacks.
-fn failed(failure: &Failure, refusals: &[Fault]) -> StopReason {
+fn failure_reason(failure: &Failure, refusals: &[Fault]) -> StopReason {
     let others = refusals.iter().filter(|fault| {
         fault.kind == FaultKind::ResourcePermission
             && !failure.fault.message.contains(&fault.message)

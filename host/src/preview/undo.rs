@@ -1,4 +1,6 @@
 //! Previews and requests an undo. The host executes the undo when it sees the annotation on the owner.
+//!
+//! An *undo* restores an earlier revision of a desired set. The *owner* is the watched object that the set belongs to.
 
 use configurator_core::desired::history::Undo;
 use configurator_core::desired::marks;

@@ -1,4 +1,4 @@
-//! Recordings that are buffered in memory until they are needed.
+//! Recordings that stay in memory until the caller writes them.
 
 use std::collections::VecDeque;
 use std::sync::{Mutex, PoisonError};
@@ -36,7 +36,7 @@ impl Backlog {
         }
     }
 
-    /// Writes the modules and the latest 5,000 runs. Returns the number of earlier runs that were evicted.
+    /// Writes the modules and the latest 5,000 runs. Returns the number of earlier runs that the backlog evicted.
     pub async fn write(&self) -> usize {
         let writes = std::mem::take(&mut *self.0.lock().unwrap_or_else(PoisonError::into_inner));
         for write in writes.modules.into_iter().chain(writes.runs) {

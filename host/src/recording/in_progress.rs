@@ -85,8 +85,8 @@ impl<M: Clone + Send + 'static> RecordingInProgress<M> {
         }
     }
 
-    /// Ends the recording and replaces all secrets with placeholders. Returns `None` if the run called no handler, or if a secret cannot be
-    /// replaced.
+    /// Ends the recording and replaces all secrets with placeholders. Returns `None` if the run called no handler, or if replacing a secret
+    /// fails.
     pub(crate) async fn end(self, end: &str) -> Option<EndedRecording<M>> {
         if self.calls.is_empty() {
             return None;
@@ -171,7 +171,7 @@ impl RecordingInProgress<Arc<Module>> {
             .await;
     }
 
-    /// Writes the recording. Calls that involved secrets are first repeated with placeholders, each in a fresh instance.
+    /// Writes the recording. First repeats each call that involved secrets, with placeholders and in a fresh instance.
     async fn write(self, end: &'static str, guest: GuestRuntime, mode: CallMode) {
         let limits = CallLimits {
             instance_calls: 1,
@@ -199,8 +199,8 @@ impl RecordingInProgress<Arc<Module>> {
     }
 }
 
-/// Returns the previous call if that call is repeated with placeholders and `input` contains the plan that it edited. That plan may hold
-/// values derived from a secret. A search cannot find such values, so the recording rebuilds the plan.
+/// Returns the previous call if the host repeats that call with placeholders and `input` contains the plan that the call edited. That plan
+/// may hold values derived from a secret. A search cannot find such values, so the recording rebuilds the plan.
 fn repeated_plan_source<'a>(
     earlier: &'a [RecordedCall],
     input: &HandlerInput,
@@ -223,8 +223,8 @@ fn is_in_result(replacer: &Replacer, result: &mut Result<HandlerOutput, CallFaul
     serde_json::to_value(result).map_or(true, |value| replacer.has_secret_in_value(&value))
 }
 
-/// A recording that has ended. Calls that involved secrets must be repeated with placeholders. The recording keeps the repeated calls,
-/// which replay like any other call and do not depend on the secrets.
+/// A recording that has ended. The host must repeat the calls that involved secrets, with placeholders. The recording keeps the repeated
+/// calls, which replay like any other call and do not depend on the secrets.
 pub(crate) struct EndedRecording<M> {
     recorder: Arc<Recorder>,
     replacer: Replacer,
@@ -232,7 +232,7 @@ pub(crate) struct EndedRecording<M> {
     waiting: VecDeque<(usize, M)>,
 }
 
-/// A call that must be repeated with placeholders.
+/// A call that the host must repeat with placeholders.
 pub(crate) struct RepeatCall<M> {
     pub(crate) index: usize,
     pub(crate) handler: String,
@@ -286,8 +286,8 @@ impl<M: Send + 'static> EndedRecording<M> {
     }
 }
 
-/// Returns whether a module chose a name that contains a secret. Names are never replaced, since handlers look up results by name. A name
-/// that the call with placeholders also produces does not count as secret.
+/// Returns whether a module chose a name that contains a secret. The recorder never replaces names, because handlers look up results by
+/// name. A name that the call with placeholders also produces does not count as secret.
 fn has_secret_names(replacer: &Replacer, calls: &mut [RecordedCall]) -> bool {
     let mut known = BTreeSet::new();
     for call in &mut *calls {

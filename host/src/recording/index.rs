@@ -21,7 +21,7 @@ const MAX_TARGETS: usize = 16;
 pub struct Index {
     /// The recordings, oldest first.
     pub entries: Vec<IndexEntry>,
-    /// The number of recordings that were removed or not written because of the limits.
+    /// The number of recordings that the recorder removed or skipped because of the limits.
     pub dropped: u64,
 }
 
@@ -46,7 +46,7 @@ pub struct IndexEntry {
     pub outcome: String,
     /// Up to 16 of the run's requests, such as `apply configmaps shop/web`.
     pub targets: BTreeSet<String>,
-    /// The value of [`Index::dropped`] when the entry was written.
+    /// The value of [`Index::dropped`] when the recorder wrote the entry.
     pub dropped: u64,
 }
 
@@ -92,8 +92,8 @@ impl Index {
         folder.join(INDEX).is_file()
     }
 
-    /// Reads the index of a folder. The files take precedence: an entry without a file is skipped, and a recording without an entry is read
-    /// from its file.
+    /// Reads the index of a folder. The files take precedence over the index. Skips an entry that has no file, and reads a recording that
+    /// has no entry from its file.
     ///
     /// # Errors
     /// Fails if the folder cannot be read.

@@ -1,4 +1,4 @@
-//! Recordings: runs stored as files, from which their calls can be replayed bit for bit.
+//! Recordings of runs. A recording is a file from which you can replay a run's calls bit for bit.
 
 mod backlog;
 mod in_progress;
@@ -61,8 +61,8 @@ pub struct Recording {
 /// A handler call and the results of its requests.
 ///
 /// If the handler's input or output contained a secret, the host repeats the call and records only the repeated call. That call receives a
-/// different seed, and placeholders of the same length and character classes. Values that the handler writes to the secret store are
-/// recorded only as digests.
+/// different seed, and placeholders of the same length and character classes. The recording holds only digests of the values that the
+/// handler writes to the secret store.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct RecordedCall {

@@ -17,7 +17,7 @@ use crate::redaction::{MIN_LENGTH, base64_encodings, encodings};
 const LAST_APPLIED: &str =
     "/metadata/annotations/kubectl.kubernetes.io~1last-applied-configuration";
 
-/// The error for a secret that could not be replaced.
+/// The error for a secret that the recorder could not replace.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("a secret in it cannot be replaced")]
 pub struct ReplaceError;
@@ -59,37 +59,37 @@ impl Placeholders {
                 }
             }
             Part::Document(document) if may_be_secret(document) => {
-                self.find(&document.to_value());
+                self.collect_kubernetes_secrets(&document.to_value());
             }
             Part::Document(_) | Part::Text(_) | Part::Body(_) | Part::Name(_) => {}
         }
     }
 
     /// Collects the data of all Kubernetes Secrets in a value.
-    fn find(&mut self, value: &Value) {
+    fn collect_kubernetes_secrets(&mut self, value: &Value) {
         match value {
             Value::Object(fields) => {
                 if is_secret(fields) {
                     self.collect_data(fields);
                 }
-                fields.values().for_each(|field| self.find(field));
+                fields.values().for_each(|field| self.collect_kubernetes_secrets(field));
             }
-            Value::Array(items) => items.iter().for_each(|item| self.find(item)),
+            Value::Array(items) => items.iter().for_each(|item| self.collect_kubernetes_secrets(item)),
             Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => {}
         }
     }
 
     fn collect_data(&mut self, secret: &Map<String, Value>) {
-        for value in data(secret, "stringData") {
+        for value in data_values(secret, "stringData") {
             self.collect(value);
         }
-        for value in data(secret, "data") {
+        for value in data_values(secret, "data") {
             let decoded = value.as_str().and_then(|text| STANDARD.decode(text).ok());
             match decoded.map(String::from_utf8) {
                 Some(Ok(text)) => self.collect(&text.into()),
                 Some(Err(binary)) => {
                     let bytes = binary.as_bytes();
-                    self.pair(
+                    self.add_replacements(
                         base64_encodings(bytes),
                         base64_encodings(&self.placeholder_for_bytes(bytes)),
                     );
@@ -103,14 +103,14 @@ impl Placeholders {
         match value {
             Value::String(text) => {
                 if text.len() >= MIN_LENGTH {
-                    self.pair(encodings(text), encodings(&self.placeholder_for(text)));
+                    self.add_replacements(encodings(text), encodings(&self.placeholder_for(text)));
                 }
                 if let Some(inner) = parse_embedded_json(text) {
                     self.collect(&inner);
                 }
             }
             Value::Number(number) if number.to_string().len() >= MIN_LENGTH => {
-                self.pair([number.to_string()], [self.placeholder_for_number(number)]);
+                self.add_replacements([number.to_string()], [self.placeholder_for_number(number)]);
             }
             Value::Array(items) => items.iter().for_each(|item| self.collect(item)),
             Value::Object(fields) => fields.values().for_each(|field| self.collect(field)),
@@ -118,7 +118,7 @@ impl Placeholders {
         }
     }
 
-    fn pair(
+    fn add_replacements(
         &mut self,
         secret: impl IntoIterator<Item = String>,
         placeholder: impl IntoIterator<Item = String>,
@@ -231,7 +231,7 @@ impl Placeholders {
     /// Builds the replacer for the collected secrets.
     ///
     /// # Errors
-    /// Fails if the search for the secrets cannot be built.
+    /// Fails if building the matcher for the secrets fails.
     pub fn into_replacer(self) -> Result<Replacer, ReplaceError> {
         let finder = AhoCorasick::builder()
             .match_kind(MatchKind::LeftmostLongest)
@@ -276,7 +276,7 @@ impl Replacer {
                 }
             }),
             Part::Text(text) => {
-                *text = self.text(text);
+                *text = self.replace_text(text);
                 Ok(())
             }
             Part::Body(body) => {
@@ -333,11 +333,11 @@ impl Replacer {
 
     fn replace_in(&self, value: &mut Value) -> Result<(), ReplaceError> {
         match value {
-            Value::String(text) => *text = self.text(text),
+            Value::String(text) => *text = self.replace_text(text),
             Value::Number(number) => {
                 let text = number.to_string();
                 if self.has_secret(&text) {
-                    *value = serde_json::from_str(&self.text(&text)).map_err(|_| ReplaceError)?;
+                    *value = serde_json::from_str(&self.replace_text(&text)).map_err(|_| ReplaceError)?;
                 }
             }
             Value::Array(items) => {
@@ -353,7 +353,7 @@ impl Replacer {
                 if fields.keys().any(|name| self.has_secret(name)) {
                     let named = std::mem::take(fields).into_iter();
                     *fields = named
-                        .map(|(name, field)| (self.text(&name), field))
+                        .map(|(name, field)| (self.replace_text(&name), field))
                         .collect();
                 }
                 for field in fields.values_mut() {
@@ -370,7 +370,7 @@ impl Replacer {
         Ok(())
     }
 
-    fn text(&self, text: &str) -> String {
+    fn replace_text(&self, text: &str) -> String {
         match self.has_secret(text) {
             true => self.finder.replace_all(text, &self.replacements()),
             false => text.to_owned(),
@@ -403,7 +403,7 @@ fn is_secret(fields: &Map<String, Value>) -> bool {
     }
 }
 
-fn data<'s>(secret: &'s Map<String, Value>, field: &str) -> impl Iterator<Item = &'s Value> {
+fn data_values<'s>(secret: &'s Map<String, Value>, field: &str) -> impl Iterator<Item = &'s Value> {
     let found = secret.get(field).and_then(Value::as_object);
     found.into_iter().flat_map(Map::values)
 }
@@ -465,13 +465,13 @@ mod tests {
         let replacer =
             replacer_for(r#"{"password":"hunter22","lines":["one\ntwo!"],"pin":123456}"#);
         let text = r#"a hunter22, b "one\ntwo!" and 123456"#;
-        let other = replacer.text(text);
+        let other = replacer.replace_text(text);
         assert_eq!(other.len(), text.len());
         for secret in ["hunter22", "two!", "123456"] {
             assert!(!other.contains(secret), "{other}");
         }
         assert!(other.contains("\\n"), "{other}");
-        assert_eq!(replacer.text("nothing"), "nothing");
+        assert_eq!(replacer.replace_text("nothing"), "nothing");
     }
 
     #[test]
@@ -502,8 +502,8 @@ mod tests {
         let replacer = replacer_for(r#""hunter22-and""#);
         let other = replaced(&replacer, &json!(STANDARD.encode("hunter22-and")));
         let decoded = STANDARD.decode(other.as_str().unwrap()).unwrap();
-        assert_eq!(decoded, replacer.text("hunter22-and").into_bytes());
-        // A secret is also replaced inside a longer encoded value, such as an HTTP header.
+        assert_eq!(decoded, replacer.replace_text("hunter22-and").into_bytes());
+        // The replacer also finds a secret inside a longer encoded value, such as an HTTP header.
         for before in ["", "u", "me", "you"] {
             let text = STANDARD.encode(format!("{before}:hunter22-and"));
             let other = replaced(&replacer, &json!(text));
@@ -535,7 +535,7 @@ mod tests {
             let text = other.pointer(&format!("/data/{name}")).unwrap();
             STANDARD.decode(text.as_str().unwrap()).unwrap()
         };
-        assert_eq!(decoded("password"), replacer.text("hunter22").into_bytes());
+        assert_eq!(decoded("password"), replacer.replace_text("hunter22").into_bytes());
         assert_eq!(decoded("key").len(), 6);
         assert_ne!(decoded("key"), [255, 0, 254, 1, 253, 2]);
         assert_ne!(
@@ -551,9 +551,9 @@ mod tests {
     #[test]
     fn a_json_secret_is_replaced_by_field_and_stays_valid_json() {
         let replacer = replacer_for(r#""{\"auth\":{\"password\":\"hunter22\",\"on\":true}}""#);
-        let other = replacer.text(r#"{"auth":{"password":"hunter22","on":true}}"#);
+        let other = replacer.replace_text(r#"{"auth":{"password":"hunter22","on":true}}"#);
         let other: Value = serde_json::from_str(&other).unwrap();
         assert_eq!(other.pointer("/auth/on"), Some(&json!(true)));
-        assert!(!replacer.text("hunter22").contains("hunter22"));
+        assert!(!replacer.replace_text("hunter22").contains("hunter22"));
     }
 }

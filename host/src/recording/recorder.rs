@@ -22,13 +22,13 @@ use crate::tasks::mutex::lock;
 
 /// The default size limit of a folder of recordings: 1 GiB.
 pub const DEFAULT_RECORDINGS_SIZE: u64 = 1 << 30;
-/// The default time for which a recording is kept: seven days.
+/// The default time for which the recorder keeps a recording: seven days.
 pub const DEFAULT_RECORDING_AGE: Duration = Duration::from_hours(7 * 24);
 
 /// The interval between checks for recordings that exceed the age limit.
 const EXPIRY_INTERVAL: Duration = Duration::from_mins(10);
 
-/// The reason why runs cannot be recorded.
+/// The reason why the host cannot record runs.
 #[derive(Debug, thiserror::Error)]
 #[error("runs cannot be recorded in {}: {reason}", folder.display())]
 pub struct RecordError {
@@ -41,7 +41,7 @@ pub struct RecordError {
 pub struct Recorder {
     ring: Mutex<Ring>,
     records_all: bool,
-    /// The key from which placeholders for secrets are derived.
+    /// The key from which the recorder derives placeholders for secrets.
     key: [u8; 32],
     sequence: AtomicU64,
     /// True after a failed write, so that the log has one line for a series of failures.
@@ -76,7 +76,8 @@ impl Recorder {
         })
     }
 
-    /// Sets the age at which a recording is removed. An idle host removes it up to ten minutes late. Default: [`DEFAULT_RECORDING_AGE`].
+    /// Sets the age at which the recorder removes a recording. An idle host removes it up to ten minutes late. Default:
+    /// [`DEFAULT_RECORDING_AGE`].
     #[must_use]
     pub fn max_age(mut self, max_age: Duration) -> Self {
         self.ring
@@ -106,13 +107,13 @@ impl Recorder {
         self
     }
 
-    /// Returns whether every Configurator is recorded unless it opts out.
+    /// Returns whether the recorder records every Configurator that does not opt out.
     #[must_use]
     pub const fn records_all(&self) -> bool {
         self.records_all
     }
 
-    /// Stores a module, which is needed to replay its runs.
+    /// Stores a module, so that you can replay its runs.
     pub async fn store_module(self: &Arc<Self>, bytes: ModuleBytes) {
         let this = self.clone();
         let write = async move {
@@ -123,7 +124,7 @@ impl Recorder {
         self.run_or_defer(write.boxed(), Backlog::add_module).await;
     }
 
-    /// Removes old recordings, even while no new ones are written. Returns only if the recorder is [deferred](Self::deferred).
+    /// Removes old recordings, even while the recorder writes no new ones. Returns only if the recorder is [deferred](Self::deferred).
     pub(crate) async fn expire_periodically(self: Arc<Self>, clock: SharedClock) {
         while self.backlog.is_none() {
             clock.sleep(EXPIRY_INTERVAL).await;
@@ -199,7 +200,7 @@ impl Recorder {
         self.write(|ring| ring.add(entry, &text?));
     }
 
-    /// Changes the ring, and counts the recordings that it drops.
+    /// Changes the ring (the size-limited folder of recordings), and counts the recordings that it drops.
     fn counting_drops<T>(&self, change: impl FnOnce(&mut Ring) -> T) -> T {
         let mut ring = lock(&self.ring);
         let before = ring.dropped;

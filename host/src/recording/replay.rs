@@ -42,7 +42,7 @@ pub struct Difference {
 pub struct ReplayOutcome {
     /// The calls whose output differs.
     pub differences: Vec<Difference>,
-    /// The number of calls that were not compared, because they exceeded a hardware-dependent limit.
+    /// The number of calls that the replay did not compare, because they exceeded a hardware-dependent limit.
     pub not_compared: usize,
 }
 
@@ -107,8 +107,8 @@ impl Recording {
 
     /// Repeats the calls of the main module, each with its recorded input and in a fresh instance, and returns those whose output differs.
     ///
-    /// Exceeding a time, memory or stack limit depends on the hardware, so such a call is not compared. However, if a different module
-    /// exceeds a limit and the recorded module stayed within it, the call counts as a difference.
+    /// Exceeding a time, memory or stack limit depends on the hardware, so the replay does not compare such a call. However, if a different
+    /// module exceeds a limit and the recorded module stayed within it, the call counts as a difference.
     #[must_use]
     pub fn replay(
         &self,
@@ -128,7 +128,7 @@ impl Recording {
             .collect()
     }
 
-    /// Like [`replay`](Self::replay), for the calls whose [module](RecordedCall::module) is `digest`.
+    /// Works like [`replay`](Self::replay), for the calls whose [module](RecordedCall::module) is `digest`.
     #[must_use]
     pub fn replay_calls_of(
         &self,

@@ -1,4 +1,4 @@
-//! A folder of recordings with size and age limits. New recordings evict the oldest.
+//! A *ring*, which is a folder of recordings with size and age limits. New recordings evict the oldest.
 
 use std::collections::{HashMap, VecDeque};
 use std::fs;
@@ -25,7 +25,7 @@ pub(super) struct Ring {
     /// The number of lines in the index. Zero until this ring has written the index.
     lines: usize,
     pub(super) dropped: u64,
-    /// The modules that only earlier hosts ran, with the number of their recordings. A module without recordings can be deleted.
+    /// The modules that only earlier hosts ran, with the number of their recordings. The ring may delete a module without recordings.
     old_modules: HashMap<PathBuf, usize>,
 }
 

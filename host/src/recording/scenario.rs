@@ -1,4 +1,6 @@
 //! Converts a recording to a simulator scenario.
+//!
+//! A *partition* is the part of the config store and the secret store that belongs to one namespace.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -38,7 +40,7 @@ struct World {
     faults: Vec<Value>,
     /// The namespaces that the run used.
     namespaces: BTreeSet<String>,
-    /// The items already read or written. A later read of them reflects the run's own changes.
+    /// The items that the run has already read or written. A later read of them reflects the run's own changes.
     seen: BTreeSet<String>,
     /// The number of times each request occurred, by request name and object.
     occurrences: BTreeMap<(String, String), u32>,
@@ -63,7 +65,7 @@ impl Recording {
             None => &[],
         };
         for watched in watched {
-            let object = world.object(watched.object.to_value());
+            let object = world.add_object(watched.object.to_value());
             if watched.event == WatchEvent::Deleted {
                 let text = |pointer: &str| object.pointer(pointer).cloned().unwrap_or_default();
                 steps.push(json!({"delete": {
@@ -79,7 +81,7 @@ impl Recording {
                 if let Some(request) = call.request(&result.request_name) {
                     let target = request.of.as_ref().map(ToString::to_string);
                     let object = target.as_ref().or(self.objects.first());
-                    world.learn(request, result, object.map_or("*", String::as_str));
+                    world.add_result(request, result, object.map_or("*", String::as_str));
                 }
             }
         }
@@ -117,7 +119,7 @@ impl Recording {
 }
 
 impl World {
-    /// Returns the initial objects, in an order in which they can be created.
+    /// Returns the initial objects, in an order in which the simulator can create them.
     fn objects(&mut self) -> Vec<Value> {
         let mut objects = std::mem::take(&mut self.objects);
         let is_namespace = |object: &Value| text(object, "/kind") == "Namespace";
@@ -136,7 +138,7 @@ impl World {
     }
 
     /// Adds an initial object, and returns it without the fields that the API sets.
-    fn object(&mut self, mut object: Value) -> Value {
+    fn add_object(&mut self, mut object: Value) -> Value {
         let parts = [
             "/apiVersion",
             "/kind",
@@ -174,9 +176,9 @@ impl World {
             .to_owned()
     }
 
-    fn learn(&mut self, request: &Request, result: &RequestResult, object: &str) {
+    fn add_result(&mut self, request: &Request, result: &RequestResult, object: &str) {
         let fault = result.error.as_ref();
-        // A request that was not sent needs no injected fault.
+        // A request that the host did not send needs no injected fault.
         if fault.is_some_and(|fault| fault.kind == FaultKind::NotSent) {
             return;
         }
@@ -222,7 +224,7 @@ impl World {
                 self.require_namespace(&sent.namespace);
                 for returned in responses {
                     let count_before = self.objects.len();
-                    self.object(returned);
+                    self.add_object(returned);
                     self.objects.truncate(count_before);
                 }
             }
@@ -230,10 +232,10 @@ impl World {
                 for returned in responses {
                     match returned.get("items").and_then(Value::as_array) {
                         Some(items) => items.iter().for_each(|item| {
-                            self.object(item.clone());
+                            self.add_object(item.clone());
                         }),
                         None => {
-                            self.object(returned);
+                            self.add_object(returned);
                         }
                     }
                 }
@@ -319,8 +321,8 @@ fn owners_first(mut waiting: Vec<Value>) -> Vec<Value> {
     sorted
 }
 
-/// Rewrites the uids in owner references to scenario syntax. Removes references to missing owners, because an object whose owners are all
-/// missing would be deleted.
+/// Rewrites the uids in owner references to scenario syntax. Removes references to missing owners, because the API would delete an object
+/// whose owners are all missing.
 fn drop_missing_owners(object: &mut Value, sorted: &[Value]) {
     let namespace = text(object, "/metadata/namespace").to_owned();
     let Some(Value::Object(metadata)) = object.get_mut("metadata") else {
@@ -425,7 +427,7 @@ mod tests {
             Some(Fault::new(FaultKind::ResourceGeneric, "strange")),
         ];
         for fault in faults {
-            world.learn(&request, &result(fault), "shop/web");
+            world.add_result(&request, &result(fault), "shop/web");
         }
         assert_eq!(
             Value::from(world.faults),

@@ -1,4 +1,7 @@
 //! Abandons a set at a user's request. Its members stay in place.
+//!
+//! A *set* consists of the objects, keys and secrets (its *members*) that should exist for one watched object (its *owner*). The
+//! *inventory* is the stored list of a set's members. *Marks* are the labels and annotations that tie an object to its set.
 
 use configurator_core::desired::marks;
 use configurator_core::fault::{Fault, FaultKind};

@@ -1,4 +1,7 @@
 //! Executes the actions of a plan against the API server.
+//!
+//! A *member* is an object, key or secret that belongs to a desired set. An *entry* describes one member. The *inventory* is the stored
+//! list of a set's members. *Marks* are the labels and annotations that tie an object to its set.
 
 use std::fmt::Display;
 use std::sync::Arc;
@@ -94,9 +97,9 @@ pub(super) struct Entry {
 pub(super) enum ActionOutcome {
     /// The member as it was read, or `None` if it does not exist.
     Observed(Option<Box<Value>>, ReadSource),
-    /// The response to a creation. It is parsed after the next requests are sent, while the server works on them.
+    /// The response to a creation. The host parses it after sending the next requests, while the server works on them.
     Created(Document),
-    /// A drifted member was repaired. If another manager owned its fields, the string holds the server's conflict message.
+    /// The host repaired a drifted member. If another manager owned its fields, the string holds the server's conflict message.
     Repaired(Box<Value>, Option<String>),
     /// The API does not serve the kind.
     NoKind,
@@ -173,8 +176,8 @@ impl PreparedAction {
         })
     }
 
-    /// Returns whether a write changed the object since it was last read. For an object with a generation, ignores status and metadata,
-    /// which other clients change frequently.
+    /// Returns whether a write changed the object since the last read. For an object with a generation, ignores status and metadata, which
+    /// other clients change frequently.
     fn differs_from(&self, written: &Value) -> bool {
         match (self.generation, generation(written)) {
             (Some(before), Some(after)) => before != after,
@@ -194,7 +197,7 @@ impl MemberActions<'_> {
         start: impl Future<Output = ()>,
     ) -> Result<(MemberKey, ActionOutcome), Fault> {
         let key = &prepared.key;
-        // Creations are the most frequent action. The other branches are boxed to keep this future small.
+        // Creations are the most frequent action. Box the other branches to keep this future small.
         let mut outcome = match (&prepared.step, &prepared.kind) {
             (PreparedStep::Create(entry), Some(kind)) => {
                 self.create_object((key, kind), entry, start).await
@@ -286,7 +289,7 @@ impl MemberActions<'_> {
                 }
                 let live = live.filter(|_| ignores);
                 let target = Target::Present(uid, live.as_ref());
-                // A repair is first sent without force, because only a conflict names the other field manager.
+                // Send a repair without force first, because only a conflict names the other field manager.
                 let operation =
                     self.apply(member, entry, target, entry.forces_conflicts() && !is_drift)?;
                 match self.send(key, &operation).await {

@@ -1,4 +1,6 @@
 //! Backs off the drift corrections of a member that other clients keep changing.
+//!
+//! A *member* is an object, key or secret that belongs to a desired set.
 
 use std::time::Duration;
 

@@ -1,4 +1,6 @@
 //! Deletes the members of a deleted owner.
+//!
+//! A *set* consists of the objects, keys and secrets (its *members*) that should exist for one watched object (its *owner*).
 
 use configurator_core::fault::{Fault, Reaction};
 use configurator_core::graph::deletion::TerminationPolicy;

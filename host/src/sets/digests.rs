@@ -1,4 +1,6 @@
 //! The digests by which the host recognizes an unchanged set or entry.
+//!
+//! A *set* lists the objects, keys and secrets that should exist for a watched object. An *entry* describes one of them.
 
 use configurator_core::desired::DesiredEntry;
 use configurator_core::run::SetRequest;

@@ -1,5 +1,8 @@
 //! Idle sets. The host keeps only a summary of each set in memory. The summary is enough to detect whether an event changes anything. The
 //! host reloads the set after an event that changes it.
+//!
+//! A *set* consists of the objects, keys and secrets (its *members*) that should exist for one watched object (its *owner*). An *entry*
+//! describes one member. A set is *complete* when all its entries are ready and nothing is left to prune.
 
 use std::collections::HashMap;
 use std::collections::hash_map::RandomState;
@@ -50,7 +53,7 @@ pub(super) struct IdleSet {
     pub(super) completed: CompletedInputs,
     /// The members, sorted by the hash of their key.
     members: Box<[IdleMember]>,
-    /// The members in the stores, which are polled.
+    /// The members in the stores, which the host polls.
     pub(super) in_stores: Box<[MemberKey]>,
     /// True if a member may have changed since the summary was created.
     pub(super) is_stale: bool,
@@ -168,7 +171,7 @@ impl IdleSet {
         is_missing
     }
 
-    /// Restores the known member states into a reloaded set. Members that may have changed must be read again.
+    /// Restores the known member states into a reloaded set. The host must read a member again if it may have changed.
     pub(super) fn restore(self, set: &mut LiveSet, hasher: &RandomState, now: Timestamp) {
         let Some(desired) = &set.desired else {
             return;

@@ -1,4 +1,6 @@
-//! Inspects a set that no handler currently maintains: reads the members and reports external changes to them.
+//! Inspects a set that no handler currently maintains. Reads the members and reports external changes to them.
+//!
+//! A *set* consists of the objects, keys and secrets (its *members*) that should exist for one watched object (its *owner*).
 
 use std::collections::BTreeSet;
 
@@ -21,7 +23,7 @@ impl SetRun<'_> {
     /// the set in memory.
     ///
     /// # Errors
-    /// Fails if members cannot be read, or if the status of the set cannot be written.
+    /// Fails if the host cannot read the members or write the status of the set.
     pub(crate) async fn inspect(self) -> Result<(), Failure> {
         let inspected = self.try_inspect().await;
         inspected.map_err(|fault| self.failure(fault))
@@ -52,7 +54,7 @@ impl SetRun<'_> {
         Ok(())
     }
 
-    /// Publishes an Event for each member that was changed or deleted externally, once per drift. Returns whether any member has drifted.
+    /// Publishes an Event for each member that another client changed or deleted, once per drift. Returns whether any member has drifted.
     pub(super) fn report_drift(
         self,
         set: &mut LiveSet,

@@ -26,7 +26,7 @@ pub(crate) struct ServedKind {
     pub(crate) is_namespaced: bool,
 }
 
-/// Discovers and caches the kinds that the API serves. A missing kind is looked up again each time.
+/// Discovers and caches the kinds that the API serves. Repeats discovery at each lookup of a missing kind.
 pub(crate) struct ServedKinds {
     client: Client,
     cache: Mutex<HashMap<KindName, ServedKind>>,
@@ -42,7 +42,7 @@ pub(crate) struct KindName {
 }
 
 impl KindName {
-    /// Returns the kind that an entry names, or `None` if the entry has no kind. The set's validation reports that error.
+    /// Returns the kind that an entry of a desired set names, or `None` if the entry has no kind. The set's validation reports that error.
     pub(crate) fn of(entry: &DesiredEntry) -> Option<Self> {
         let object: TypeMeta = object_of(entry)?.read().ok()?;
         let (api_version, kind) = (object.api_version.as_str(), object.kind.as_str());

@@ -1,4 +1,7 @@
 //! The in-memory state of one set.
+//!
+//! A *set* consists of the objects, keys and secrets (its *members*) that should exist for one watched object (its *owner*). An *entry*
+//! describes one member. The *inventory* is the stored list of a set's members.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
@@ -36,7 +39,7 @@ pub(crate) struct LiveSet {
     pub(crate) stored: StoredInventory,
     pub(crate) members: Members,
     pub(crate) desired: Option<CompiledSet>,
-    /// True if the API serves the kinds of all members, and all of them are watched.
+    /// True if the API serves the kinds of all members, and the host watches all of them.
     pub(crate) is_watched: bool,
     /// The consecutive failures of each member's actions.
     pub(crate) attempts: HashMap<MemberKey, Attempts>,
@@ -45,7 +48,7 @@ pub(crate) struct LiveSet {
     pub(super) corrections: HashMap<MemberKey, Corrections>,
     /// Members that a watch reported as deleted while an action on them was in flight. The action's response may be older than that event.
     invalidated: HashSet<MemberKey>,
-    /// Members that were changed externally and are currently not corrected. Each has been reported.
+    /// Members that another client changed and that the host currently does not correct. The host has reported each of them.
     pub(crate) drifted: BTreeSet<MemberKey>,
     /// The inputs of the set when it was last complete. `None` if it is incomplete or something has changed since.
     pub(super) completed: Option<CompletedInputs>,
@@ -193,7 +196,7 @@ impl LiveSet {
         }
     }
 
-    /// Stores the entries that a handler returned. A member whose entry has changed counts as differing until it is written.
+    /// Stores the entries that a handler returned. A member whose entry has changed counts as differing until the host writes it.
     pub(crate) fn set_desired(&mut self, desired: CompiledSet) {
         for (index, graph_entry) in desired.checked.graph.entries().iter().enumerate() {
             let Some(entry) = desired.entries.get(index) else {
@@ -208,7 +211,7 @@ impl LiveSet {
             }
             let known = self.members.get_mut(&graph_entry.key);
             known.observation.found = match &known.member {
-                // The readiness rules may have changed, and the object was not kept, so it must be read again.
+                // The readiness rules may have changed, and the host did not keep the object, so it must read the object again.
                 Some(_) => Presence::Unknown,
                 // Assume that the object is absent. If it exists, the server rejects the creation and the host reads it.
                 None => Presence::Absent,
@@ -223,8 +226,8 @@ impl LiveSet {
         self.is_watched = false;
     }
 
-    /// Records an object that was read, or its absence. Returns whether anything changed that a plan depends on. Ignores an object that is
-    /// older than the known one.
+    /// Records an object that the host read, or its absence. Returns whether anything changed that a plan depends on. Ignores an object
+    /// that is older than the known one.
     pub(crate) fn observe(
         &mut self,
         key: &MemberKey,
@@ -314,7 +317,7 @@ impl LiveSet {
         let found = &self.members.get(key)?.observation.found;
         let differs = matches!(found, Presence::Present(present) if present.differs);
         let (_, desired) = self.desired.as_ref()?.entry_of(key)?;
-        // An entry that has changed is written at once.
+        // The host writes a changed entry at once.
         (differs && self.is_applied(key, desired)).then(|| Rejection {
             kind: RejectionKind::RetryAt(next),
             message: format!("{key} keeps being changed externally; the next repair is at {next}"),
@@ -333,7 +336,7 @@ impl LiveSet {
         observation.is_some_and(|seen| seen.is_busy && seen.found == Presence::Absent)
     }
 
-    /// Marks the state of a member as unknown, so that it is read again.
+    /// Marks the state of a member as unknown, so that the host reads it again.
     pub(crate) fn invalidate(&mut self, key: &MemberKey) {
         self.completed = None;
         let observation = &mut self.members.get_mut(key).observation;
@@ -362,7 +365,7 @@ impl LiveSet {
         self.without_kind().next().is_some()
     }
 
-    /// Marks the members whose kind the API did not serve, so that they are read again.
+    /// Marks the members whose kind the API did not serve, so that the host reads them again.
     pub(crate) fn retry_unserved_kinds(&mut self) {
         let keys: Vec<MemberKey> = self.without_kind().cloned().collect();
         for key in keys {
@@ -418,7 +421,7 @@ impl LiveSet {
         lost.map(|(key, _)| key)
     }
 
-    /// Ends the action of a member, after its response was processed.
+    /// Ends the action of a member, after the host has processed the response.
     pub(crate) fn end_action(&mut self, key: &MemberKey, rejection: Option<Rejection>) {
         let is_invalidated = self.invalidated.remove(key);
         let rejection =
@@ -541,7 +544,7 @@ mod tests {
         let observation = &set.members.get_mut(&key).observation;
         assert_eq!(observation.found, Presence::Unknown);
         assert!(!observation.is_busy);
-        // The next response is trusted.
+        // The set accepts the next response.
         set.observe(&key, None, ReadSource::Read, Timestamp::default());
         set.end_action(&key, None);
         assert_eq!(

@@ -1,9 +1,12 @@
-//! Desired sets: reconciles the members of each owner with the set that a handler returned. The host writes the members in dependency
-//! order, and keeps an inventory of them.
+//! Reconciles the members of each owner with the desired set that a handler returned. The host writes the members in dependency order, and
+//! keeps an inventory of them.
 //!
-//! [`configurator_core::graph`] decides which actions may run, and this module executes them. A set is reconciled within a run of its owner
-//! ([`reconcile`]). The run waits while members are not ready. Between runs, [`registry`] holds the sets, applies the member events from
-//! [`watches`], and reports which owners need another run. [`stores`] handles members in the config store and the secret store.
+//! A *set* consists of the objects, keys and secrets (its *members*) that should exist for one watched object (its *owner*). An *entry*
+//! describes one member.
+//!
+//! [`configurator_core::graph`] decides which actions may run, and this module executes them. The host reconciles a set within a run of its
+//! owner ([`reconcile`]). The run waits while members are not ready. Between runs, [`registry`] holds the sets, applies the member events
+//! from [`watches`], and reports which owners need another run. [`stores`] handles members in the config store and the secret store.
 
 mod abandonment;
 mod actions;
@@ -43,7 +46,7 @@ pub(crate) use self::registry::Sets;
 pub(crate) use self::stores::{Stores, poll};
 pub(crate) use self::watches::{MemberEvent, MemberWatches, WatchOptions};
 
-/// Returns the paths of an entry that the host does not correct. They were validated earlier.
+/// Returns the paths of an entry that the host does not correct. The host validated them earlier.
 fn ignored_paths(entry: &DesiredEntry) -> Projection {
     Projection::parse(&entry.ignored_paths).unwrap_or_default()
 }

@@ -1,4 +1,7 @@
 //! The state of a set that can make no more progress for now.
+//!
+//! A *set* consists of the objects, keys and secrets (its *members*) that should exist for one watched object (its *owner*). An *entry*
+//! describes one member.
 
 use configurator_core::desired::check::CheckedSet;
 use configurator_core::fault::{Fault, FaultKind};
@@ -27,7 +30,7 @@ pub(super) enum AttemptEnd {
 pub(super) enum PlannedState<'a> {
     /// The set converges on its entries. The string names the change that the set makes.
     Desired(Plan, &'a CheckedSet, &'a str),
-    /// The set is being deleted. The string, if set, is the reason why no member may be deleted yet.
+    /// The set is being deleted. The string, if set, is the reason why the host may not delete any member yet.
     Deletion(Deletion, Option<&'a str>),
 }
 

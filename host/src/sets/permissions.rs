@@ -1,4 +1,7 @@
-//! Checks that the Configurator may do everything that a set needs, before anything is written.
+//! Checks that the Configurator may do everything that a set needs, before the host writes anything.
+//!
+//! A *set* consists of the objects, keys and secrets (its *members*) that should exist for one watched object (its *owner*). An *entry*
+//! describes one member. A *partition* is the part of the config store and the secret store that belongs to one namespace.
 
 use std::borrow::Cow;
 use std::cell::LazyCell;
@@ -45,7 +48,7 @@ enum Subject {
 /// Checks that rules grant everything that the entries need: get, watch, apply and delete for objects, and all verbs for keys and secrets.
 ///
 /// # Errors
-/// Fails with [`FaultKind::ResourcePermission`] and the list of missing rules. Also fails if an entry cannot be sent under any rules.
+/// Fails with [`FaultKind::ResourcePermission`] and the list of missing rules. Also fails if no rule could allow an entry.
 pub(super) fn check_entries(run: &Run, desired: &CompiledSet) -> Result<(), Fault> {
     let mut review = Review::new(run);
     let defined = LazyCell::new(|| DefinedKinds::of(desired));
@@ -155,7 +158,7 @@ impl<'a> Review<'a> {
             FaultKind::ResourcePermission,
             format!(
                 "no member was written, because rules are missing: {reason}. The set needs:\n{}",
-                rules(&self.missing)
+                format_rules(&self.missing)
             ),
         ))
     }
@@ -210,7 +213,7 @@ fn object_key(key: &MemberKey, kind: &ServedKind) -> ObjectKey {
 }
 
 /// Formats the rules in the syntax of `spec.capabilities`.
-fn rules(missing: &MissingVerbs) -> String {
+fn format_rules(missing: &MissingVerbs) -> String {
     let mut text = String::new();
     let mut sink = "";
     for (subject, verbs) in missing {

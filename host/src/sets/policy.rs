@@ -1,4 +1,7 @@
 //! The termination policy of a set, as stored in its inventory.
+//!
+//! The *termination policy* determines what happens to the members of a desired set when its owner is deleted. The *inventory* is the
+//! stored list of a set's members.
 
 use configurator_core::desired::Termination;
 use configurator_core::graph::deletion::TerminationPolicy;

@@ -1,4 +1,6 @@
 //! The requests that the host sends when the owner of a set is being deleted, before it deletes any member.
+//!
+//! A *set* consists of the objects, keys and secrets (its *members*) that should exist for one watched object (its *owner*).
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -26,7 +28,7 @@ use crate::resource::object_set::SentRequest;
 use crate::seal::StateKey;
 use crate::sinks::cipher::Cipher;
 
-/// The maximum size of one set's requests, in bytes. They are stored in its `ObjectSet`.
+/// The maximum size of one set's requests, in bytes. The host stores them in the set's `ObjectSet`.
 const MAX_BYTES: usize = 256 << 10;
 /// The polling interval for an object that must be ready before the deletion continues.
 pub(super) const POLL_INTERVAL: Duration = Duration::from_secs(2);
@@ -50,7 +52,7 @@ struct SentState {
 
 /// The progress of the requests that must precede the deletion of an owner's members.
 pub(super) enum Preparation {
-    /// The members may be deleted.
+    /// The host may delete the members.
     Done,
     /// The deletion waits, for this reason.
     Waiting(String),
@@ -59,7 +61,7 @@ pub(super) enum Preparation {
 }
 
 impl Preparation {
-    /// Returns the reason why the members may not be deleted yet.
+    /// Returns the reason why the host may not delete the members yet.
     pub(super) fn reason(&self) -> Option<&str> {
         match self {
             Self::Done => None,
@@ -111,7 +113,7 @@ impl PreTerminate {
     /// Replaces the requests.
     ///
     /// # Errors
-    /// Fails if the requests cannot be encrypted.
+    /// Fails if encrypting the requests fails.
     fn replace(&mut self, key: &StateKey, owner: &str, requests: &[Request]) -> Result<(), Fault> {
         let text = text_of(requests);
         let sealed = match requests {
@@ -142,7 +144,7 @@ impl PreTerminate {
         self.sent.get(name).is_some_and(|sent| sent.is_ready)
     }
 
-    /// Returns the requests that may be sent now.
+    /// Returns the requests that the host may send now.
     fn next(&self) -> Vec<Request> {
         let is_next = |request: &&Request| {
             !self.sent.contains_key(&request.name)
@@ -159,7 +161,7 @@ impl PreTerminate {
     }
 }
 
-/// Checks that the requests of a set can be stored and sent.
+/// Checks that the host can store and send the requests of a set.
 ///
 /// # Errors
 /// Fails on the first invalid request. The kind is [`FaultKind::ResourcePermission`] if a rule is missing.
@@ -220,8 +222,8 @@ impl SetRun<'_> {
         self.save(set).await
     }
 
-    /// Sends the requests that precede the deletion of the members. Each request is sent once its dependencies are ready, and is not
-    /// repeated after it has succeeded. If a host stops before it records the success, the request may be sent twice.
+    /// Sends the requests that precede the deletion of the members. Sends each request when its dependencies are ready, and does not repeat
+    /// a successful request. If a host stops before it records the success, the server may receive the request twice.
     pub(super) async fn pre_terminate(
         self,
         set: &mut LiveSet,
@@ -261,7 +263,7 @@ impl SetRun<'_> {
                     Some(fault) => is_dropped && !fault.kind.is_outage(),
                 };
                 if has_succeeded {
-                    let mut sent = sent(&step.request, result);
+                    let mut sent = sent_state(&step.request, result);
                     if let (Some(journal), false) = (self.journal, sent.is_ready) {
                         journal.wait(
                             format!("request {:?}", step.request.name),
@@ -288,7 +290,7 @@ impl SetRun<'_> {
         })
     }
 
-    /// Reads an object that must become ready. If the object was deleted, its request is sent again.
+    /// Reads an object that must become ready. If the object was deleted, the host sends its request again.
     async fn poll_readiness(
         self,
         set: &mut LiveSet,
@@ -350,7 +352,7 @@ impl SetRun<'_> {
     }
 }
 
-fn sent(request: &Request, result: &RequestResult) -> SentState {
+fn sent_state(request: &Request, result: &RequestResult) -> SentState {
     let object = result.query_objects.first();
     let object = object.map(|object| object.to_value()).unwrap_or_default();
     let has_object = request.operation.returns_object() && result.error.is_none();

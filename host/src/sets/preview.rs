@@ -1,4 +1,4 @@
-//! Reconciles a set to completion in a preview. It uses the real engine and actions, but assumes that every wait ends.
+//! Reconciles a desired set to completion in a preview. The preview uses the real engine and actions, but assumes that every wait ends.
 
 use std::collections::HashSet;
 
@@ -66,7 +66,7 @@ impl SetRun<'_> {
         journal: &Journal,
     ) -> Result<(), Fault> {
         let (key, outcome) = match prepared.step {
-            // The second write of a release is valid only after the first one has been stored.
+            // The second write of a release is valid only after the server has stored the first write.
             PreparedStep::Release => {
                 journal.record(
                     ChangeAction::Release,

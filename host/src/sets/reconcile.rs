@@ -1,4 +1,7 @@
 //! Reconciles the members of one owner.
+//!
+//! A *set* consists of the objects, keys and secrets (its *members*) that should exist for one watched object (its *owner*). An *entry*
+//! describes one member. The *inventory* is the stored list of a set's members.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -48,7 +51,7 @@ use crate::sinks::response_budget::RunResponses;
 /// The number of digest digits in the name of a change.
 const CHANGE_NAME_DIGITS: usize = 12;
 
-/// The delay before a kind that the API did not serve is looked up again.
+/// The delay before the host repeats the lookup of a kind that the API did not serve.
 const KIND_RETRY_DELAY: Duration = Duration::from_secs(2);
 
 /// The context in which a run reconciles the set of its owner.
@@ -104,7 +107,7 @@ impl<'a> SetRun<'a> {
         let digests = Digests::of(self.sets.key.get().await.ok()?, request);
         tokio::task::yield_now().await;
         let owner = self.owner_of(member);
-        self.desired(&owner, request, digests).await.ok()
+        self.compile_set(&owner, request, digests).await.ok()
     }
 
     /// Creates, updates and deletes members until no more progress is possible for now. `checked` is the result of
@@ -184,7 +187,7 @@ impl<'a> SetRun<'a> {
         let TakenSet { live, idle, inbox } = self.sets.take(&member.key, &member.uid);
         let mut set = match live {
             Some(live) => live,
-            // The first write creates the inventory and fails if it exists, so no read is needed.
+            // The first write creates the inventory and fails if it exists, so the host needs no read.
             None if self.is_new && hold.is_none() && !request.set.entries.is_empty() => {
                 self.subscribed(self.sets.inventories.unsaved(&owner), Inventory::new())
             }
@@ -201,7 +204,7 @@ impl<'a> SetRun<'a> {
         if set.desired.as_ref().map(|desired| &desired.digest) != Some(&digests.all) {
             let desired = match checked {
                 Some(desired) => desired,
-                None => self.desired(&owner, request, digests).await?,
+                None => self.compile_set(&owner, request, digests).await?,
             };
             pre_terminate::check(self.run, self.redactor, &request.set.pre_terminate)?;
             set.stored.version += 1;
@@ -321,7 +324,7 @@ impl<'a> SetRun<'a> {
     }
 
     /// Checks the set that a handler returned, and the permissions that it needs.
-    async fn desired(
+    async fn compile_set(
         self,
         owner: &SetOwner,
         request: &SetRequest,
@@ -462,7 +465,7 @@ fn pruning_of(owner: &Value, change: &str, options: &SetOptions) -> Pruning {
     }
 }
 
-/// Refuses a set that is larger than allowed, before anything is written.
+/// Refuses a set that is larger than allowed, before the host writes anything.
 fn check_size(set: &DesiredSet, max_entries: usize) -> Result<(), Fault> {
     if set.entries.len() > max_entries {
         return Err(invalid(format!(
@@ -473,7 +476,7 @@ fn check_size(set: &DesiredSet, max_entries: usize) -> Result<(), Fault> {
     Ok(())
 }
 
-/// Turns a resend into a restart, because a failed set operation is retried from the root phase.
+/// Turns a resend into a restart, because the host retries a failed set operation from the first phase.
 pub(super) fn restart_instead_of_resend(failure: Failure) -> Failure {
     match failure.reaction {
         Reaction::Resend => Failure {

@@ -1,4 +1,7 @@
 //! The sets of one Configurator that the host has in memory.
+//!
+//! A *set* consists of the objects, keys and secrets (its *members*) that should exist for one watched object (its *owner*). The
+//! *inventory* is the stored list of a set's members.
 
 use std::collections::hash_map::RandomState;
 use std::collections::{BTreeSet, HashMap, HashSet};
@@ -26,7 +29,7 @@ use crate::resource::object_set::SetOwner;
 use crate::seal::HostKey;
 use crate::watched::LazyObject;
 
-/// The sets of one Configurator. Each set is either taken by a run or held here.
+/// The sets of one Configurator. The registry holds each set until a run takes it.
 pub(crate) struct Sets {
     pub(super) inventories: InventoryStore,
     pub(super) kinds: ServedKinds,
@@ -38,7 +41,7 @@ pub(crate) struct Sets {
     state: Mutex<RegistryState>,
     /// Hashes the member keys of idle sets.
     hasher: RandomState,
-    /// Notified when the kinds to watch change.
+    /// Signals a change of the kinds to watch.
     kinds_changed: Notify,
 }
 
@@ -67,9 +70,9 @@ enum SetLocation {
     InRun(Arc<Inbox>),
 }
 
-/// A set that was taken into a run.
+/// A set that a run has taken.
 pub(super) struct TakenSet {
-    /// The set, or `None` if it must be reloaded.
+    /// The set, or `None` if the run must reload it.
     pub(super) live: Option<Box<LiveSet>>,
     /// The summary of the set, if it was idle.
     pub(super) idle: Option<Box<IdleSet>>,
@@ -89,8 +92,7 @@ pub(super) struct Inbox {
 struct PendingEvents {
     members: HashMap<MemberKey, MemberObservation>,
     listings: Vec<Arc<Listing>>,
-    /// Events of members whose creation is in flight. Each event was probably caused by that write, so the write's response makes it
-    /// redundant.
+    /// Events of members whose creation is in flight. That write probably caused each event, so the write's response makes it redundant.
     deferred: HashMap<MemberKey, MemberObservation>,
 }
 
@@ -100,7 +102,7 @@ struct Listing {
     objects: HashSet<MemberKey>,
 }
 
-/// A member of a store, to be read by a poll.
+/// A store member that a poll reads.
 pub(super) struct PolledMember {
     /// The id of the set.
     pub(super) set: String,
@@ -176,8 +178,8 @@ impl Inbox {
 }
 
 impl Listing {
-    /// Marks members that are believed to exist but are not listed, so that they are read again. A member that was created after the
-    /// listing causes one unnecessary read.
+    /// Marks the known members that the listing lacks, so that the host reads them again. A member that is newer than the listing causes
+    /// one unnecessary read.
     fn apply(&self, set: &mut LiveSet, now: Timestamp) -> bool {
         let is_missing = |key: &MemberKey| {
             let is_of_kind = matches!(key, MemberKey::Kubernetes { group, kind, namespace, .. }
@@ -299,8 +301,8 @@ impl Sets {
         }
     }
 
-    /// Subscribes a set to the events of its members. Call this before the first member is read or written. Another set may have
-    /// started the watch of their kind, and a watch delivers each event only once.
+    /// Subscribes a set to the events of its members. Call this before you read or write the first member. Another set may have started the
+    /// watch of their kind, and a watch delivers each event only once.
     pub(super) fn subscribe(&self, set: &LiveSet) {
         let mut state = self.state();
         let uid = &set.stored.owner.uid;
@@ -348,7 +350,7 @@ impl Sets {
         has_changed
     }
 
-    /// Forgets the set of an owner. It is read again when it is needed.
+    /// Forgets the set of an owner. The host reloads the set when a run needs it.
     pub(crate) fn forget(&self, uid: &str) {
         let mut state = self.state();
         if let Some(slot) = state.sets.remove(uid) {
@@ -487,7 +489,7 @@ fn observe(
         // Ignore a labeled object that is not in the inventory. The host finds it when it writes the object's entry.
         _ if !is_known => false,
         MemberObservation::Object(object) => set.observe(key, Some(object), ReadSource::Read, now),
-        // This version was already read.
+        // The host has already read this version.
         MemberObservation::Watched(object) if set.has_version(key, object.version()) => false,
         MemberObservation::Watched(object) => {
             set.observe(key, Some(&object.to_value()), ReadSource::Read, now)

@@ -1,4 +1,7 @@
 //! The requests that read and write members. The host authorizes them in the same way as handler requests.
+//!
+//! A *member* is an object, key or secret that belongs to a desired set. An *entry* describes one member. *Marks* are the labels and
+//! annotations that tie an object to its set.
 
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::desired::marks::{self, Marks, PRUNING};
@@ -48,7 +51,8 @@ impl<'a> MemberRequests<'a> {
         self.authorize(request, &field_manager::of_sets(self.configurator()))
     }
 
-    /// Builds an apply of an entry's object as the handler returned it. The request is only used to check permissions, and is never sent.
+    /// Builds an apply of an entry's object as the handler returned it. The host uses the request only to check permissions, and never
+    /// sends it.
     pub(super) fn apply_unmarked(
         self,
         (key, kind): (&MemberKey, &ServedKind),
@@ -94,8 +98,8 @@ impl<'a> MemberRequests<'a> {
         self.authorize(request, &field_manager::of_sets(self.configurator()))
     }
 
-    /// Builds the request that transfers the fields of adopted managers to the set's manager, if the object still has the version that was
-    /// read. Returns `None` if those managers own no fields.
+    /// Builds the request that transfers the fields of adopted managers to the set's manager, if the object still has the version that the
+    /// host read. Returns `None` if those managers own no fields.
     pub(super) fn transfer_fields(
         self,
         (key, kind): (&MemberKey, &ServedKind),
@@ -122,8 +126,8 @@ impl<'a> MemberRequests<'a> {
         Ok(Some(authorized.map_err(|denied| denied.into_fault())?))
     }
 
-    /// Builds the request that marks a member for pruning by this version of the set. The request fails if the member has changed since it
-    /// was read.
+    /// Builds the request that marks a member for pruning by this version of the set. The request fails if the member has changed since the
+    /// host read it.
     pub(super) fn mark(
         self,
         (key, kind): (&MemberKey, &ServedKind),

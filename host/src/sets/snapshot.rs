@@ -1,4 +1,6 @@
 //! The data that the host keeps about a member it has read.
+//!
+//! A *member* is an object, key or secret that belongs to a desired set. An *entry* describes one member.
 
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
@@ -22,7 +24,7 @@ pub(super) struct MemberSnapshot {
     pub(super) status_before: Option<u64>,
 }
 
-/// The way in which a member was read.
+/// The way in which the host read a member.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ReadSource {
     /// A read request or a watch returned the object.

@@ -1,4 +1,7 @@
 //! The user-facing status of a set.
+//!
+//! A *set* consists of the objects, keys and secrets (its *members*) that should exist for one watched object (its *owner*). An *entry*
+//! describes one member.
 
 use configurator_core::desired::marks;
 use configurator_core::graph::Graph;
@@ -17,7 +20,7 @@ use crate::resource::object_set::{
 pub(super) const UNCONFIRMED: &str = "Unconfirmed";
 /// The state of a set whose owner suspends it.
 const SUSPENDED: &str = "Suspended";
-/// The state of a set that was changed externally and that no handler currently maintains.
+/// The state of a set that another client changed and that no handler currently maintains.
 const DRIFTED: &str = "Drifted";
 /// The maximum length of a reason, in characters.
 const MAX_REASON: usize = 1024;
@@ -79,7 +82,7 @@ pub(super) fn of_plan(
     )
 }
 
-/// Returns the status of a set whose owner is being deleted. `blocked_reason` is the reason why no member may be deleted yet.
+/// Returns the status of a set whose owner is being deleted. `blocked_reason` is the reason why the host may not delete any member yet.
 pub(super) fn of_deletion(
     deletion: &Deletion,
     blocked_reason: Option<&str>,
@@ -107,12 +110,12 @@ pub(super) fn mark_suspended(status: &mut ObjectSetStatus) {
     }
 }
 
-/// Marks the status as drifted: the set was changed externally, and no handler currently maintains it.
+/// Marks the status as drifted, which means that another client changed the set and no handler currently maintains it.
 pub(super) fn mark_drifted(status: &mut ObjectSetStatus) {
     status.state = DRIFTED.to_owned();
 }
 
-/// Returns the message that explains why the change with this name is not executed.
+/// Returns the message that explains why the host does not execute the change with this name.
 pub(super) fn unconfirmed(pruned: usize, members: usize, change: &str) -> String {
     format!(
         "the change would delete {pruned} of {members} members, which is more than spec.sets.maxPrunePercent allows; to allow it, annotate the owner with {}: \"{change}\"",

@@ -1,4 +1,7 @@
 //! Plans and executes the actions of a set until it has to wait.
+//!
+//! A *set* consists of the objects, keys and secrets (its *members*) that should exist for one watched object (its *owner*). An *entry*
+//! describes one member. The *inventory* is the stored list of a set's members.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -52,11 +55,11 @@ pub(super) struct PlannedActions<'a> {
 pub(super) enum Goal<'a> {
     /// Each entry has its member, and no other member is left. The string names the change that the set makes.
     Desired(TerminationPolicy, Pruning, &'a CheckedSet, &'a str),
-    /// No member remains. The string, if set, is the reason why no member may be deleted yet.
+    /// No member remains. The string, if set, is the reason why the host may not delete any member yet.
     Empty(TerminationPolicy, Option<&'a str>),
 }
 
-/// The reason why a set is only read, not written.
+/// The reason why a set is on *hold*, which means that the host only reads it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum HoldReason {
     /// An annotation on the owner suspends the set.
@@ -114,7 +117,8 @@ impl SetRun<'_> {
                 set.members.get_mut(&prepared.key).observation.is_busy = true;
                 Some(actions.perform(prepared, starts.wait()))
             }));
-            // A member must be in the inventory before it is created. All other inventory changes are written at the end of the attempt.
+            // A member must be in the inventory before the host creates it. The host writes all other inventory changes at the end of the
+            // attempt.
             if std::mem::take(&mut has_new_members) {
                 window.prepare_during(self.save(set)).await?;
                 is_dirty = false;
@@ -295,7 +299,7 @@ impl SetRun<'_> {
         }
     }
 
-    /// Reports that a member was corrected, and which manager's fields were taken back.
+    /// Reports that the host corrected a member, and names the field manager from which it took fields back.
     fn report_repair(self, key: &MemberKey, conflict: Option<&str>, starts_contention: bool) {
         let (Some(owner), None) = (self.run.members().first(), self.journal) else {
             return;
@@ -363,7 +367,7 @@ impl SetRun<'_> {
         self.sets.inventories.publish(&mut set.stored, status).await
     }
 
-    /// Watches the kinds of all members, unless they are already watched. First looks up the kinds that the API did not serve before,
+    /// Watches the kinds of all members, unless the host already watches them. First looks up the kinds that the API did not serve before,
     /// because the set may have defined them since.
     async fn watch(self, set: &mut LiveSet) -> Result<(), Fault> {
         if set.is_watched {

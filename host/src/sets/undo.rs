@@ -1,4 +1,7 @@
 //! Keeps the history of each set in the secret store, because the entries of a set may contain secrets.
+//!
+//! A *set* consists of the objects, keys and secrets (its *members*) that should exist for one watched object (its *owner*). An *entry*
+//! describes one member. An *undo* restores an earlier revision from the history.
 
 use configurator_core::configurator::Configurator;
 use configurator_core::desired::history::{History, ReturnedSet, Undo};
@@ -53,8 +56,8 @@ impl StoredHistory {
         .map(str::as_bytes)
     }
 
-    /// Returns the request with the entries of the held revision. Keeps the current termination policy, so that an undo cannot remove the
-    /// set's protection from deletion.
+    /// Returns the request with the entries of the revision that an undo restored. Keeps the current termination policy, so that an undo
+    /// cannot remove the set's protection from deletion.
     pub(super) fn restored(&self, request: &SetRequest) -> Option<SetRequest> {
         let (_, held) = self.history.held()?;
         let set = DesiredSet {
@@ -107,7 +110,7 @@ impl Sets {
 }
 
 impl SetRun<'_> {
-    /// Updates the history before any member changes. Deletes it if undo has been switched off.
+    /// Updates the history before any member changes. Deletes it if undo is disabled.
     pub(super) async fn advance_history(
         self,
         set: &mut LiveSet,
@@ -116,7 +119,7 @@ impl SetRun<'_> {
     ) -> Result<Option<StoredHistory>, Fault> {
         let configurator = self.run.configurator();
         let options = configurator.undo();
-        // The flag is set before the history exists and cleared after the history is gone, so that a deletion never misses a history.
+        // Set the flag before the history exists and clear it after the history is gone, so that a deletion never misses a history.
         if set.stored.has_history != options.is_some() {
             if options.is_none() {
                 self.delete_history(&set.stored.owner.uid).await?;

@@ -1,4 +1,6 @@
 //! The kinds and namespaces in which sets have members.
+//!
+//! A *member* is an object, key or secret that belongs to a desired set.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 
@@ -6,7 +8,7 @@ use configurator_core::graph::member::MemberKey;
 
 use super::kinds::ServedKind;
 
-/// A kind in a namespace whose members are watched.
+/// A kind and a namespace in which the host watches members.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) struct WatchedKind {
     pub(crate) group: String,

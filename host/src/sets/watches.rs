@@ -1,5 +1,8 @@
 //! Watches the members of one Configurator's sets. Each kind and namespace with members gets one watch. A kind with members in many
-//! namespaces gets a single cluster-wide watch. Watches start and end with the sets. Kinds that cannot be watched are listed periodically.
+//! namespaces gets a single cluster-wide watch. Watches start and end with the sets. The host periodically lists the kinds that it cannot
+//! watch.
+//!
+//! A *set* consists of the objects, keys and secrets (its *members*) that should exist for one watched object (its *owner*).
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::pin::Pin;
@@ -25,7 +28,8 @@ use crate::cluster::faults::watch_status;
 use crate::objects;
 use crate::watched::LazyObject;
 
-/// The number of namespaces at which a kind is watched cluster-wide. The cluster-wide watch stays until the number drops to half of this.
+/// The number of namespaces at which the host watches a kind cluster-wide. The cluster-wide watch stays until the number drops to half of
+/// this.
 const CLUSTER_WIDE_THRESHOLD: usize = 8;
 /// The page size of a listing.
 const PAGE_SIZE: u32 = 500;
@@ -42,7 +46,7 @@ pub(crate) struct WatchOptions {
     pub(crate) configurator: String,
     /// True if members can be in several namespaces.
     pub(crate) spans_namespaces: bool,
-    /// The maximum number of watches. Further kinds and namespaces are listed periodically.
+    /// The maximum number of watches. The host lists further kinds and namespaces periodically.
     pub(crate) max_watches: usize,
     /// The time between two listings.
     pub(crate) interval: Duration,
@@ -73,9 +77,9 @@ struct Watch {
 enum EventSource {
     /// The server streams the events.
     Watch,
-    /// The objects are listed periodically, because the watch limit is reached.
+    /// The host lists the objects periodically, because it has reached the watch limit.
     Listings,
-    /// The objects are listed for a while, because the server refused the watch.
+    /// The host lists the objects for a while, because the server refused the watch.
     Refused,
 }
 
@@ -106,7 +110,7 @@ impl MemberWatches {
     fn sync_watches(&mut self) {
         let needed = self.needed();
         self.watches.retain(|watched, _| needed.contains(watched));
-        // A refused watch is retried later, so it keeps its slot.
+        // The host retries a refused watch later, so the watch keeps its slot.
         let has_slot = |watch: &&Watch| watch.source != EventSource::Listings;
         let watches = self.watches.values().filter(has_slot).count();
         let mut free_slots = self.options.max_watches.saturating_sub(watches);
@@ -254,7 +258,7 @@ impl MemberWatches {
             Err(error) => {
                 self.on_error(watched.clone(), &error);
                 match watch_status(&error) {
-                    // The kind is no longer served, so its members may have been deleted without an event.
+                    // The API no longer serves the kind, so its members may have been deleted without an event.
                     Some(404) => sets.apply_listing(watched, HashSet::new(), now),
                     _ => Vec::new(),
                 }
@@ -483,7 +487,7 @@ mod tests {
         watches.watch(["A", "B", "C"].iter().map(kind).collect());
         assert_eq!(count(&watches, EventSource::Watch), 2);
         assert_eq!(count(&watches, EventSource::Listings), 1);
-        // The slot of an ended watch is reused.
+        // Another watch reuses the slot of an ended watch.
         let ended = watches.watches.iter();
         let ended = ended.filter(|(_, watch)| watch.source == EventSource::Watch);
         let ended = ended.map(|(watched, _)| watched.clone()).next().unwrap();
@@ -492,7 +496,7 @@ mod tests {
         watches.watch(remaining.clone());
         assert_eq!(count(&watches, EventSource::Watch), 2);
         assert_eq!(count(&watches, EventSource::Listings), 0);
-        // A refused watch is retried later, so it keeps its slot.
+        // The host retries a refused watch later, so the watch keeps its slot.
         watches.start(
             remaining.iter().next().unwrap().clone(),
             EventSource::Refused,

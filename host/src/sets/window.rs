@@ -1,4 +1,4 @@
-//! The actions of a set that are in flight or waiting to start.
+//! The actions of a desired set that are in flight or waiting to start.
 
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt as _, StreamExt as _};
@@ -33,7 +33,7 @@ pub(super) struct Window<'a, F: Future> {
     actions: FuturesUnordered<F>,
     starts: &'a StartPermits,
     parallel: usize,
-    /// The number of free slots that are not yet offered to waiting actions.
+    /// The number of free slots that the window has not yet offered to waiting actions.
     free: usize,
     outcomes: Vec<F::Output>,
     has_just_started: bool,
@@ -60,7 +60,7 @@ impl<'a, F: Future> Window<'a, F> {
         self.actions.is_empty() && self.outcomes.is_empty()
     }
 
-    /// Adds actions. They run when the window is awaited.
+    /// Adds actions. They run when the caller awaits the window.
     pub(super) fn extend(&mut self, actions: impl IntoIterator<Item = F>) {
         self.actions.extend(actions);
     }
@@ -83,7 +83,7 @@ impl<'a, F: Future> Window<'a, F> {
         self.starts.0.add_permits(std::mem::take(&mut self.free));
     }
 
-    /// Waits for actions to end. Returns their outcomes, and whether it is time for the next plan. Cancel safe.
+    /// Waits for actions to end. Returns their outcomes, and whether it is time for the next plan. This method is cancel safe.
     pub(super) async fn next(&mut self) -> (Vec<F::Output>, bool) {
         let is_full = self.actions.len() + self.free >= self.parallel;
         if self.outcomes.is_empty() {

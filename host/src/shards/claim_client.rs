@@ -3,12 +3,13 @@
 //! Hosts with the same `sharding.name` are a group and share the objects of their Configurators. The scopes of groups can overlap, so a
 //! Lease for each Configurator names the group that runs it. An annotation of the Lease lists the hosts that run the Configurator. A host
 //! adds itself before its first run, and removes itself after its last run has ended. Another group takes over if no host is listed, or if
-//! the Leases of all listed hosts have expired. Claims are not renewed.
+//! the Leases of all listed hosts have expired. Hosts do not renew claims.
 //!
 //! A suspended host must not continue with a claim that another group has taken over. The new group therefore first revokes the expired
 //! Leases of the listed hosts. Each revocation is conditional on a version that has been unchanged for 1.5 times the Lease's duration. A
 //! suspended host then fails to renew its Leases, and must add itself to the claim again before its next run. The new group also raises the
-//! fences of these hosts, so the config store rejects their late writes.
+//! fences of these hosts, so the config store rejects their late writes. A *fence* is a config store key that names the host that may
+//! write. To *raise* a fence is to overwrite it.
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -58,19 +59,19 @@ pub(crate) enum ClaimFault {
     /// The API server refused the request, or did not respond.
     #[error("its claim cannot be updated: {0}")]
     Api(#[from] kube::Error),
-    /// The fences of the hosts of another group could not be raised.
+    /// This host could not raise the fences of another group's hosts.
     #[error("its claim cannot be updated: {0}")]
     Store(Fault),
 }
 
 impl ClaimFault {
-    /// Returns whether the Lease has changed since it was read.
+    /// Returns whether the Lease has changed since this host read it.
     fn is_conflict(&self) -> bool {
         matches!(self, Self::Api(kube::Error::Api(status)) if matches!(status.code, 404 | 409))
     }
 }
 
-/// A claim as it was read.
+/// A claim as this host read it.
 #[derive(Default)]
 struct ClaimState {
     version: Option<String>,
@@ -108,7 +109,7 @@ impl ClaimClient {
         }
     }
 
-    /// Returns the delay before a failed claim is retried.
+    /// Returns the delay before the host retries a failed claim.
     pub(crate) fn interval(&self) -> Duration {
         self.shards.sharding.lease / 3
     }
@@ -156,7 +157,7 @@ impl ClaimClient {
         }
         self.remove_departed_hosts(&mut claimed.hosts).await?;
         claimed.hosts.insert(self.shards.identity().to_owned());
-        let body = self.body(key, &name, &claimed);
+        let body = self.lease_body(key, &name, &claimed);
         if found.is_some() {
             let params = PatchParams::default();
             let patch = Patch::Merge(&body);
@@ -202,7 +203,7 @@ impl ClaimClient {
         }
         let body = json!({"metadata": {
             "resourceVersion": claimed.version,
-            "annotations": {HOSTS: joined(&claimed.hosts)},
+            "annotations": {HOSTS: join_hosts(&claimed.hosts)},
         }});
         let params = PatchParams::default();
         let patch = Patch::Merge(&body);
@@ -220,7 +221,7 @@ impl ClaimClient {
         Ok(self.leases.list_metadata(&params).await?.items)
     }
 
-    /// Deletes the claims of Configurators whose uid is not in `uids`. Keeps a claim that has changed since it was listed.
+    /// Deletes the claims of Configurators whose uid is not in `uids`. Keeps a claim that has changed since the listing.
     ///
     /// # Errors
     /// Fails if an API request fails.
@@ -327,7 +328,7 @@ impl ClaimClient {
         Ok(())
     }
 
-    fn body(&self, key: &ObjectRef, name: &str, claimed: &ClaimState) -> Value {
+    fn lease_body(&self, key: &ObjectRef, name: &str, claimed: &ClaimState) -> Value {
         let group = &self.shards.sharding.name;
         let now = wall_clock(&self.shards.clock);
         let mut spec = json!({"holderIdentity": group, "renewTime": now});
@@ -347,7 +348,7 @@ impl ClaimClient {
                 "resourceVersion": claimed.version,
                 "labels": {LABEL: group, "app.kubernetes.io/managed-by": field_manager::HOST},
                 "annotations": {
-                    HOSTS: joined(&claimed.hosts),
+                    HOSTS: join_hosts(&claimed.hosts),
                     CONFIGURATOR: key.to_string(),
                 },
             },
@@ -378,7 +379,7 @@ fn holder(lease: &Lease) -> Option<&str> {
     lease.spec.as_ref()?.holder_identity.as_deref()
 }
 
-fn joined(hosts: &BTreeSet<String>) -> String {
+fn join_hosts(hosts: &BTreeSet<String>) -> String {
     let hosts: Vec<&str> = hosts.iter().map(String::as_str).collect();
     hosts.join(",")
 }

@@ -1,4 +1,4 @@
-//! This host's view of a Configurator's claim.
+//! This host's view of a Configurator's claim. A *claim* is a Lease that records which group of hosts runs a Configurator.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -8,7 +8,7 @@ use tokio::sync::watch;
 
 use super::{Permit, RequiredShards, ShardNotHeld, Shards};
 
-/// The claim has not been read yet.
+/// This host has not read the claim yet.
 const UNKNOWN: u64 = 0;
 /// This host has no shards, and no other group has claimed the Configurator.
 const STANDBY: u64 = 1;
@@ -39,13 +39,13 @@ impl ConfiguratorClaim {
         self.state.load(Ordering::SeqCst) == self.shards.tenure()
     }
 
-    /// Returns whether no other group has claimed the Configurator. `false` until the claim has been read.
+    /// Returns whether no other group has claimed the Configurator. Returns `false` until this host has read the claim.
     pub(crate) fn is_open(&self) -> bool {
         let state = self.state.load(Ordering::SeqCst);
         state != UNKNOWN && state != HELD_BY_OTHER_GROUP
     }
 
-    /// Returns whether the claim must be read or acquired, because it has not been read yet or this host has gained shards.
+    /// Returns whether this host must read or acquire the claim, because it has not read the claim yet or has gained shards.
     pub(crate) fn is_due(&self) -> bool {
         match self.state.load(Ordering::SeqCst) {
             UNKNOWN => true,

@@ -43,15 +43,16 @@ pub(crate) struct Election {
     started: Instant,
     in_flight: FuturesUnordered<BoxFuture<'static, Completion>>,
     listing: Vec<(LeaseId, Lease)>,
-    /// The shards that are draining or lost. The ring is notified when one of them has no more work in progress.
+    /// The shards that are draining or lost. The election notifies the ring when one of them has no more work in progress.
     ending: BTreeSet<u16>,
     listing_marker: QueryMarker,
-    /// The fence of each shard, as it was read before the shard was claimed.
+    /// The fence of each shard, as this host read it before claiming the shard. A *fence* is a config store key that names the host that
+    /// may write.
     previous_fences: BTreeMap<u16, CurrentFence>,
     /// The task that each shard waits for before it starts runs, such as raising its fence.
     fencing_tasks: BTreeMap<u16, AbortHandle>,
-    /// The shards whose Lease was rolled back, each with the time until which another host may still work in it. They are not released
-    /// before then.
+    /// The shards whose Lease was rolled back, each with the time until which another host may still work in it. This host does not release
+    /// them before then.
     blocked_until: BTreeMap<u16, Timestamp>,
     publisher: Publisher,
 }
@@ -69,7 +70,7 @@ enum Completion {
         marker: QueryMarker,
         found: Result<Option<api::Lease>, kube::Error>,
     },
-    /// The fence of a shard was raised. `is_behind` is true if the Lease is older than the previous fence.
+    /// This host raised (replaced) a shard's fence. `is_behind` is true if the Lease is older than the previous fence.
     Fenced {
         shard: u16,
         fence: Fence,
@@ -81,20 +82,20 @@ enum Completion {
     Canceled,
 }
 
-/// A Lease that was written.
+/// A Lease that this host wrote.
 struct WrittenLease {
-    /// `None` if the Lease was deleted.
+    /// The Lease, or `None` if this host deleted it.
     lease: Option<api::Lease>,
-    /// The previous fence, if a shard was claimed.
+    /// The previous fence, if this host claimed a shard.
     previous_fence: Option<CurrentFence>,
 }
 
-/// The reason why a Lease was not written.
+/// The reason why a Lease write failed.
 #[derive(Debug, thiserror::Error)]
 enum WriteError {
     #[error(transparent)]
     Api(#[from] kube::Error),
-    /// The fence could not be read, and a shard is never claimed without it.
+    /// Reading the fence failed. The host never claims a shard without reading its fence.
     #[error("{0}")]
     Store(Fault),
     #[error("the Lease has changed")]
@@ -166,7 +167,7 @@ impl Election {
             if !rolled_back.is_empty() {
                 for lease in rolled_back {
                     let message = "the Lease reverted to an older state: the control plane was restored from a backup. The host reads all Leases again. Watches of other objects may see no change until the host is restarted";
-                    self.warn_about(&lease, message);
+                    self.warn_rollback(&lease, message);
                 }
                 // Restart the watch. Its resource version is now ahead of the server's, so it would report nothing.
                 events = watch();
@@ -309,7 +310,7 @@ impl Election {
                 is_behind: true,
             } => {
                 let message = "the config store records a newer owner of the shard than the Lease does. Either the control plane was restored from a backup, or the Lease was deleted. The host waits until any other host must have stopped working on the shard";
-                self.warn_about(&LeaseId::Shard(shard), message);
+                self.warn_rollback(&LeaseId::Shard(shard), message);
                 let sharding = &self.shards.sharding;
                 let span = sharding.lease + sharding.max_request_timeout();
                 self.blocked_until.insert(shard, now.after(span));
@@ -323,7 +324,7 @@ impl Election {
         }
     }
 
-    /// Starts a task that must finish before the shard starts runs. The task is canceled if the shard is lost.
+    /// Starts a task that must finish before the shard starts runs. Losing the shard cancels the task.
     fn start_fencing(
         &mut self,
         shard: u16,
@@ -342,7 +343,7 @@ impl Election {
     }
 
     /// Reports that a Lease was rolled back to an earlier state.
-    fn warn_about(&self, lease: &LeaseId, message: &str) {
+    fn warn_rollback(&self, lease: &LeaseId, message: &str) {
         let name = self.name_of(lease);
         tracing::warn!(lease = name, "{message}");
         self.metrics.lease_rolled_back();
@@ -432,7 +433,7 @@ impl Election {
                     })
                 });
             }
-            RingAction::Start { shard, transitions } => self.raise(shard, transitions),
+            RingAction::Start { shard, transitions } => self.raise_fence(shard, transitions),
             RingAction::Drain(shard) => {
                 tracing::info!(
                     shard,
@@ -463,9 +464,9 @@ impl Election {
 
     /// Raises the shard's fence, so that the config store rejects all writes of the previous holder. Runs start only after that.
     ///
-    /// The new fence replaces the fence that was read before the shard was claimed. If another fence was raised meanwhile, the host reads it
-    /// again. Only a renewal sent after that read proves that this host still holds the shard.
-    fn raise(&mut self, shard: u16, transitions: u32) {
+    /// The new fence replaces the fence that the host read before claiming the shard. If another fence was raised meanwhile, the host reads
+    /// it again. Only a renewal sent after that read proves that this host still holds the shard.
+    fn raise_fence(&mut self, shard: u16, transitions: u32) {
         let name = self.fence_name(shard);
         let shards = self.shards.clone();
         let store = self.store.clone();

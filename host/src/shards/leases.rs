@@ -1,4 +1,6 @@
 //! The label, names and informational fields of a group's Leases.
+//!
+//! A *group* consists of the hosts with the same `sharding.name`. A *fence* is a config store key that names the host that may write.
 
 use k8s_openapi::api::coordination::v1::Lease;
 use k8s_openapi::jiff::Timestamp;

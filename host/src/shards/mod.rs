@@ -1,10 +1,10 @@
 //! Shares the objects among several hosts.
 //!
-//! Hosts with the same [`Sharding::name`] form a group. Several groups can share a cluster: `ClaimClient` claims each Configurator for one
+//! Hosts with the same [`Sharding::name`] form a group. Several groups can share a cluster. `ClaimClient` claims each Configurator for one
 //! of them.
 //!
-//! [`configurator_core::ring`] makes the decisions, and `Election` executes them on Leases. The rest of the host asks `Shards` which objects
-//! it owns, and whether a request may still be sent.
+//! [`configurator_core::ring`] makes the decisions, and `Election` executes them on Leases. The rest of the host asks `Shards` which
+//! objects it owns, and whether it may still send a request.
 
 mod claim_client;
 mod configurator_claim;
@@ -46,8 +46,8 @@ pub struct Sharding {
     pub namespace: String,
     /// The name of this host. A random suffix makes it unique.
     pub host: String,
-    /// The time for which a Lease lasts after each renewal. It must be a whole number of seconds, and at least two. A dead host is replaced
-    /// after 1.5 times this duration.
+    /// The time for which a Lease lasts after each renewal. It must be a whole number of seconds, and at least two. Other hosts replace a
+    /// dead host after 1.5 times this duration.
     pub lease: Duration,
 }
 
@@ -129,14 +129,15 @@ enum ShardOwnership {
     Draining,
 }
 
-/// The shard belongs to another host, or is being released.
+/// The shard belongs to another host, or this host is releasing it.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct ShardNotHeld;
 
 #[derive(Debug)]
 struct Shard {
     ownership: ShardOwnership,
-    /// The send time of the last successful renewal. It is read from two clocks, because one clock stops while the system is suspended.
+    /// The send time of the last successful renewal. The host reads it from two clocks, because one clock stops while the system is
+    /// suspended.
     renewed: (Instant, Timestamp),
     fence: Fence,
     in_flight: usize,
@@ -152,11 +153,11 @@ pub(crate) struct Shards {
     /// The live hosts, as far as this host knows.
     members: Mutex<BTreeSet<String>>,
     /// The tenure: a counter that increases when this host gains a shard while holding no other. Before each such gain, another group may
-    /// have considered this host dead and claimed its Configurators. Changes only while `shards` is locked.
+    /// have considered this host dead and claimed its Configurators. The counter changes only while `shards` is locked.
     tenure: AtomicU64,
-    /// Signals that a shard was gained or lost, or that a host joined or left.
+    /// Signals that this host gained or lost a shard, or that a host joined or left.
     changed: watch::Sender<()>,
-    /// Signals that a lease was renewed.
+    /// Signals that this host renewed a lease.
     renewed: watch::Sender<()>,
     /// Signals that some shard has no more work in progress.
     quiet: Notify,
@@ -241,7 +242,7 @@ impl Shards {
         }
     }
 
-    /// Subscribes to changes: a shard was gained or lost, or a host joined or left.
+    /// Subscribes to changes of this host's shards and of the live hosts.
     pub(crate) fn changes(&self) -> watch::Receiver<()> {
         self.changed.subscribe()
     }
@@ -273,7 +274,7 @@ impl Shards {
             .any(|shard| shard.ownership == ShardOwnership::Held)
     }
 
-    /// Starts a new tenure, so that the claims of all Configurators are checked again.
+    /// Starts a new tenure, so that the host checks the claims of all Configurators again.
     fn renew_tenure(&self) {
         let shards = self.shards();
         self.tenure.fetch_add(1, Ordering::SeqCst);
@@ -317,7 +318,7 @@ impl Shards {
         self.renewed.send_replace(());
     }
 
-    /// Awaits `read`, and then a renewal of the shard's Lease that is sent later. The renewal proves that the host held the Lease
+    /// Awaits `read`, and then a renewal of the shard's Lease that the host sends later. The renewal proves that the host held the Lease
     /// when the read ended.
     async fn read_while_held<T, E>(
         &self,
@@ -342,7 +343,7 @@ impl Shards {
     /// Marks the shard as held, so that runs may start.
     fn acquire(&self, number: u16, fence: Fence) {
         let mut shards = self.shards();
-        // A draining shard does not count: it may have been released, and its Lease claimed again by now.
+        // A draining shard does not count, because the host may already have released it, and a host may have claimed its Lease again.
         let is_live = |shard: &Shard| {
             shard.ownership == ShardOwnership::Held && !self.remaining_lease(shard).is_zero()
         };
@@ -395,7 +396,7 @@ impl Shards {
     }
 }
 
-/// Waits until a shard is gained or lost, or a host joins or leaves. Stays pending without sharding.
+/// Waits until this host gains or loses a shard, or a host joins or leaves. Stays pending without sharding.
 pub(crate) async fn changed(changes: Option<&mut watch::Receiver<()>>) {
     if let Some(changes) = changes
         && changes.changed().await.is_ok()

@@ -1,4 +1,7 @@
 //! The permission to work on objects while this host holds their shards.
+//!
+//! A *claim* is a Lease that records which group of hosts runs a Configurator. A *fence* is a config store key that names the host that may
+//! write.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -91,14 +94,14 @@ impl Permit {
         &self.required
     }
 
-    /// Waits until a mutating request may be sent, and sets its timeout and fences.
+    /// Waits until the host may send a mutating request, and sets the request's timeout and fences.
     pub(crate) async fn admit(&self, scope: &mut Scope) {
         scope.timeout = Some(self.ready(scope.timeout).await);
         scope.fences.clone_from(&self.fences);
     }
 
     /// Waits until each lease has at least as much time left as a request may take. Returns that timeout, which is at most half a lease.
-    /// Without a renewal this never returns, but [`lost`](Self::lost) does.
+    /// Without a renewal, this method never returns. Use [`lost`](Self::lost) to detect that case.
     pub(crate) async fn ready(&self, timeout: Option<Duration>) -> Duration {
         let shards = &self.required.shards;
         let max_timeout = shards.sharding.max_request_timeout();

@@ -1,4 +1,4 @@
-//! The two kinds of tests, and their installation on a cluster that exists only for tests.
+//! The kinds IntegrationTest and LoadTest, and their installation on a cluster that exists only for tests.
 
 use configurator_core::capability::protected;
 use kube::Client;
@@ -35,7 +35,7 @@ pub struct TestKind {
     configurator: &'static str,
 }
 
-/// The reason why a kind of test could not be installed.
+/// The reason why installing a kind of test failed.
 #[derive(Debug, thiserror::Error)]
 pub enum InstallError {
     /// A built-in manifest is malformed.

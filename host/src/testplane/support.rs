@@ -34,7 +34,7 @@ pub enum FaultMode {
     Proxy,
     /// A layer in this process injects the faults.
     Embedded,
-    /// Like `Embedded`, and the `restart-host` effect also triggers this notification. The caller must then replace the host.
+    /// Works like `Embedded`. The `restart-host` effect also triggers this notification. The caller must then replace the host.
     Restartable(Arc<Notify>),
 }
 

@@ -50,8 +50,8 @@ pub enum StoreError {
         /// The error from the operating system.
         cause: Arc<str>,
     },
-    /// The disk failed during a commit, and the file cannot be opened to check whether the transaction was written. If it was written, its
-    /// callbacks run when the file opens again.
+    /// The disk failed during a commit, and the store cannot open the file to check whether it contains the transaction. If the file
+    /// contains the transaction, its callbacks run when the store reopens the file.
     #[error("the outcome of the write to {path} is unknown: {cause}. Free some space or check the disk, and read before writing again; the store opens the file again by itself", path = path.display())]
     Unknown {
         /// The file.
@@ -67,7 +67,7 @@ pub enum StoreError {
         /// A description of the damage.
         cause: Arc<str>,
     },
-    /// The transaction's own code panicked. Nothing was written.
+    /// The transaction's own code panicked. The store wrote nothing.
     #[error("a transaction panicked: {cause}. Nothing was written; this is a bug in the program")]
     Panicked {
         /// The panic's message.
@@ -90,7 +90,7 @@ impl StoreError {
     }
 }
 
-/// The reason why a transaction was not written, or why its outcome is unknown.
+/// The reason why a transaction failed, or why its outcome is unknown.
 #[derive(Debug, thiserror::Error)]
 pub enum WriteError<E> {
     /// The transaction's own code returned an error.

@@ -4,11 +4,11 @@
 //!
 //! # Guarantees
 //! - Transactions run one at a time. A refused transaction changes nothing.
-//! - In a file, a transaction that was reported as written survives a crash of the process or the machine. In memory, nothing survives.
-//! - A transaction that failed was not written, unless the error is [`StoreError::Unknown`].
+//! - In a file, a transaction that the store reported as written survives a process or machine crash. In memory, nothing survives.
+//! - A failed transaction wrote nothing, unless the error is [`StoreError::Unknown`].
 //! - In a file, all readable data is durable.
 //! - Readers see one consistent state. In a file, they wait only during a compaction, and never for a writer.
-//! - Callbacks given to [`Store::write_then`] run in revision order, after the transaction is durable. No callback is skipped, even if the
+//! - Callbacks given to [`Store::write_then`] run in revision order, after the transaction is durable. Every callback runs, even if the
 //!   caller received an unknown outcome.
 //!
 //! # Examples
@@ -55,7 +55,7 @@ pub use read::{Read, Visit};
 pub use redb::StorageBackend;
 pub use transaction::Transaction;
 
-/// A handle to a store. Clones share the store. The file is released when the last clone is dropped.
+/// A handle to a store. Clones share the store. Dropping the last clone releases the file.
 #[derive(Clone)]
 pub struct Store {
     engine: Engine,
@@ -81,7 +81,7 @@ impl Store {
 
     /// Opens a store on a custom storage backend. `name` replaces the path in messages.
     ///
-    /// The store calls `open` immediately, and again whenever it must reopen its storage after a failure. The previous storage is closed
+    /// The store calls `open` immediately, and again whenever it must reopen its storage after a failure. It closes the previous storage
     /// before each further call.
     ///
     /// # Errors
@@ -105,7 +105,7 @@ impl Store {
         }
     }
 
-    /// Returns an independent copy with the same entries and revision. `None` for a store in a file.
+    /// Returns an independent copy with the same entries and revision. Returns `None` for a store in a file.
     #[must_use]
     pub fn fork(&self) -> Option<Self> {
         let Engine::Memory(memory) = &self.engine else {
@@ -128,7 +128,7 @@ impl Store {
     /// quick.
     ///
     /// # Errors
-    /// Fails if the file cannot be read. In that case `inspect` is not called.
+    /// Fails if the file cannot be read. In that case `inspect` does not run.
     pub fn read<T>(&self, inspect: impl FnOnce(&dyn Read) -> T) -> Result<T, StoreError> {
         match &self.engine {
             Engine::Memory(memory) => Ok(memory.read(inspect)),
@@ -186,12 +186,12 @@ impl Store {
     /// own thread, and many transactions share one flush to the disk. A bounded queue provides backpressure. The `then` callbacks run one at
     /// a time in transaction order, and must not call the store.
     ///
-    /// If the future is dropped before the transaction is queued, nothing happens. If it is dropped later, the outcome is unknown.
+    /// If you drop the future before the transaction is queued, nothing happens. If you drop it later, the outcome is unknown.
     ///
     /// # Errors
-    /// Fails with [`WriteError::Refused`] if `change` returns an error, or with [`WriteError::Store`] if the store fails. Nothing was
-    /// written, unless the error is [`StoreError::Unknown`]. If such a transaction turns out to be written, `then` runs when the file opens
-    /// again.
+    /// Fails with [`WriteError::Refused`] if `change` returns an error, or with [`WriteError::Store`] if the store fails. The store then
+    /// wrote nothing, unless the error is [`StoreError::Unknown`]. If such a transaction turns out to be written, `then` runs when the file
+    /// opens again.
     pub async fn write_then<T, E>(
         &self,
         change: impl FnOnce(&mut Transaction<'_>) -> Result<T, E> + Send + 'static,

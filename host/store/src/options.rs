@@ -7,11 +7,12 @@ pub struct StoreOptions {
     pub queue_length: usize,
     /// The maximum number of transactions that share one flush to the disk. Default: 512.
     pub group_length: usize,
-    /// The percentage of the file that may be free before it is compacted. Compaction runs when the file is opened, and later whenever the
-    /// writer is idle and no reader is active. 100 disables compaction. Default: 50.
+    /// The percentage of the file that may be free before the store compacts it. Compaction runs when the store opens the file, and later
+    /// whenever the writer is idle and no reader is active. 100 disables compaction. Default: 50.
     pub free_percent: u8,
-    /// The size limit for compacting a file while it is open, in bytes of data. Readers and writers wait during compaction, so a file with
-    /// more data is compacted only when it is opened. Default: 64 MiB, which takes less than a second to compact on an ordinary disk.
+    /// The size limit for compacting a file while it is open, in bytes of data. Readers and writers wait during compaction, so the store
+    /// compacts a file with more data only when it opens the file. Default: 64 MiB, which takes less than a second to compact on an
+    /// ordinary disk.
     pub compact_open_bytes: u64,
 }
 

@@ -53,12 +53,12 @@ enum Change {
 /// The way in which one operation of a [`Disk`] fails.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Fault {
-    /// An I/O error. Unsynced changes stay pending, and the next sync retries them. For a write, only the first half is written.
+    /// An I/O error. Unsynced changes stay pending, and the next sync retries them. For a write, only the first half takes effect.
     Retained,
     /// An I/O error. For a sync, only some changes reach the disk. All changes stay in the cache, but no later sync writes them. Linux
     /// behaves this way on most file systems.
     Forgotten,
-    /// Like `Forgotten`, but changes that did not reach the disk are also removed from the cache.
+    /// Works like `Forgotten`, but the cache also loses the changes that did not reach the disk.
     Reverted,
     /// An I/O error for this and every later operation, until [`Disk::repair`].
     Permanent,
@@ -139,7 +139,7 @@ impl Disk {
         self.state().operations
     }
 
-    /// The length of the file.
+    /// Returns the length of the file.
     pub fn file_length(&self) -> usize {
         self.state().cache.len()
     }
@@ -329,7 +329,7 @@ impl State {
                 self.cache.resize(length, 0);
             }
         }
-        Err(broken())
+        Err(injected_error())
     }
 
     /// Persists about half of the unsynced sectors. The others never reach the disk.
@@ -348,7 +348,7 @@ impl State {
     /// Fails if the disk is broken or powered off.
     fn ensure_working(&self) -> io::Result<()> {
         if self.powered_off || self.broken {
-            return Err(broken());
+            return Err(injected_error());
         }
         Ok(())
     }
@@ -371,7 +371,7 @@ impl Handle {
     }
 }
 
-fn broken() -> io::Error {
+fn injected_error() -> io::Error {
     io::Error::other("a test injected a disk failure")
 }
 
@@ -400,7 +400,7 @@ impl StorageBackend for Handle {
             return Err(io::ErrorKind::StorageFull.into());
         }
         if state.next_fault().is_some() {
-            return Err(broken());
+            return Err(injected_error());
         }
         state.change(Change::Length(length));
         Ok(())
@@ -422,7 +422,7 @@ impl StorageBackend for Handle {
         state.change(Change::Write(offset, written.to_vec()));
         match fault {
             None => Ok(()),
-            Some(_) => Err(broken()),
+            Some(_) => Err(injected_error()),
         }
     }
 }

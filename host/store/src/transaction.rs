@@ -25,7 +25,7 @@ impl<'a> Transaction<'a> {
         }
     }
 
-    /// The revision that this transaction will have if it writes.
+    /// Returns the revision that this transaction will have if it writes.
     pub fn revision(&self) -> u64 {
         self.revision
     }

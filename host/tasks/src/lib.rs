@@ -1,6 +1,7 @@
 //! The tasks and the [`clock`] of a host.
 //!
-//! A host spawns every task through [`Tasks`]. The [kind](TaskKind) of a task documents what happens to it when the host stops.
+//! A host spawns every task through [`Tasks`]. The [kind](TaskKind) of a task documents what happens to it when the host stops. In the
+//! first shutdown stage, the host cancels the *drain token* and starts nothing new. In the second stage, it drops the remaining tasks.
 
 pub mod clock;
 pub mod mutex;
@@ -21,9 +22,9 @@ use crate::repoll::repoll;
 pub enum TaskKind {
     /// Watches objects and drives their runs. Observes the drain token itself, and ends when its runs have ended.
     Worker,
-    /// Watches a resource for all Configurators of the host. Dropped in the first shutdown stage.
+    /// Watches a resource for all Configurators of the host. The host drops this task in the first shutdown stage.
     Watch,
-    /// One run. It may finish during the first shutdown stage, and is dropped in the second.
+    /// Executes one run. It may finish during the first shutdown stage. The host drops it in the second stage.
     Run,
     /// Sends declarative requests. Observes the drain token itself.
     Declarative,
@@ -44,7 +45,7 @@ pub struct Tasks {
 }
 
 impl Tasks {
-    /// Spawns a task. It is dropped at its next await when the second stage starts.
+    /// Spawns a task. The host drops it at its next await when the second stage starts.
     pub fn spawn<F>(&self, kind: TaskKind, future: F) -> JoinHandle<Option<F::Output>>
     where
         F: Future + Send + 'static,
@@ -62,7 +63,7 @@ impl Tasks {
             .spawn(async move { abort.run_until_cancelled(future).await })
     }
 
-    /// Spawns a task that is dropped at its next await when the first stage starts.
+    /// Spawns a task that the host drops at its next await when the first stage starts.
     pub fn spawn_until_drained<F>(&self, kind: TaskKind, future: F) -> JoinHandle<Option<()>>
     where
         F: Future<Output = ()> + Send + 'static,
@@ -73,19 +74,19 @@ impl Tasks {
         })
     }
 
-    /// Returns the token that is canceled in the first stage, after which nothing new starts.
+    /// Returns the token that the host cancels in the first stage, after which nothing new starts.
     #[must_use]
     pub fn drain_token(&self) -> &CancellationToken {
         &self.drain
     }
 
-    /// Starts the first stage: nothing new starts, and running tasks may finish.
+    /// Starts the first stage. Nothing new starts, and running tasks may finish.
     pub fn drain(&self) {
         self.drain.cancel();
         self.tracker.close();
     }
 
-    /// Starts the second stage: running tasks are dropped at their next await.
+    /// Starts the second stage, which drops running tasks at their next await.
     pub fn abort(&self) {
         self.drain();
         self.abort.cancel();

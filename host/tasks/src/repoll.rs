@@ -37,7 +37,7 @@ impl Wake for RepollWaker {
     }
 }
 
-/// Wraps a future. If it is woken during a poll, it is polled again immediately, for at most eight consecutive polls.
+/// Wraps a future. If a wakeup arrives during a poll, the wrapper polls the future again immediately, for at most eight consecutive polls.
 ///
 /// [`tokio::task::yield_now`] and Tokio's cooperative budget still let other tasks run, because both wake the task only after its poll.
 pub fn repoll<F: Future + Unpin>(mut future: F) -> impl Future<Output = F::Output> {

@@ -96,7 +96,7 @@ impl Client {
             .redirect(reqwest::redirect::Policy::none())
             .no_proxy()
             .referer(false)
-            // Avoid HTTP/2: one hung shared connection would block all its requests until TCP times out.
+            // Avoid HTTP/2, because one hung shared connection would block all its requests until TCP times out.
             .http1_only()
             .connect_timeout(CONNECT_TIMEOUT.min(options.timeout()))
             .timeout(options.timeout());
@@ -122,8 +122,8 @@ impl Client {
         })
     }
 
-    /// Sends a request to the node that responded last, then to the others, until one accepts it. A request that a node may have started is
-    /// never sent to another node.
+    /// Sends a request to the node that responded last, then to the others, until one accepts it. If a node may have started the request,
+    /// the client never sends it to another node.
     pub async fn send(&self, request: Request<'_>) -> Result<VaultResponse, VaultFailure> {
         let mut nodes: VecDeque<Url> = self.nodes().into();
         let mut failures = Vec::new();
@@ -158,7 +158,7 @@ impl Client {
                 }
             }
         }
-        Err(combined(failures))
+        Err(combine_failures(failures))
     }
 
     /// Checks the health of each node until it finds a usable one.
@@ -179,7 +179,7 @@ impl Client {
                 Err(failure) => failures.push(failure),
             }
         }
-        Err(combined(failures))
+        Err(combine_failures(failures))
     }
 
     /// Returns the nodes in the order in which the client tries them.
@@ -315,7 +315,7 @@ impl Client {
     }
 
     /// Returns the node that a standby redirects to. The request carries the token, so the operator must have configured that node, or both
-    /// nodes must use TLS. Only the node's address is taken from the redirect. The request itself is unchanged.
+    /// nodes must use TLS. The client takes only the node's address from the redirect. The request itself is unchanged.
     fn redirect_target(
         &self,
         node: &Url,
@@ -347,7 +347,7 @@ impl Client {
 
     fn classify_error(&self, address: &str, error: reqwest::Error) -> VaultFailure {
         let (cause, text) = if error.is_connect() {
-            let reason = causes(error);
+            let reason = format_causes(error);
             (
                 Cause::Connect,
                 format!("Vault at {address} cannot be reached: {reason}"),
@@ -359,7 +359,7 @@ impl Client {
                 format!("Vault at {address} did not respond within {timeout:?}"),
             )
         } else {
-            let reason = causes(error);
+            let reason = format_causes(error);
             (
                 Cause::Broken,
                 format!("Vault at {address} closed the connection: {reason}"),
@@ -374,7 +374,7 @@ impl Client {
 }
 
 /// Combines the errors of several nodes. A status from a node takes precedence over failures without a response.
-fn combined(failures: Vec<VaultFailure>) -> VaultFailure {
+fn combine_failures(failures: Vec<VaultFailure>) -> VaultFailure {
     let texts: Vec<&str> = failures
         .iter()
         .map(|failure| failure.text.as_str())
@@ -457,7 +457,7 @@ fn display_address(node: &Url) -> String {
     }
 }
 
-fn causes(error: reqwest::Error) -> String {
+fn format_causes(error: reqwest::Error) -> String {
     let error = error.without_url();
     let mut parts: Vec<String> = Vec::new();
     let mut cause: Option<&dyn std::error::Error> = Some(&error);

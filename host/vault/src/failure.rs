@@ -7,9 +7,9 @@ use configurator_core::fault::{Fault, FaultKind};
 /// The cause of a failed request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Cause {
-    /// The connection failed, so nothing was sent.
+    /// The connection failed, so the client sent nothing.
     Connect,
-    /// The node's `Retry-After` is still in effect, so nothing was sent.
+    /// The node's `Retry-After` is still in effect, so the client sent nothing.
     Throttled,
     /// The response timed out.
     Timeout,
@@ -30,7 +30,7 @@ pub enum Cause {
 pub enum ErrorHint {
     /// Another client wrote first.
     CheckAndSet,
-    /// The engine is being upgraded and is briefly unavailable.
+    /// Vault is upgrading the engine, which is briefly unavailable.
     Upgrading,
     /// Nothing is mounted at the path.
     NoHandler,
@@ -114,9 +114,9 @@ impl ErrorHint {
 /// Returns the fault kind for a cause. The statuses follow Vault's "HTTP API" and "sys/health" documentation. Statuses that Vault does not
 /// use come from a proxy.
 ///
-/// A problem that affects all of the host's access to Vault parks the runs, because it can resolve without any change to the object. This
-/// includes a missing mount and a refused login. If the objects failed permanently instead, the host would not retry them after an operator
-/// replaces the credential.
+/// A problem that affects all of the host's access to Vault makes the runs wait, because the problem can resolve without any change to the
+/// object. This includes a missing mount and a refused login. If the objects failed permanently instead, the host would not retry them
+/// after an operator replaces the credential.
 fn kind_of(step: Step, cause: Cause) -> FaultKind {
     match (step, cause) {
         (
@@ -143,8 +143,9 @@ fn kind_of(step: Step, cause: Cause) -> FaultKind {
             (404, ErrorHint::Generic) => FaultKind::ResourceNotFound,
             (405 | 406 | 415, ErrorHint::Generic) => FaultKind::UnsupportedResourceOperation,
             (409, ErrorHint::Generic) => FaultKind::ResourceConflict,
-            // 412: this node has not yet seen another node's write. 429: a quota. 472, 473: a replica that does not serve this request. 501:
-            // not initialized. 503: sealed. Success and redirect statuses get here only if they are unexpected.
+            // 412 means that this node has not yet seen another node's write. 429 reports an exceeded quota. 472 and 473 come from a
+            // replica that does not serve this request. 501 means that Vault is not initialized, and 503 means that it is sealed. Success
+            // and redirect statuses get here only if they are unexpected.
             (0..=399 | 408 | 412 | 425 | 429 | 472 | 473 | 500.., ErrorHint::Generic) => {
                 FaultKind::SecretstoreUnavailable
             }

@@ -108,7 +108,7 @@ impl Driver {
         })
     }
 
-    /// Redacts the parts of a leaf's output that are persisted, because users can read the stored state.
+    /// Redacts the parts of a handler's output that the host stores, because users can read the stored state.
     fn redact_persisted(&self, output: &mut HandlerOutput) {
         let clean = |document: &mut Document| {
             let value = document.to_value();
@@ -125,7 +125,7 @@ impl Driver {
         }
     }
 
-    /// Redacts the secrets that the handler received. They must not appear in its failure messages, which people see.
+    /// Redacts the secrets that the handler received. They must not appear in its failure messages, which users see.
     fn redact(&self, result: Result<HandlerOutput, CallFault>) -> Result<HandlerOutput, CallFault> {
         if self.redactor.is_empty() {
             return result;

@@ -39,11 +39,11 @@ pub struct RunContext {
     pub call_mode: CallMode,
     /// Selects the module for each new run.
     pub rollout: Arc<Rollout>,
-    /// Executes plans.
+    /// Executes the requests that handlers return.
     pub executor: Executor,
     /// The memory budget for responses.
     pub responses: ResponseBudget,
-    /// Limits the requests of suspects.
+    /// Limits the requests of suspects, which are objects that may slow down others.
     pub suspects: SuspectRequests,
     /// The clock.
     pub clock: SharedClock,
@@ -53,13 +53,13 @@ pub struct RunContext {
     pub host_client: Client,
     /// The watched kind.
     pub resource: ApiResource,
-    /// Records the handled objects. Set with `deletion.by: Ledger` if deletions require any work.
+    /// Records the handled objects. Present with `deletion.by: Ledger` if deletions require any work.
     pub ledger: Option<Ledger>,
     /// Makes each HTTP request take effect once.
     pub(crate) effects: Effects,
-    /// Delays the deletion of handled objects. Set with `deletion.by: Finalizer`.
+    /// Delays the deletion of handled objects. Present with `deletion.by: Finalizer`.
     pub finalizer: Option<Box<Finalizer>>,
-    /// The desired sets of the objects. Set with `spec.sets`.
+    /// The desired sets of the objects. Present with `spec.sets`.
     pub(crate) sets: Option<Arc<Sets>>,
     /// The state that the machines of all objects share.
     pub(crate) machine: Option<Arc<MachineContext>>,

@@ -13,7 +13,7 @@ use super::Driver;
 use crate::events::{CONFIGURE, HostEvent, Subject};
 
 impl Driver {
-    /// Publishes the handlers' statuses, and then their Events. If a status cannot be written, an otherwise successful run restarts.
+    /// Publishes the handlers' statuses, and then their Events. If a status write fails, an otherwise successful run restarts.
     pub(super) async fn publish_results(&mut self, finish: Finish) -> Finish {
         if let (Some(failure), Finish::Succeeded) = (self.publish_statuses().await, &finish) {
             return self.fail_status(failure);
@@ -22,7 +22,7 @@ impl Driver {
         finish
     }
 
-    /// Ends an attempt whose status was not written. Drops its Events if a retry will return them again.
+    /// Ends an attempt whose status write failed. Drops its Events if a retry will return them again.
     pub(super) fn fail_status(&mut self, failure: Failure) -> Finish {
         let is_permanent = failure.reaction == Reaction::Fail && self.run.is_leaf();
         let finish = self.run.restart(failure);
@@ -57,7 +57,7 @@ impl Driver {
                 continue;
             };
             let fields = self.redactor.redact_value(update.status.to_value());
-            overlay(
+            merge_json(
                 statuses.entry(subject.key).or_insert_with(|| json!({})),
                 fields,
             );
@@ -111,13 +111,13 @@ impl Driver {
     }
 }
 
-/// Merges `patch` into `base`. Objects are merged, and all other values are replaced.
-fn overlay(base: &mut Value, patch: Value) {
+/// Merges `patch` into `base`. Merges objects recursively, and replaces all other values.
+fn merge_json(base: &mut Value, patch: Value) {
     match (base, patch) {
         (Value::Object(base), Value::Object(patch)) => {
             for (name, field) in patch {
                 match base.get_mut(&name) {
-                    Some(existing) => overlay(existing, field),
+                    Some(existing) => merge_json(existing, field),
                     None => {
                         base.insert(name, field);
                     }

@@ -1,4 +1,6 @@
 //! Executes the actions that a machine returns.
+//!
+//! A *turn* is one period in which the host executes a machine's actions, until the machine has to wait or is done.
 
 use configurator_core::machine::action::{Action, MachineNotice};
 

@@ -1,4 +1,6 @@
 //! Decides when a machine with `checkpointInterval` may continue without storing its state.
+//!
+//! An *entry* is one invocation of a handler by a machine, including all attempts.
 
 use std::time::Duration;
 
@@ -11,7 +13,7 @@ use configurator_core::time::Timestamp;
 #[derive(Clone, Copy)]
 pub(crate) struct Checkpoint {
     interval: Duration,
-    /// The time from which writes are no longer deferred.
+    /// The time from which the host no longer defers writes.
     due: Timestamp,
     /// True if the state has changes that are not stored.
     is_deferred: bool,
@@ -26,13 +28,13 @@ impl Checkpoint {
         }
     }
 
-    /// Returns whether writes must no longer be deferred. Also returns true if the interval is zero or the clock was set back.
+    /// Returns whether the host must stop deferring writes. Also returns true if the interval is zero or the clock was set back.
     pub(crate) fn is_due(&self, now: Timestamp) -> bool {
         now >= self.due || self.due.since(now) > self.interval
     }
 
-    /// Returns whether the write that follows an event may be deferred. That is allowed only before the deadline, and only for an entry
-    /// that succeeded. Failures, waits and commands are stored at once.
+    /// Returns whether the host may defer the write that follows an event. It may do so only before the deadline, and only for an entry
+    /// that succeeded. The host stores failures, waits and commands at once.
     pub(super) fn allows_deferral(&self, event: &Event, now: Timestamp) -> bool {
         let Event::Ended {
             end: EntryResult::Output(output),

@@ -1,4 +1,7 @@
 //! Starts handler entries and checks, and reports their outcomes to the machine.
+//!
+//! An *entry* is one invocation of a handler by a machine, including all attempts. A *leaf* is a handler in a phase's tree. A *remedy* is a
+//! handler that runs after an error, before the machine retries the failed handler.
 
 use std::time::Duration;
 
@@ -67,7 +70,7 @@ impl MachineRun {
         })
     }
 
-    /// Fails an entry before its handler is called.
+    /// Fails an entry before the host calls its handler.
     pub(super) fn fail_entry(&mut self, entry: &Entry, reason: String, is_fatal: bool) {
         let failure = LeafFailure {
             error: NodeError::new(reason),
@@ -91,7 +94,7 @@ impl MachineRun {
             .get(&self.results_key(&entry.path, &entry.handler));
         let is_repeat = matches!(entry.cause, Cause::Again | Cause::Retry);
         if is_repeat && previous_results.is_none() {
-            // The results of the previous entry are lost: the host that had them has stopped, or this host has evicted them.
+            // The results of the previous entry are lost. The host that had them has stopped, or this host has evicted them.
             entry.cause = Cause::Recovered;
         }
         if let Some((last, results)) = entry.last.as_mut().zip(previous_results) {
@@ -179,8 +182,8 @@ impl MachineRun {
         self.leaves.push(end.boxed());
     }
 
-    /// Returns an entry's claim to the object's set. Returns `None` if the entry does not belong to a node, or if the Configurator has no
-    /// sets.
+    /// Returns an entry's permission to return the object's set. Returns `None` if the entry does not belong to a node, or if the
+    /// Configurator has no sets.
     fn set_claim(&self, run: &Run) -> Option<SetClaim> {
         let has_sets = self.context.sets.is_some();
         let tree = self.tree(&self.memory.state.phase).filter(|_| has_sets)?;
@@ -211,7 +214,7 @@ impl MachineRun {
 
     /// Keeps a paused entry until it resumes.
     pub(super) fn park(&mut self, run: Run, reason: ParkReason, after: Option<Duration>) {
-        // Store the first phase now. Otherwise it is stored only when its first entry ends, which may take a long time.
+        // Store the first phase now. Otherwise the host stores it only when its first entry ends, which may take a long time.
         if !self.memory.handle.is_stored() {
             self.memory.pending.push_back(Action::Persist);
         }
@@ -281,7 +284,7 @@ impl MachineRun {
             has_written,
             ..
         } = outcome;
-        // Between checkpoints, the object need not be read again, because the watch reports changes by other writers.
+        // Between checkpoints, the host need not read the object again, because the watch reports changes by other writers.
         self.is_fresh &= own_writes.is_empty()
             && run.continues_immediately()
             && !self.checkpoint.is_due(self.context.clock.now());
@@ -299,8 +302,7 @@ impl MachineRun {
         (run, pause)
     }
 
-    /// Returns the key under which this handler's results are kept. The handler is either the leaf's own or a remedy that runs in its
-    /// place.
+    /// Returns the key of this handler's results. The handler is either the leaf's own or a remedy that runs in its place.
     pub(super) fn results_key(&self, path: &str, handler: &HandlerRef) -> String {
         match self.handler_of(path) == Some(handler) {
             true => path.to_owned(),
@@ -347,7 +349,7 @@ impl MachineRun {
         })
     }
 
-    /// Leaves a phase. The request results of its last leaves are passed to the first leaves of the next phase.
+    /// Exits a phase. Passes the request results of its last leaves to the first leaves of the next phase.
     pub(super) fn leave_phase(&mut self, phase: &str) {
         self.abort_upkeep();
         self.memory.claims.clear();

@@ -1,4 +1,6 @@
 //! Waits for changes during a turn, and converts them into events for the machine.
+//!
+//! A *turn* is one period in which the host executes a machine's actions, until the machine has to wait or is done.
 
 use configurator_core::machine::action::{Action, MachineNotice};
 use configurator_core::machine::apply::deadline;
@@ -36,7 +38,7 @@ impl MachineRun {
                 return Ok(event);
             }
         }
-        // An entry that was just parked may be stale, which queues an event.
+        // A handler invocation that has just paused may be stale, which queues an event.
         if let Some(event) = self.events.pop_front() {
             return Ok(Some(event));
         }
@@ -82,7 +84,7 @@ impl MachineRun {
         Ok(due.filter(|due| *due <= now).map(|_| Event::Tick))
     }
 
-    /// Waits until something happens.
+    /// Waits until the turn may have new work.
     pub(super) async fn wait(&mut self, now: Timestamp) -> Result<(), TurnEnd> {
         let due = deadline(&self.machine, &self.memory.state);
         let due = due.filter(|due| *due > now).into_iter();

@@ -1,4 +1,6 @@
 //! Decides how a turn ends after a failure.
+//!
+//! A *turn* is one period in which the host executes a machine's actions, until the machine has to wait or is done.
 
 use std::time::Duration;
 
@@ -62,7 +64,7 @@ impl MachineRun {
         TurnEnd::Ended(end_by_fault(&self.start, fault))
     }
 
-    /// Ends the turn until a temporarily refused entry can be retried.
+    /// Ends the turn until the host can retry a handler invocation whose request a server temporarily refused.
     pub(super) fn end_by_refusal(
         &self,
         entry: &Run,

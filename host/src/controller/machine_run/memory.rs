@@ -1,4 +1,7 @@
 //! The in-memory state of a machine.
+//!
+//! A *turn* is one period in which the host executes a machine's actions, until the machine has to wait or is done. A *leaf* is a handler
+//! in a phase's tree. An *entry* is one invocation of a handler by a machine, including all attempts.
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::sync::Arc;
@@ -21,7 +24,7 @@ use crate::controller::state_store::StateHandle;
 pub(crate) struct MachineMemory {
     pub(super) handle: StateHandle,
     pub(super) state: State,
-    /// Actions that are not executed yet.
+    /// The actions that the host has not executed yet.
     pub(super) pending: VecDeque<Action>,
     /// Outcomes that the machine has not received yet.
     pub(super) ended: VecDeque<LeafEnd>,
@@ -38,7 +41,7 @@ pub(crate) struct MachineMemory {
     pub(super) commands: HashMap<String, CommandRef>,
     /// The nodes of the phase that have returned a set.
     pub(super) claims: Arc<SetClaims>,
-    /// The token at the object's last change. Entries with a lower token started before that change.
+    /// The entry token (a sequence number) at the object's last change. Entries with a lower token started before that change.
     pub(super) stale_below: u64,
 }
 

@@ -1,4 +1,7 @@
-//! The nodes of a phase that have returned a set.
+//! The nodes of a phase that have returned a desired set.
+//!
+//! A *node* is an element of a phase's tree, such as a handler. A *desired set* lists the objects, keys and secrets that should exist for a
+//! watched object.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, PoisonError};

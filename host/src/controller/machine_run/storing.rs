@@ -1,4 +1,6 @@
 //! Stores a machine's state before any action that depends on it.
+//!
+//! An *entry* is one invocation of a handler by a machine, including all attempts.
 
 use configurator_core::fault::Fault;
 use configurator_core::machine::action::Action;
@@ -87,8 +89,7 @@ impl MachineRun {
             .await
     }
 
-    /// Records the newest state revision, and logs a failure. Until the revision is recorded, the host cannot detect that an older state
-    /// was restored.
+    /// Records the newest state revision, and logs a failure. Without this record, the host cannot detect a restore of an older state.
     pub(super) async fn try_record_revision(&mut self) {
         if let Err(fault) = self.record_revision().await {
             tracing::warn!(object = %self.member.key, %fault, "the newest revision of the object's state could not be recorded");
@@ -110,7 +111,7 @@ impl MachineRun {
         }
         self.memory.state = state;
         let recorded = match self.persist().await {
-            // Once a request was sent, an earlier state must never be accepted.
+            // After it sends a request, the host must never accept an earlier state.
             Ok(()) => self
                 .record_revision()
                 .await

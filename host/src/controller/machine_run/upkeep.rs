@@ -1,5 +1,8 @@
 //! Maintains the object's set while its phase is idle. The phase's upkeep repairs the set. Without an upkeep, the host only reports
 //! external changes to members.
+//!
+//! The *upkeep* is the handler that returns an object's desired set in a stable or terminal phase. A *member* is an object, key or secret
+//! that belongs to a desired set.
 
 use std::sync::Arc;
 
@@ -75,7 +78,7 @@ impl MachineRun {
     /// Handles the outcome of the upkeep.
     pub(super) fn on_upkeep_ended(&mut self, outcome: RunOutcome<Run>) -> Result<(), TurnEnd> {
         if self.aborts.remove(&UPKEEP).is_none() {
-            // The upkeep was aborted after it had already ended.
+            // The host aborted the upkeep after the upkeep had already ended.
             return Ok(());
         }
         let failure = match &outcome.end {

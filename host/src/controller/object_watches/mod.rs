@@ -22,7 +22,7 @@ use self::subscription::Subscription;
 use crate::tasks::Tasks;
 use crate::watched::LazyObject;
 
-/// An event of a watch. An error describes why the watch failed, and the watch retries.
+/// An event of a watch. An error describes why the watch failed. The watch then retries.
 pub(super) type ObjectEvent = Result<Event<LazyObject>, String>;
 
 /// The objects to watch, and the account that watches them.

@@ -17,7 +17,7 @@ use crate::watched::LazyObject;
 /// The number of objects per page of a listing that is not streamed.
 const PAGE_SIZE: u32 = 500;
 
-/// Everything needed to open a watch.
+/// The parameters for opening a watch.
 #[derive(Clone)]
 pub(crate) struct OwnWatch {
     pub subject: Arc<Subject>,
@@ -80,7 +80,7 @@ fn watch_with_fallback(
     };
     let backoff = move || WatchBackoff::new(seed);
     let streamed = watch_kind(api.clone(), config).backoff(backoff()).boxed();
-    // The fallback is rarely needed, so it is boxed.
+    // Box the fallback, because a watch rarely needs it.
     let (mut events, mut fallback) = (streamed, Some(Box::new((api, paged))));
     stream::poll_fn(move |context| {
         let polled = events.poll_next_unpin(context);

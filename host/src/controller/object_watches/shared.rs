@@ -15,16 +15,17 @@ use super::own::OwnWatch;
 use crate::tasks::{TaskKind, Tasks};
 use crate::watched::LazyObject;
 
-/// The maximum number of notifications that a subscriber may buffer. A subscriber that exceeds it is disconnected.
+/// The maximum number of notifications that a subscriber may buffer. The watch disconnects a subscriber that exceeds this limit.
 const MAX_BUFFERED: usize = 128;
-/// The maximum size of the objects that all subscribers may buffer together. Beyond that, every subscriber with a backlog is disconnected.
+/// The maximum size of the objects that all subscribers may buffer together. Beyond that, the watch disconnects every subscriber with a
+/// backlog.
 const MAX_BUFFERED_BYTES: usize = 16 << 20;
 /// The maximum size of the objects to cache for later subscribers. Beyond that, each subscriber lists the objects itself.
 const MAX_CACHED_BYTES: usize = 256 << 10;
 
 /// A message to the subscribers.
 pub(super) enum Notification {
-    /// The watch is synced: from now on, it reports every change.
+    /// The watch is synced. From now on, it reports every change.
     Synced,
     /// The watch has restarted and may have missed changes. [`Notification::Synced`] follows.
     Desynced,

@@ -16,7 +16,7 @@ use super::shared::{InitialState, Notification, SharedWatch};
 use crate::objects;
 use crate::watched::LazyObject;
 
-/// The events of a shared watch. Falls back to a watch of its own.
+/// The events of a shared watch. The subscriber can fall back to a watch of its own.
 pub(super) struct Subscription {
     source: Source,
     own: OwnWatch,
@@ -95,7 +95,7 @@ impl Listing {
 impl Subscription {
     /// Subscribes to `watch`. `own` opens the fallback.
     pub(super) fn new(watch: Arc<SharedWatch>, own: OwnWatch) -> Self {
-        // Subscribing before listing ensures that no change is missed in between.
+        // Subscribe before listing, so that the subscriber misses no change in between.
         let (notifications, initial) = watch.subscribe();
         let shared = Shared {
             notifications,

@@ -159,7 +159,7 @@ async fn later_watchers_share_one_watch() {
     assert_eq!(next(&mut late).await, "applied c");
     assert_eq!(fixture.opened.load(Ordering::Relaxed), 2);
 
-    // The shared watch outlives the first watcher and ends with the last.
+    // The shared watch outlives the first watcher and ends with the last watcher.
     drop(watchers.remove(0));
     fixture.create("d").await;
     assert_eq!(next(&mut late).await, "applied d");

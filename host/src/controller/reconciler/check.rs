@@ -1,4 +1,4 @@
-//! Checks a Configurator before anything is fetched on its behalf.
+//! Checks a Configurator before the host fetches anything on its behalf.
 
 use std::sync::Arc;
 
@@ -32,8 +32,8 @@ pub(super) struct CheckedConfigurator {
     pub(super) parameters: Option<SourcedParameters>,
 }
 
-/// Checks the declaration, the namespace's policies, the Configurator quota, the ServiceAccount and any remaining sets. Then reads the
-/// parameters.
+/// Checks the declaration, the namespace's policies, the Configurator quota, the ServiceAccount and any remaining desired sets. Then reads
+/// the parameters.
 pub(super) async fn check(
     host: &HostContext,
     flows: &FlowSet,

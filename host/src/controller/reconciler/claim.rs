@@ -1,4 +1,6 @@
 //! Claims the Configurator for the group of this host.
+//!
+//! A *claim* is a Lease that records which group of hosts runs a Configurator.
 
 use futures::FutureExt as _;
 use kube::ResourceExt as _;
@@ -8,7 +10,7 @@ use crate::observer::Notice;
 use crate::shards::{ClaimFault, ConfiguratorClaim};
 
 impl Reconciler {
-    /// Starts a claim attempt if one is due: at startup, and when the host gains its first shard.
+    /// Starts a claim attempt if one is due. An attempt is due at startup, and when the host gains its first shard.
     pub(super) fn claim_if_due(&mut self) {
         let is_due = self.claim.as_ref().is_some_and(ConfiguratorClaim::is_due);
         if is_due && self.retry_claim_at.is_none() {

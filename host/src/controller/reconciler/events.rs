@@ -36,9 +36,9 @@ pub(super) enum ReconcilerEvent {
     Usage,
     /// The permissions of the Configurator's ServiceAccount may have changed.
     Rbac,
-    /// Permissions have been reviewed.
+    /// A permission review has ended.
     Reviewed(ReviewOutcome),
-    /// The worker has reported.
+    /// The worker has sent a report.
     Report(WorkerReport),
     /// The shards of this host or the state of the claim have changed.
     Shards,
@@ -56,7 +56,7 @@ pub(super) enum ReconcilerEvent {
     CanaryDecisionDue,
     /// The source has responded to a poll.
     Version(Result<Option<String>, SourceError>),
-    /// A module has been fetched and checked.
+    /// The host has fetched and checked a module.
     Loaded(Box<LoadResult>),
     /// A retry of the refused Configurator is due.
     RecheckDue,
@@ -108,7 +108,7 @@ impl Reconciler {
         Ok(Some(event))
     }
 
-    /// Returns each timer's deadline and event. If several are due, the first in the list is handled first.
+    /// Returns each timer's deadline and event. If several are due, the reconciler handles them in list order.
     fn deadlines(&self) -> [(Option<Timestamp>, ReconcilerEvent); 5] {
         [
             (self.retry_claim_at, ReconcilerEvent::ClaimDue),
@@ -204,7 +204,7 @@ impl Reconciler {
                 self.permissions.observe_report(&report);
                 self.observed.report = report;
                 self.status_reporter.schedule_write();
-                // Until the objects are listed, the count from load time applies.
+                // Until the worker has listed the objects, the count from load time applies.
                 if self.policy.quotas.objects.is_some() && self.observed.report.is_listed {
                     let resource = self.desired.borrow().clone();
                     let usage = &self.host.quota_usage;

@@ -1,4 +1,6 @@
 //! Loads the module of a Configurator. Checks that the Configurator is compatible with the module, the host and the cluster.
+//!
+//! A *refusal* is the reason why the host does not run a Configurator's newest generation.
 
 use std::sync::Arc;
 
@@ -33,7 +35,7 @@ use crate::resource;
 
 /// A Configurator that can run.
 pub(super) struct LoadedConfigurator {
-    /// The reason for using a stored copy of an earlier version of the module. `None` if no such copy is used.
+    /// The reason for using a stored copy of an earlier version of the module. `None` if the host uses no such copy.
     pub(super) fallback_reason: Option<String>,
     /// The module that ran before the host started, if the loaded module will be a canary.
     pub(super) stable: Option<Arc<Module>>,
@@ -304,7 +306,7 @@ pub(super) async fn check_state(
     }
 }
 
-/// Returns the recorder for the runs of a Configurator, if they are recorded.
+/// Returns the recorder for the runs of a Configurator, if recording is enabled.
 pub(super) fn recorder(host: &HostContext, configurator: &Configurator) -> Option<Arc<Recorder>> {
     let recorder = host.recorder.clone()?;
     let is_enabled = configurator.record.unwrap_or(recorder.records_all());
@@ -325,7 +327,7 @@ pub(super) fn predecessor_missing(
     Refusal::temporary("PredecessorMissing", message)
 }
 
-/// Checks that one call of the Configurator fits into `memory`, the total guest memory of the host in bytes.
+/// Checks that one call of the Configurator fits into `memory`, the host's total memory for module instances, in bytes.
 pub fn check_memory(configurator: &Configurator, memory: u64) -> Result<(), Refusal> {
     let requested = configurator.limits.memory;
     if requested <= memory {

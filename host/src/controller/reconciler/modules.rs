@@ -1,4 +1,6 @@
 //! Fetches, compiles and checks the modules of a Configurator.
+//!
+//! A *refusal* is the reason why the host does not run a Configurator's newest generation.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -31,7 +33,7 @@ pub(super) struct ModuleLoader<'a> {
 pub(super) struct LoadedModules {
     pub(super) main: Arc<Module>,
     pub(super) additional: BTreeMap<String, RunModule>,
-    /// The reason for using a stored copy of an earlier version of any of the modules. `None` if no such copy is used.
+    /// The reason for using a stored copy of an earlier version of any of the modules. `None` if the host uses no such copy.
     pub(super) fallback_reason: Option<String>,
 }
 
@@ -91,7 +93,7 @@ impl ModuleLoader<'_> {
             .fetch(declared.spec, &self.policy.modules)
             .await;
         let fetched = fetched.map_err(|error| fetch_refusal(&error))?;
-        // Compiling a module also calls it, so the digest is checked first.
+        // Compiling a module also calls it, so check the digest first.
         check_digest(declared, fetched.bytes.digest())?;
         Ok(fetched)
     }

@@ -24,7 +24,7 @@ pub(crate) struct PreviewConfigurator {
     pub(crate) configurator: Arc<Configurator>,
     pub(crate) ceiling: Arc<Ceiling>,
     pub(crate) module: RunModule,
-    /// True if some owners may run a canary or a pinned module instead.
+    /// True if some watched objects may use a canary or a pinned module instead.
     pub(crate) has_other_module: bool,
     /// The secret parameters of the stored declaration, which the objects may still contain.
     pub(crate) replaced_secrets: Vec<Document>,

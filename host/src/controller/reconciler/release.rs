@@ -1,4 +1,5 @@
-//! Removes the finalizers that a Configurator placed. Until then, a finalizer on the Configurator delays the Configurator's deletion.
+//! Removes the finalizers that a Configurator placed on its objects. A finalizer on the Configurator itself delays its deletion until the
+//! removal is complete.
 
 use std::time::Duration;
 
@@ -22,14 +23,14 @@ use crate::resource;
 use crate::resource::SetsDeletionSpec;
 use crate::resource::object_set::ObjectSet;
 
-/// The finalizer that delays the deletion of a Configurator until its finalizers are removed from all objects.
+/// The finalizer that delays the deletion of a Configurator until the host has removed the Configurator's finalizers from all objects.
 const OWN_FINALIZER: &str = "configurator.dev/release";
-/// The delay before a failed removal of finalizers is retried.
+/// The delay before the host retries a failed removal of finalizers.
 const RELEASE_RETRY_DELAY: Duration = Duration::from_secs(5);
 /// The interval for checking whether other hosts still run a Configurator that is being deleted.
 const HOSTS_POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// The interval for checking whether a Configurator that is being deleted still has sets.
+/// The interval for checking whether a Configurator that is being deleted still has desired sets.
 const SETS_POLL_INTERVAL: Duration = Duration::from_secs(2);
 
 impl Reconciler {
@@ -113,7 +114,7 @@ impl Reconciler {
         self.publish_warning(resource, "SetsRemain", message);
     }
 
-    /// Releases a Configurator that is being deleted: removes the finalizers from its objects, and then from the Configurator itself.
+    /// Releases a Configurator that is being deleted. Removes the finalizers from its objects, and then from the Configurator itself.
     pub(super) async fn release(&mut self, resource: &resource::Configurator) {
         if let Some(worker) = self.worker.take() {
             worker.stop().await;

@@ -22,7 +22,7 @@ const MAX_RECHECK_DELAY: Duration = Duration::from_secs(15);
 /// The result of fetching and checking the module of a resource.
 pub(super) struct LoadResult {
     resource: Arc<resource::Configurator>,
-    /// The version that the source reported before the fetch, so that a change during the fetch triggers another fetch.
+    /// The version that the source reported before the fetch. A change during the fetch therefore triggers another fetch.
     version: Result<Option<String>, SourceError>,
     loaded: Result<LoadedConfigurator, Refusal>,
 }
@@ -35,7 +35,7 @@ impl Reconciler {
         self.update_quota_state(resource);
         let (host, flows) = (self.host.clone(), self.shared_flows());
         let resource = resource.clone();
-        // A running worker already has the stable module, so it need not be fetched.
+        // A running worker already has the stable module, so the host need not fetch it.
         let stable_digest = self
             .observed
             .stable
@@ -66,8 +66,8 @@ impl Reconciler {
         self.status_reporter.schedule_write();
     }
 
-    /// Runs the loaded Configurator. If only the module changed, the worker is not stopped. If the loaded Configurator is refused, the
-    /// current worker continues, unless the refusal is a denial.
+    /// Runs the loaded Configurator. If only the module changed, the worker keeps running. If the host refuses the loaded Configurator, the
+    /// current worker continues, unless an external rule forbids the Configurator.
     pub(super) async fn on_loaded(&mut self, result: LoadResult) {
         let LoadResult {
             resource,
@@ -80,7 +80,7 @@ impl Reconciler {
             None => ModeStatus::Chain,
             Some(_) => ModeStatus::Machine,
         });
-        // A source that does not report versions is not polled.
+        // The host does not poll a source that reports no versions.
         self.poll_source_at = None;
         if !matches!(version, Ok(None)) {
             self.schedule_source_poll();
@@ -91,7 +91,7 @@ impl Reconciler {
                 self.parameters = loaded.parameters.take();
                 self.failures = 0;
                 self.observed.refusal = None;
-                // The version of a stored copy is unknown, so the module is fetched again as soon as the source responds.
+                // The version of a stored copy is unknown, so the host fetches the module again as soon as the source responds.
                 if loaded.fallback_reason.is_some() {
                     self.source_version = None;
                 }

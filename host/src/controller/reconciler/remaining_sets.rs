@@ -1,4 +1,6 @@
 //! The sets that a Configurator still has.
+//!
+//! A *set* consists of the objects, keys and secrets (its *members*) that should exist for one watched object (its *owner*).
 
 use configurator_core::desired::marks::CONFIGURATOR;
 use kube::api::{Api, ListParams};

@@ -18,7 +18,8 @@ use crate::resource::{self, RolledBackStatus};
 const DECISION_INTERVAL: Duration = Duration::from_secs(1);
 
 impl Reconciler {
-    /// Adds the stable module to `loaded` if the loaded module will be a canary and the stable module fits the current Configurator.
+    /// Adds the stable module to `loaded` if the loaded module will be a canary and the stable module is compatible with the current
+    /// Configurator.
     ///
     /// A canary that was rolled back handles no object, even if no other module is available.
     pub(super) fn attach_stable_module(
@@ -193,7 +194,7 @@ impl Reconciler {
         }
     }
 
-    /// Follows the decision of another host about the canary, or about the last canary that was promoted.
+    /// Follows the decision of another host about the canary, or about the last canary that this host promoted.
     pub(super) fn follow_other_hosts(&mut self) {
         if self.canary.is_some() {
             return self.decide_canary();

@@ -126,9 +126,9 @@ impl StateStore {
                     "kind": self.resource.kind,
                     "metadata": metadata,
                 });
-                put(&mut body, phase_path, phase.into());
-                put(&mut body, state, nodes.clone());
-                put(&mut body, memento, text.into());
+                set_value_at(&mut body, phase_path, phase.into());
+                set_value_at(&mut body, state, nodes.clone());
+                set_value_at(&mut body, memento, text.into());
                 let api =
                     objects::api_for(self.client.clone(), &self.resource, &handle.key.namespace);
                 objects::apply_status(&api, &handle.key.name, &params, &body).await
@@ -213,7 +213,7 @@ pub(super) fn value_at_mut<'v>(object: &'v mut Value, path: &[String]) -> Option
         .try_fold(object, |value, name| value.get_mut(name))
 }
 
-fn put(object: &mut Value, path: &[String], value: Value) {
+fn set_value_at(object: &mut Value, path: &[String], value: Value) {
     let mut target = object;
     for name in path {
         if !target.is_object() {

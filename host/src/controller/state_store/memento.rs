@@ -1,4 +1,7 @@
 //! The text format of a stored memento, and the check that a state follows the recorded state.
+//!
+//! A *memento* is the stored form of a machine's state. A *seal* is a keyed checksum that reveals changes by other writers. The *recorded
+//! state* is the state whose revision and seal are in the config store. The parent module describes the format.
 
 use configurator_core::configurator::StateLocation;
 use configurator_core::document::Document;

@@ -1,4 +1,4 @@
-//! The part of a published status that is needed later.
+//! The part of a published status that the host needs later.
 
 use configurator_core::digest::digest_of;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;

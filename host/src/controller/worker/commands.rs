@@ -1,4 +1,4 @@
-//! Delivers Commands to the machines of their objects, or holds them until their objects are selected.
+//! Delivers Commands to the machines of their objects, or holds them until the Configurator selects their objects.
 
 use configurator_core::companion::CLUSTER_NAMESPACE;
 use configurator_core::request::ObjectRef;
@@ -51,7 +51,7 @@ impl Worker {
         }
     }
 
-    /// Delivers a Command to the machine of its object, or keeps it until its object is selected.
+    /// Delivers a Command to the machine of its object, or keeps it until the Configurator selects that object.
     async fn on_command(&mut self, command: &Command) {
         let uid = command.uid().unwrap_or_default();
         let target_uid = commands::target_uid(command);
@@ -147,7 +147,7 @@ impl Worker {
         known.is_some_and(|(uid, _)| uid == command.target_uid)
     }
 
-    /// Checks whether the target of a Command exists, but only after all objects are listed.
+    /// Checks whether the target of a Command exists, but only after the worker has listed all objects.
     fn check_target_exists(&mut self, command: &PendingCommand) {
         if self.is_listed && self.pending_listings == 0 {
             self.command_tasks.push(CommandTask::CheckTarget(
@@ -178,7 +178,7 @@ impl Worker {
         }
     }
 
-    /// Delivers the Commands that have waited for an object that was just seen.
+    /// Delivers the Commands that have waited for an object that the worker has just observed.
     pub(super) async fn deliver(&mut self, key: &ObjectRef) {
         if self.queue.known(key).is_none() {
             return;

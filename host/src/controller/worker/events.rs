@@ -1,4 +1,6 @@
 //! Waits for the events of a worker and dispatches them.
+//!
+//! A *member* is an object, key or secret that belongs to a desired set.
 
 use std::future::poll_fn;
 use std::pin::pin;
@@ -34,7 +36,7 @@ pub(super) enum WorkerEvent<E> {
     Namespaces,
     /// Servers have become available or unavailable.
     Availability,
-    /// A retry of every permanently failed object was requested.
+    /// The reconciler has requested a retry of every permanently failed object.
     Retry,
     /// The reconciler has changed the module or the canary for future runs.
     ModuleChanges(Vec<ModuleChange>),
@@ -60,7 +62,7 @@ pub(super) enum WorkerEvent<E> {
     Drift(ObjectRef),
 }
 
-/// The event sources that are not polled while the worker drains.
+/// The event sources that the worker does not poll while it drains.
 struct Watches<'a> {
     streams: &'a mut SelectAll<ObjectStream>,
     related: Option<&'a mut RelatedStream>,
@@ -132,7 +134,7 @@ impl Worker {
             WorkerEvent::Shards => {
                 if let Some(claim) = self.parts.claim.clone() {
                     self.sync_shards(&claim).await;
-                    // List the Commands again, because those for another host's objects were skipped.
+                    // List the Commands again, because the worker skipped the Commands for other hosts' objects.
                     self.command_events = command_stream(&self.parts);
                 }
             }
@@ -188,15 +190,15 @@ impl Worker {
     }
 }
 
-/// Returns the next event. Runs and watches are polled in turn. Otherwise a steady stream of ending runs would
-/// hide all changes and deletions until the queue is empty.
+/// Returns the next event. Polls runs and watches alternately. Otherwise a steady stream of ending runs would hide all changes and
+/// deletions until the queue is empty.
 async fn next_event<E>(
     round_robin: &mut RoundRobin,
     runs: &mut (impl Stream<Item = E> + Unpin + Send),
     mut watches: Option<Watches<'_>>,
 ) -> WorkerEvent<E> {
     /// Treats a stream that has ended, or is empty, as pending.
-    fn item<T>(polled: Poll<Option<T>>) -> Poll<T> {
+    fn pending_if_ended<T>(polled: Poll<Option<T>>) -> Poll<T> {
         match polled {
             Poll::Ready(Some(item)) => Poll::Ready(item),
             Poll::Ready(None) | Poll::Pending => Poll::Pending,
@@ -204,7 +206,7 @@ async fn next_event<E>(
     }
     poll_fn(|context| {
         let Some(watches) = &mut watches else {
-            return item(runs.poll_next_unpin(context)).map(WorkerEvent::Ended);
+            return pending_if_ended(runs.poll_next_unpin(context)).map(WorkerEvent::Ended);
         };
         let Watches {
             streams,
@@ -216,19 +218,19 @@ async fn next_event<E>(
         round_robin.poll(
             context,
             [
-                &mut |context| item(runs.poll_next_unpin(context)).map(WorkerEvent::Ended),
+                &mut |context| pending_if_ended(runs.poll_next_unpin(context)).map(WorkerEvent::Ended),
                 &mut |context| {
-                    item(streams.poll_next_unpin(context))
+                    pending_if_ended(streams.poll_next_unpin(context))
                         .map(|event| WorkerEvent::Object(Box::new(event)))
                 },
                 &mut |context| match related {
                     Some(related) => {
-                        item(related.poll_next_unpin(context)).map(WorkerEvent::Related)
+                        pending_if_ended(related.poll_next_unpin(context)).map(WorkerEvent::Related)
                     }
                     None => Poll::Pending,
                 },
                 &mut |context| match command_events {
-                    Some(command_events) => item(command_events.poll_next_unpin(context))
+                    Some(command_events) => pending_if_ended(command_events.poll_next_unpin(context))
                         .map(|event| WorkerEvent::Command(Box::new(event))),
                     None => Poll::Pending,
                 },

@@ -1,4 +1,7 @@
 //! The handle through which a reconciler controls its worker.
+//!
+//! An *entry* is one invocation of a handler by a machine, including all attempts. The *upkeep* is the handler that returns an object's
+//! desired set in a stable or terminal phase.
 
 use std::sync::Arc;
 
@@ -22,7 +25,8 @@ pub(super) enum ModuleChange {
     StartCanary(Fraction, Arc<Module>),
     /// Rolls the canary back.
     RollBack,
-    /// The modules of the selected objects were already changed. The fraction, if set, selects the objects that the canary handles.
+    /// The handle has already changed the modules of the selected objects. The fraction, if set, selects the objects that the canary
+    /// handles.
     Applied(Selection, Option<Fraction>),
 }
 
@@ -93,7 +97,7 @@ pub struct WorkerHandle {
     pub report: watch::Receiver<WorkerReport>,
     pub(super) stop: CancellationToken,
     pub(super) retry: Arc<Notify>,
-    /// The modules that the worker's runs use. The latest requested change may not be applied yet.
+    /// The modules that the worker's runs use. The worker may not have applied the latest requested change yet.
     pub rollout: Arc<Rollout>,
     pub(super) stable: Arc<Module>,
     pub(super) has_canary: bool,
@@ -114,8 +118,8 @@ impl WorkerHandle {
     /// a machine, each new entry uses this module unless its phase is pinned. If the machine has no upkeep, only failed and waiting objects
     /// run again.
     ///
-    /// In a chain, the worker applies the change itself, so that no run starts on the new module before every object is marked as needing a
-    /// run.
+    /// In a chain, the worker applies the change itself, so that no run starts on the new module before the worker has marked every object
+    /// as needing a run.
     pub fn swap(&mut self, module: Arc<Module>) {
         self.stable = module.clone();
         self.has_canary = false;

@@ -27,7 +27,7 @@ use crate::watched::LazyObject;
 impl Worker {
     /// Lists the objects again and restarts their watches.
     pub(super) async fn list(&mut self) {
-        // Read the ledger before the first run needs it, so that nothing is recorded twice.
+        // Read the ledger before the first run needs it, so that the host records nothing twice.
         self.recorded = self.read_recorded().await;
         // Stop the old watches first. Otherwise they still count as watchers, and the worker would subscribe to shared watches.
         self.stop_watching();
@@ -224,7 +224,7 @@ impl Worker {
                 self.pending_listings = self.pending_listings.saturating_sub(1);
                 is_listing_complete = self.pending_listings == 0;
                 self.is_listed |= self.pending_listings == 0;
-                // The last listing also covers the objects that were handled in namespaces that are no longer watched.
+                // The last listing also covers the objects that the host handled in namespaces that it no longer watches.
                 let is_last = self.pending_listings == 0;
                 let in_scope = |(key, _): &mut (ObjectRef, String)| {
                     is_last || scope.is_empty() || key.namespace == scope
@@ -300,7 +300,7 @@ impl Worker {
         }
         let finalizer = finalizer_name(&self.parts.configurator.key);
         if self.parts.configurator.teardown().is_some() && !object.has_finalizer(&finalizer) {
-            // Without the finalizer, the object has no set.
+            // Without the finalizer, the object has no desired set.
             let now = self.now();
             return self.queue.record_replaced(&object.key(), object.uid(), now);
         }
@@ -335,7 +335,7 @@ impl Worker {
     }
 
     /// Returns the previously handled objects, which may since have been deleted or deselected. Retries until the read succeeds, because
-    /// missing objects cannot be detected without this list.
+    /// the worker cannot detect missing objects without this list.
     pub(super) async fn read_recorded(&mut self) -> Vec<(ObjectRef, String)> {
         let context = self.parts.context.clone();
         let mut failures = 0;

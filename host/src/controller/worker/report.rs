@@ -1,4 +1,6 @@
 //! The status report of a worker.
+//!
+//! An object has *settled* when it no longer delays the host's readiness. A *sink* is the part of the host that executes requests.
 
 use std::collections::BTreeMap;
 
@@ -33,7 +35,7 @@ pub struct WorkerReport {
     pub looping: Vec<ObjectRef>,
     /// The sinks whose server is unavailable to runs, each with the reason.
     pub parked: BTreeMap<SinkName, String>,
-    /// The reason why objects currently cannot be watched.
+    /// The reason why the worker currently cannot watch objects.
     pub watch_error: Option<String>,
 }
 
@@ -62,7 +64,8 @@ impl Worker {
         let (_, module) = context.rollout.canary()?;
         let digest = module.digest().to_string();
         let objects = match self.queue.canary_objects() {
-            // An idle machine has no entry until an event occurs, so the canary counts entries instead of waiting for each object.
+            // An idle machine invokes no handler until an event occurs, so the canary counts handler invocations instead of waiting for
+            // each object.
             Some(CanaryObjects { total, .. }) if context.machine.is_some() => CanaryObjects {
                 total,
                 awaited: total.saturating_sub(context.rollout.canary_runs(&digest).runs),

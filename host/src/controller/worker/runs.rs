@@ -1,4 +1,7 @@
 //! Starts the runs that the queue schedules, and reports their outcomes to the queue.
+//!
+//! A *turn* is one period in which the host executes a machine's actions, until the machine has to wait or is done. An *entry* is one
+//! invocation of a handler by a machine, including all attempts.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -35,7 +38,7 @@ impl Worker {
         } = ended;
         let now = self.now();
         let members = self.members.remove(&ticket).unwrap_or_default();
-        // A run can be aborted while it waits for a slot.
+        // The host can abort a run while the run waits for a slot.
         self.reclaiming.remove(&ticket);
         let keys: Vec<ObjectRef> = members.iter().map(|member| member.key.clone()).collect();
         let outcome = match report {
@@ -306,7 +309,7 @@ impl Worker {
         let permit = match permit {
             None => None,
             Some(Some(permit)) => Some(permit),
-            // The shard was just lost. The worker handles that event next.
+            // The host has just lost the shard. The worker handles that event next.
             Some(None) => {
                 let ended = EndedRun {
                     ticket,
@@ -428,7 +431,7 @@ fn is_failure_of(failed: &FailureStatus, key: &ObjectRef) -> bool {
     failed.namespace == key.namespace && failed.name == key.name
 }
 
-/// Returns a substitute outcome for an aborted run, so that its objects are not lost. A run is aborted by a bug in the host, or when
+/// Returns a substitute outcome for an aborted run, so that its objects are not lost. A run aborts because of a bug in the host, or when
 /// another host takes over a shard of its objects. The remaining objects run again.
 fn aborted_outcome(members: Vec<RunMember>) -> RunOutcome<PausedWork> {
     let fault = Fault::new(

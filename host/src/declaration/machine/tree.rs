@@ -1,4 +1,4 @@
-//! Validates trees of handlers and flows, and converts them to nodes.
+//! Validates trees of handlers and flows, and converts them to nodes. A *flow* is a named sequence of steps.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -332,7 +332,7 @@ fn secrets_are_replaced_in_base64_field_names_numbers_and_arguments() {
     }
 }
 
-/// Keywords of the recording format are not treated as occurrences of a secret.
+/// The recorder does not treat keywords of the recording format as occurrences of a secret.
 #[test]
 fn a_secret_equal_to_a_format_keyword_does_not_corrupt_the_recording() {
     let folder = tempfile::TempDir::new().unwrap();

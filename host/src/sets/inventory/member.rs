@@ -1,4 +1,4 @@
-//! The records of members in an `ObjectSet`.
+//! The records of members in an `ObjectSet`. A *member* is an object, key or secret that belongs to a desired set.
 
 use configurator_core::graph::entry::OnDelete;
 use configurator_core::graph::member::{Member, MemberFacts, MemberKey};

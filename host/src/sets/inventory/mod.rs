@@ -1,11 +1,15 @@
-//! Stores the inventories of sets. The record of each member is written before the member is created and removed after it is gone.
+//! Stores the inventories of sets. The host writes a member's record before it creates the member, and removes the record after the member
+//! is gone.
 //!
-//! An inventory is stored in the `spec` of one `ObjectSet`, or of several (its pages) if it has too many members for one. Each page is
-//! sealed, so that the host does not trust content from another writer. Each page also has a sequence number. The config store holds the
-//! newest value (`sets/<Configurator>/<uid of the owner>`), so the host detects when someone restores an older page. A page is ahead of
-//! that value only if a host stopped between writing the page and writing the number. The difference is then exactly one. Each member is on
-//! one page, and nothing in the inventory depends on two pages agreeing. The first page records the page count before another page is
-//! created, and is deleted last.
+//! A *set* consists of the objects, keys and secrets (its *members*) that should exist for one watched object (its *owner*). The
+//! *inventory* is the stored list of a set's members.
+//!
+//! An inventory is stored in the `spec` of one `ObjectSet`, or of several (its pages) if it has too many members for one. Each page has a
+//! *seal* (a keyed checksum), so that the host does not trust content from another writer. Each page also has a sequence number. The config
+//! store holds the newest value (`sets/<Configurator>/<uid of the owner>`), so the host detects when someone restores an older page. A page
+//! is ahead of that value only if a host stopped between writing the page and writing the number. The difference is then exactly one. Each
+//! member is on one page, and nothing in the inventory depends on two pages agreeing. The host records the page count on the first page
+//! before it creates another page. It deletes the first page last.
 
 mod member;
 mod page;
@@ -39,8 +43,8 @@ use crate::resource::segment_of;
 use crate::seal::HostKey;
 use crate::sinks::configstore::{ConfigStore, Fence};
 
-/// The maximum number of members in an inventory. This fits two sets of the maximum size, because old members are pruned only after the new
-/// ones are created.
+/// The maximum number of members in an inventory. This fits two sets of the maximum size, because the host prunes old members only after it
+/// creates the new ones.
 const MAX_MEMBERS: usize = 40_000;
 /// The finalizer that keeps an `ObjectSet` until its inventory is empty.
 const FINALIZER: &str = "configurator.dev/object-set";
@@ -66,7 +70,7 @@ pub(crate) struct InventoryStore {
 #[derive(Debug, Clone)]
 #[cfg_attr(test, derive(Default))]
 pub(crate) struct StoredInventory {
-    /// The `ObjectSet`: the first page.
+    /// The `ObjectSet` that holds the first page.
     pub(crate) object_set: ObjectRef,
     pub(crate) owner: SetOwner,
     /// The termination policy for the members. See [`ObjectSetSpec::termination_policy`].
@@ -76,10 +80,10 @@ pub(crate) struct StoredInventory {
     pub(crate) pre_terminate: PreTerminate,
     /// See [`ObjectSetSpec::has_history`].
     pub(crate) has_history: bool,
-    /// The pages. Always at least one.
+    /// The pages. An inventory always has at least one page.
     pages: Vec<Page>,
     distribution: Pages,
-    /// The status that was written last.
+    /// The status that the host wrote last.
     status: Option<ObjectSetStatus>,
 }
 
@@ -154,8 +158,8 @@ impl InventoryStore {
     /// Reads the inventory of an owner. A missing inventory is empty.
     ///
     /// # Errors
-    /// Fails if a request to a server fails. Also fails if something other than a host changed the inventory, in which case nothing may be
-    /// written or deleted.
+    /// Fails if a request to a server fails. Also fails if something other than a host changed the inventory. The caller must then not
+    /// write or delete anything.
     pub(crate) async fn load(
         &self,
         owner: &SetOwner,
@@ -257,7 +261,7 @@ impl InventoryStore {
             stored.pages.push(page);
         }
         let page_count = u32::try_from(stored.pages.len()).unwrap_or(u32::MAX);
-        // With several pages, the status is written later, so that it never describes members that are not stored yet.
+        // With several pages, write the status later, so that it never describes members that are not stored yet.
         let status = status.filter(|_| page_count == 1);
         for (index, (page, members)) in stored.pages.iter_mut().zip(distributed).enumerate() {
             let members = members.into_iter();
@@ -298,7 +302,7 @@ impl InventoryStore {
         Ok(())
     }
 
-    /// Reads which members are on the first page, before a second page is added.
+    /// Reads which members are on the first page, before the host adds a second page.
     async fn track_first_page(&self, stored: &mut StoredInventory) -> Result<(), Fault> {
         let [head] = stored.pages.as_slice() else {
             return Ok(());

@@ -1,4 +1,7 @@
 //! One page of an inventory: an `ObjectSet`, and its sequence number in the config store.
+//!
+//! An *inventory* lists the *members* of a desired set, which are objects, keys and secrets. A *seal* is a keyed checksum that reveals
+//! changes by other writers.
 
 use std::mem::take;
 
@@ -30,7 +33,7 @@ pub(super) struct Page {
     /// The resource version, or `None` if the page has not been created.
     pub(super) resource_version: Option<String>,
     pub(super) uid: String,
-    /// The content that was read or written last.
+    /// The content that the host read or wrote last.
     content: Content,
 }
 
@@ -67,7 +70,7 @@ impl Page {
         Fault::new(FaultKind::ResourceGeneric, message)
     }
 
-    /// Returns the fault for a page that another writer has changed since it was read.
+    /// Returns the fault for a page that another writer has changed since the host read it.
     pub(super) fn conflict(&self) -> Fault {
         let message = format!(
             "another host has written the ObjectSet {} meanwhile; the host reads it again",
@@ -78,7 +81,7 @@ impl Page {
 }
 
 impl InventoryStore {
-    /// Reads a page whose sequence number was already read from the config store. Returns `None` if the page does not exist.
+    /// Reads a page whose sequence number the caller has already read from the config store. Returns `None` if the page does not exist.
     ///
     /// # Errors
     /// Fails if the API request fails, or if something other than a host changed the page.
@@ -120,7 +123,7 @@ impl InventoryStore {
         Ok(Some(found))
     }
 
-    /// Writes a page unless its spec is already stored, and returns whether the page was written. The given spec has no sequence number or
+    /// Writes a page unless its spec is already stored, and returns whether it wrote the page. The given spec has no sequence number or
     /// seal. On success, updates `page` to match.
     ///
     /// # Errors
@@ -140,7 +143,7 @@ impl InventoryStore {
         // A host may have stopped before it wrote the sequence number of the stored page.
         self.record_sequence(page, fences).await?;
         // Keep the sequence number if only uids have changed. Restoring the previous page is then harmless. It has the same effect as a
-        // crash before the uids were recorded, and the nonces still identify the members.
+        // crash before the host recorded the uids, and the nonces still identify the members.
         spec.sequence = match stored {
             Some(stored) if stored.records == content.records => page.sequence,
             _ => page.sequence + 1,

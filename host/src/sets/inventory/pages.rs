@@ -1,4 +1,6 @@
 //! Distributes the members of an inventory over its pages.
+//!
+//! An *inventory* lists the *members* of a desired set, which are objects, keys and secrets. Each *page* is one `ObjectSet`.
 
 use std::collections::HashMap;
 
@@ -9,14 +11,14 @@ pub(super) const PAGE_SIZE: usize = 500;
 
 /// The page of each member. A member stays on its page, so that a change to one member writes one page.
 ///
-/// While one page suffices, the mapping is not tracked.
+/// While one page suffices, the host does not track the mapping.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Pages {
     by_member: HashMap<MemberKey, usize>,
 }
 
 impl Pages {
-    /// Returns whether the page of each member is tracked.
+    /// Returns whether the host tracks the page of each member.
     pub(super) fn is_tracked(&self) -> bool {
         !self.by_member.is_empty()
     }

@@ -1,4 +1,6 @@
 //! Executes the actions of members that are in a store.
+//!
+//! Such a *member* is a key or secret that belongs to a desired set. Its *mark* is a config store key that names the set.
 
 use std::fmt::Display;
 
@@ -17,7 +19,7 @@ use crate::sets::snapshot::ReadSource;
 use crate::shards::Permit;
 use crate::sinks::configstore::Companion;
 
-/// A member that was written.
+/// A member that the host wrote.
 struct WrittenMember {
     /// The store's response.
     value: Value,
@@ -25,7 +27,7 @@ struct WrittenMember {
 }
 
 impl MemberActions<'_> {
-    /// Executes an action for a member in a store. If the member has changed since it was last read, reads it instead.
+    /// Executes an action for a member in a store. If the member has changed since the last read, reads it instead.
     pub(in crate::sets) async fn attempt_in_store(
         self,
         prepared: &PreparedAction,
@@ -81,7 +83,7 @@ impl MemberActions<'_> {
         self.observe_in_store(prepared, stored).await
     }
 
-    /// Reads a member whose mark was already read.
+    /// Reads a member whose mark the caller has already read.
     async fn observe_in_store(
         self,
         prepared: &PreparedAction,
@@ -333,7 +335,7 @@ impl MemberActions<'_> {
     /// Writes or deletes a mark.
     ///
     /// # Errors
-    /// Fails with [`FaultKind::ResourceConflict`] if the mark has changed since it was read.
+    /// Fails with [`FaultKind::ResourceConflict`] if the mark has changed since the host read it.
     async fn put_mark(self, stored: &mut StoredMark, mark: Option<StoreMark>) -> Result<(), Fault> {
         if let Some(permit) = self.permit {
             permit.ready(None).await;

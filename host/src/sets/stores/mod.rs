@@ -1,4 +1,4 @@
-//! Members in the config store and the secret store.
+//! Members in the config store and the secret store. Such a *member* is a key or secret that belongs to a desired set.
 //!
 //! Each member has a mark: a key in the config store that names the member's set ([`configurator_core::desired::store_mark`]). A member
 //! exists while it has a value or a mark. The host writes a config store key and its mark in one transaction. It writes the mark of a secret
@@ -38,7 +38,7 @@ pub(crate) struct Stores {
     pub(crate) partition: Partition,
 }
 
-/// The mark of a member, as it was read or written last.
+/// The mark of a member, as the host last read or wrote it.
 struct StoredMark {
     /// The partition of the member.
     partition: Partition,
@@ -61,7 +61,7 @@ impl StoredMark {
         });
     }
 
-    /// Returns the condition that the mark is unchanged since it was read.
+    /// Returns the condition that the mark is unchanged since the host read it.
     fn is_unchanged(&self) -> Condition {
         match &self.mark {
             None => Condition::is_absent(self.key.as_str()),

@@ -1,4 +1,6 @@
 //! Reads members in the stores periodically, because no watch reports their changes.
+//!
+//! A *set* consists of the objects, keys and secrets (its *members*) that should exist for one watched object (its *owner*).
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -34,15 +36,15 @@ pub(crate) fn poll(
             } else {
                 due
             };
-            let owners = owners(&sets, &clock, members).await;
+            let owners = poll_members(&sets, &clock, members).await;
             Some((stream::iter(owners), next))
         }
     });
     rounds.flatten()
 }
 
-/// Reads members, and returns the owners of members that were changed externally.
-async fn owners(sets: &Sets, clock: &SharedClock, members: Vec<PolledMember>) -> Vec<ObjectRef> {
+/// Reads members, and returns the owners of members that another client changed.
+async fn poll_members(sets: &Sets, clock: &SharedClock, members: Vec<PolledMember>) -> Vec<ObjectRef> {
     let polls = members
         .into_iter()
         .map(|member| poll_member(sets, clock, member));

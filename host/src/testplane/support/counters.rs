@@ -11,10 +11,10 @@ use serde::Serialize;
 use super::request::RequestInfo;
 use crate::tasks::mutex::lock;
 
-/// The maximum number of request classes per Configurator. Requests in additional classes are counted without their verb and resource.
+/// The maximum number of request classes per Configurator. The host counts requests in additional classes without their verb and resource.
 const MAX_CLASSES: usize = 256;
 
-/// The properties by which requests are counted.
+/// The properties by which the host counts requests.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 pub struct RequestClass {
     /// The server.

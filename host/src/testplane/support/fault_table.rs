@@ -16,7 +16,7 @@ use crate::tasks::mutex::lock;
 
 /// The time for which a fault outlives its last renewal.
 const LEASE: Duration = Duration::from_secs(30);
-/// The time for which the counts of an ended fault are kept, for a test that was paused or sends a request twice.
+/// The time for which the table keeps the counts of an ended fault, for a test that was paused or sends a request twice.
 const RETENTION: Duration = Duration::from_secs(600);
 /// The maximum number of faults for all Configurators in one namespace.
 const MAX_FAULTS: usize = 1_000;
@@ -43,7 +43,7 @@ pub(super) struct Rule {
     filter: Option<Filter>,
     #[serde(rename = "do")]
     effect: Effect,
-    /// The maximum number of hits. Zero means unlimited.
+    /// The maximum number of hits (affected requests). Zero means unlimited.
     times: u32,
     #[serde(default)]
     after: u32,
@@ -77,7 +77,7 @@ pub(super) enum Effect {
 #[derive(Clone, Default)]
 pub(super) struct FaultTable {
     faults: Arc<Mutex<BTreeMap<String, Vec<InjectedFault>>>>,
-    /// A channel that is notified when a `watch-cut` is injected.
+    /// A channel that signals when a test injects a `watch-cut`.
     pub(super) watch_cuts: watch::Sender<()>,
     restart: Option<Arc<Notify>>,
 }

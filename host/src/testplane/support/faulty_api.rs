@@ -20,9 +20,9 @@ use crate::tasks::mutex::lock;
 
 /// The path for requests that control faults. Handler requests cannot use this path.
 pub(super) const CONTROL_PATH: &str = "/faults";
-/// The maximum total size of cached responses, in bytes. When the limit is reached, the cache is cleared.
+/// The maximum total size of cached responses, in bytes. At this limit, the layer clears the cache.
 const MAX_CACHED_BYTES: usize = 16 << 20;
-/// The bytes charged for each cached response, in addition to its URL and body.
+/// The number of bytes that each cached response counts toward the limit, in addition to its URL and body.
 const OVERHEAD: usize = 1 << 10;
 
 type BoxedResponse = Response<UnsyncBoxBody<Bytes, BoxError>>;

@@ -29,7 +29,7 @@ pub(super) struct RequestInfo {
 }
 
 impl RequestInfo {
-    /// Describes a request to Kubernetes. `None` for discovery, and for the host's own requests.
+    /// Describes a request to Kubernetes. Returns `None` for discovery, and for the host's own requests.
     pub(super) fn of_http<B>(request: &Request<B>) -> Option<Self> {
         let configurator = request
             .headers()

@@ -9,7 +9,7 @@ use super::failure::{Failure, guarded};
 const MIN_FILE_BYTES: u64 = 4 << 20;
 
 impl Shared {
-    /// Returns whether enough data was removed to justify scanning the file for free space.
+    /// Returns whether transactions have removed enough data to justify scanning the file for free space.
     pub(super) fn may_be_worth_compacting(&self, removed: u64) -> bool {
         let length = self.length.get();
         self.free_percent < 100 && length >= MIN_FILE_BYTES && removed >= length / 4
@@ -19,7 +19,7 @@ impl Shared {
     /// and readers wait during the compaction itself. Returns false if an active reader prevents compaction. The function never waits for
     /// readers.
     ///
-    /// A failure is logged and closes the file, which is reopened later. Data that was already written is unaffected.
+    /// After a failure, the store logs the error, closes the file and reopens it later. Committed data is unaffected.
     pub(super) fn compact_if_needed(&self, max_used_bytes: u64) -> bool {
         // Checking for readers first usually avoids scanning the file.
         if matches!(self.database.try_write(), Err(TryLockError::WouldBlock)) {

@@ -1,4 +1,4 @@
-//! A transaction that is queued for, or being processed by, the writer.
+//! A transaction that waits for the writer thread or runs on it.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -8,15 +8,15 @@ use crate::error::panic_message;
 use crate::transaction::Changes;
 use crate::{Read, StoreError, Transaction, WriteError};
 
-/// A transaction that is queued for, or being processed by, the writer.
+/// A transaction that waits for the writer thread or runs on it.
 pub(super) trait Job: Send {
-    /// Runs the transaction's code. Returns no changes if it wrote nothing or was refused.
+    /// Runs the transaction's code. Returns no changes if the code wrote nothing or returned an error.
     fn run(&mut self, base: &dyn Read, revision: u64) -> Changes;
 
-    /// Reports the outcome to the caller, unless the caller has already been notified. Runs the callback if the transaction was written.
+    /// Reports the outcome to the caller, unless the caller already has a result. Runs the callback if the store wrote the transaction.
     fn finish(self: Box<Self>, outcome: Result<(), StoreError>);
 
-    /// Reports to the caller that the outcome is unknown. The job must still be finished later.
+    /// Reports to the caller that the outcome is unknown. The store must still finish the job later.
     fn report_unknown(&mut self, error: StoreError);
 }
 

@@ -157,7 +157,7 @@ impl File {
 }
 
 impl Drop for File {
-    /// Waits for the writer to exit, so that the file is released when the last handle is dropped.
+    /// Waits for the writer to exit, so that dropping the last handle releases the file.
     fn drop(&mut self) {
         self.queue = None;
         if let Some(writer) = self.writer.take()
@@ -176,8 +176,8 @@ struct Shared {
     length: Length,
     cache_bytes: usize,
     free_percent: u8,
-    /// The database, or `None` between a failure and the next successful open. Readers hold the read lock, so the database cannot be closed
-    /// while they use it.
+    /// The database, or `None` between a failure and the next successful open. Readers hold the read lock, so the store cannot close the
+    /// database while they use it.
     database: RwLock<Option<Database>>,
     unresolved_group: Mutex<Option<UnresolvedGroup>>,
 }
@@ -206,8 +206,8 @@ impl Shared {
         slot.as_ref().ok_or(StoreError::Closed).and_then(work)
     }
 
-    /// Reopens the database if it is closed. This is needed because redb is unusable after an I/O error. The group whose commit failed is
-    /// finished before any caller can access the file, so callbacks stay in order and none is skipped.
+    /// Reopens the database if it is closed, because redb is unusable after an I/O error. Finishes the group whose commit failed before any
+    /// caller can access the file, so all callbacks run in order.
     fn reopen(&self) -> Result<(), StoreError> {
         let mut slot = self
             .database
@@ -280,8 +280,8 @@ impl Shared {
     }
 }
 
-/// Creates the file at `path` if it does not exist. The file is created under a temporary name first, so that a crash never leaves a partial
-/// file at `path`. For an existing file, drops [the cached pages](drop_cached_pages) instead.
+/// Creates the file at `path` if it does not exist. Uses a temporary name first, so that a crash never leaves a partial file at `path`. For
+/// an existing file, drops [the cached pages](drop_cached_pages) instead.
 fn prepare(path: &Path, cache_bytes: usize) -> Result<(), OpenError> {
     let io = |source| OpenError::Io {
         path: path.to_owned(),

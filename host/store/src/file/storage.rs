@@ -11,7 +11,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use redb::backends::FileBackend;
 use redb::{BackendError, StorageBackend};
 
-/// A function that opens the storage. It is called each time the database is opened.
+/// A function that opens the storage. The store calls it each time it opens the database.
 pub(crate) type Opener = dyn Fn() -> io::Result<Box<dyn StorageBackend>> + Send + Sync;
 
 /// Opens the file at `path`, and creates it if it does not exist. Its directory entry is durable afterward.
@@ -37,18 +37,18 @@ pub(super) fn open_file(path: &Path) -> io::Result<Box<dyn StorageBackend>> {
 /// to use, because a crash could leave the same state.
 pub(super) fn drop_cached_pages(path: &Path) -> io::Result<()> {
     let file = fs::OpenOptions::new().read(true).write(true).open(path)?;
-    // Only clean pages can be dropped from the cache.
+    // The kernel drops only clean pages from the cache.
     file.sync_data()?;
     #[cfg(target_os = "linux")]
     rustix::fs::fadvise(&file, 0, None, rustix::fs::Advice::DontNeed)?;
     Ok(())
 }
 
-/// The ranges (offset and length) of the storage that were written since the last successful sync.
+/// The ranges (offset and length) of the storage that the store has written since the last successful sync.
 ///
-/// After a failed sync, most file systems mark the written pages as clean. They remain readable, but no later sync makes them durable. These
-/// ranges are therefore rewritten before anything is read. Pages that an earlier process left are [dropped from the cache](drop_cached_pages)
-/// instead.
+/// After a failed sync, most file systems mark the written pages as clean. They remain readable, but no later sync makes them durable. The
+/// store therefore rewrites these ranges before it reads anything. If an earlier process left such pages, the store [drops them from the
+/// cache](drop_cached_pages) instead.
 #[derive(Debug, Clone, Default)]
 pub(super) struct UnsyncedRanges(Arc<Mutex<BTreeMap<u64, usize>>>);
 

@@ -1,4 +1,6 @@
 //! The file store on a disk that fails on demand.
+//!
+//! The store *publishes* a transaction by running its callback.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
@@ -65,7 +67,7 @@ fn content(revision: u64) -> String {
     format!("{revision:<3000}")
 }
 
-/// Writes a key and records the revision once it is published. With `only_new`, an existing key is refused.
+/// Writes a key and records the revision once the store publishes it. With `only_new`, refuses an existing key.
 async fn publish(
     store: &Store,
     published: &PublishedRevisions,
@@ -134,8 +136,8 @@ async fn check_fault(after: u64, fault: Fault) -> bool {
     was_injected
 }
 
-/// Whichever operation fails, an error means that nothing was written, unless it reports an unknown outcome. Every written transaction is
-/// published and durable.
+/// Whichever operation fails, an error means that the store wrote nothing, unless the error reports an unknown outcome. Every written
+/// transaction is published and durable.
 #[tokio::test]
 async fn an_error_means_that_nothing_was_written() {
     for fault in [
@@ -198,7 +200,8 @@ fn data_from_a_failed_sync_of_an_earlier_process_is_discarded() {
     assert!(positions > 3, "{positions}");
 }
 
-/// While the disk is broken, the outcome of a transaction that was being flushed is unknown. The transaction is still published later.
+/// While the disk is broken, the outcome of a transaction that the store was flushing is unknown. The store still publishes the transaction
+/// later.
 #[tokio::test]
 async fn an_outcome_that_was_unknown_is_published_later() {
     let mut unknown = 0;

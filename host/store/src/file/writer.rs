@@ -101,9 +101,9 @@ impl Writer {
     }
 }
 
-/// The failure of a group of transactions. The group may or may not have been written.
+/// The failure of a group of transactions. The file may or may not contain the group.
 pub(super) struct GroupFailure {
     pub(super) error: StoreError,
-    /// Set if the commit itself failed. If the file has this revision, the group was written despite the error.
+    /// The revision of the commit, if the commit itself failed. If the file has this revision, it contains the group despite the error.
     pub(super) committing: Option<u64>,
 }

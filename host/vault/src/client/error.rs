@@ -25,7 +25,7 @@ pub enum VaultError {
     Path {
         /// The setting.
         setting: &'static str,
-        /// Its value.
+        /// The setting's value.
         path: String,
     },
     /// The namespace is not a valid header value.
@@ -40,7 +40,7 @@ pub enum VaultError {
     /// The timeout is zero.
     #[error("vault: `timeout_seconds` must be at least 1")]
     Timeout,
-    /// The CA file cannot be read.
+    /// The client cannot read the CA file.
     #[error("vault: the CA file {path} cannot be read: {source}", path = path.display())]
     ReadCa {
         /// The file.
@@ -54,7 +54,7 @@ pub enum VaultError {
         /// The file.
         path: PathBuf,
     },
-    /// The HTTP client cannot be created.
+    /// Creating the HTTP client failed.
     #[error("vault: cannot create the client: {0}")]
     Client(#[source] reqwest::Error),
     /// The operating system provided no random bytes.

@@ -20,7 +20,7 @@ pub struct VaultResponse {
     pub(super) address: String,
     pub(super) retry_after: Option<Duration>,
     pub(super) location: Option<String>,
-    /// The request's token or login credential, so that it can be redacted if the response repeats it.
+    /// The request's token or login credential, so that the client can redact it if the response repeats it.
     pub(super) secret: Option<SecretText>,
 }
 
