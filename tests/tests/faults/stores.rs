@@ -2,6 +2,7 @@
 
 use anyhow::Result;
 use configurator_tests::controlplane::{ControlPlane, ServerAction};
+use futures::TryFutureExt as _;
 
 use crate::scene::{Options, Scene, with_retries};
 
@@ -20,8 +21,10 @@ async fn check_outage(
     for server in servers {
         plane.command(disrupt, server).await?;
     }
-    scene.change_and_delete().await?;
-    let outage = scene.until_backoffs_elapsed(sink).await;
+    let outage = scene
+        .change_and_delete()
+        .and_then(|()| scene.until_backoffs_elapsed(sink))
+        .await;
     for server in servers {
         plane.command(restore, server).await?;
     }
@@ -74,8 +77,10 @@ async fn check_leader_loss(name: &str, [disrupt, restore]: [ServerAction; 2]) ->
     scene.start_work().await?;
     let leader = scene.leader().await?;
     plane.command(disrupt, &leader).await?;
-    scene.change_and_delete().await?;
-    let converged = scene.converges(MAX_IN_FLIGHT).await;
+    let converged = scene
+        .change_and_delete()
+        .and_then(|()| scene.converges(MAX_IN_FLIGHT))
+        .await;
     plane.command(restore, &leader).await?;
     converged?;
     assert_ne!(with_retries(async || scene.leader().await).await?, leader);
@@ -127,8 +132,11 @@ async fn the_host_converges_after_vault_is_sealed() -> Result<()> {
         .operator
         .write("sys/seal", serde_json::json!({}))
         .await?;
-    scene.change_and_delete().await?;
-    scene.until_backoffs_elapsed("secretstore").await?;
+    let outage = scene
+        .change_and_delete()
+        .and_then(|()| scene.until_backoffs_elapsed("secretstore"))
+        .await;
     plane.unseal().await?;
+    outage?;
     scene.converges(MAX_IN_FLIGHT).await
 }

@@ -314,7 +314,7 @@ impl Fleet {
                 return Ok(());
             }
         }
-        Ok(())
+        anyhow::bail!("the host {name} holds no shard")
     }
 
     fn shards_of(&self, name: &str) -> usize {

@@ -171,7 +171,7 @@ impl Processes {
         .await
     }
 
-    /// Checks that a host wrote each copy only while it held the Lease for that object's shard. Returns the number of hand-overs.
+    /// Checks that a host wrote each copy only while it held the Lease for that object's shard. Counts the changes of holder.
     async fn check(&self) -> Result<usize> {
         let api: Api<ConfigMap> = Api::default_namespaced(self.client.clone());
         let objects = api
@@ -185,7 +185,7 @@ impl Processes {
             })
             .collect();
         let mut owners: BTreeMap<u16, String> = BTreeMap::new();
-        let mut hand_overs = 0;
+        let mut holder_changes = 0;
         let mut events: Vec<Value> = std::fs::read_to_string(&self.info.kubernetes.audit)?
             .lines()
             .map(serde_json::from_str)
@@ -217,7 +217,7 @@ impl Processes {
                     let holder = &event["requestObject"]["spec"]["holderIdentity"];
                     let holder = owner(holder.as_str().unwrap_or_default());
                     let before = owners.insert(shard.parse()?, holder.clone());
-                    hand_overs += usize::from(before.as_ref() != Some(&holder));
+                    holder_changes += usize::from(before.as_ref() != Some(&holder));
                 }
                 Some("configmaps") => {
                     let Some(shard) = shards.get(name) else {
@@ -232,7 +232,7 @@ impl Processes {
                 _ => {}
             }
         }
-        Ok(hand_overs)
+        Ok(holder_changes)
     }
 }
 
@@ -306,7 +306,7 @@ async fn processes_that_are_killed_or_stopped_are_replaced_within_seconds() -> R
         host.signal("TERM")?;
         host.wait_for_exit()?;
     }
-    let hand_overs = fleet.check().await?;
-    ensure!(hand_overs >= 12, "{hand_overs} hand-overs");
+    let holder_changes = fleet.check().await?;
+    ensure!(holder_changes >= 12, "{holder_changes} changes of holder");
     Ok(())
 }
