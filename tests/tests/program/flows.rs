@@ -2,7 +2,9 @@
 
 use anyhow::Result;
 use configurator_tests::program::{Running, WAIT_TIMEOUT, until};
+use configurator_tests::proxy::{ConnectionMode, Proxy};
 use expect_test::{Expect, expect};
+use kube::config::Kubeconfig;
 
 use crate::sandbox::Sandbox;
 
@@ -306,5 +308,33 @@ fn a_user_can_inspect_and_control_a_machine() -> Result<()> {
             error: "others" not found in the namespace "default" or among the ClusterConfigurators; `configurator get -A` lists the Configurators
         "#]],
     );
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn watch_continues_after_an_outage_of_the_api() -> Result<()> {
+    let host = Host::start()?;
+    host.until_listed("waits")?;
+    let kubeconfig = host.sandbox.read("kubeconfig")?;
+    let cluster = Kubeconfig::from_yaml(&kubeconfig)?.clusters.remove(0);
+    let server = cluster.cluster.unwrap().server.unwrap();
+    let proxy = Proxy::start_tcp(&server, 0).await?;
+    host.sandbox
+        .write("proxied", &kubeconfig.replace(&server, &proxy.url()))?;
+    let watch = host
+        .sandbox
+        .program("flow", "--kubeconfig proxied watch moves web");
+    let watch = watch.start()?;
+    watch.until_printed("waits for a person")?;
+
+    proxy.set_mode(ConnectionMode::Held);
+    until("a warning", WAIT_TIMEOUT, || {
+        proxy.disconnect();
+        let has_warned = watch.stderr().contains("warning: cannot watch default/web");
+        anyhow::Ok(has_warned.then_some(()))
+    })?;
+    host.flow("signal moves web confirmed")?;
+    proxy.set_mode(ConnectionMode::Open);
+    watch.until_printed("it is attached elsewhere")?;
     Ok(())
 }

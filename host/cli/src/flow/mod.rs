@@ -4,6 +4,7 @@
 
 mod drawing;
 mod target;
+mod watch;
 
 use std::process::ExitCode;
 use std::time::Duration;
@@ -18,11 +19,8 @@ use configurator_host::clock::{Clock as _, SystemClock};
 use configurator_host::resource::command::{Command, CommandPhase, CommandSpec};
 use configurator_host::resource::key_of;
 use configurator_host::resource::kind_of;
-use futures::StreamExt;
 use k8s_openapi::api::authentication::v1::SelfSubjectReview;
 use kube::api::{Api, ApiResource, DynamicObject, PostParams};
-use kube::runtime::watcher::{self, Event};
-use kube::runtime::{WatchStreamExt, watcher as watch_kind};
 use kube::{Client, ResourceExt};
 use serde_json::json;
 
@@ -203,7 +201,8 @@ async fn dispatch(client: &Client, subcommand: &FlowCommand) -> anyhow::Result<E
             return Ok(ExitCode::SUCCESS);
         }
         FlowCommand::Watch(object) => {
-            watch(client, object).await?;
+            let target = Target::named(client, &object.configurator).await?;
+            watch::watch(&target, &target.key(&object.object)?).await?;
             return Ok(ExitCode::SUCCESS);
         }
         FlowCommand::Approve { object, requester } => {
@@ -429,35 +428,4 @@ async fn render(target: &Target, object: &DynamicObject) -> anyhow::Result<Strin
         "{} {NAME}{key}{NAME:#}\n{tree}",
         target.resource.kind
     ))
-}
-
-async fn watch(client: &Client, object: &Object) -> anyhow::Result<()> {
-    let target = Target::named(client, &object.configurator).await?;
-    let key = target.key(&object.object)?;
-    target.get(&key).await?;
-    let config = watcher::Config::default().fields(&format!("metadata.name={}", key.name));
-    let events = watch_kind(target.api(&key.namespace), config).default_backoff();
-    tokio::pin!(events);
-    let mut last = String::new();
-    while let Some(event) = events.next().await {
-        let object = match event.context("cannot watch the object")? {
-            Event::InitApply(object) | Event::Apply(object) => object,
-            Event::Delete(_) => {
-                anstream::println!("{key} was deleted");
-                return Ok(());
-            }
-            Event::Init | Event::InitDone => continue,
-        };
-        let text = render(&target, &object).await?;
-        if text != last {
-            anstream::println!("{text}");
-            last = text;
-        }
-        let state = target.state(&object).await?;
-        let phase = target.mode.machine.phase(&state.phase);
-        if phase.is_some_and(|phase| phase.kind == PhaseKind::Terminal) {
-            return Ok(());
-        }
-    }
-    Ok(())
 }
