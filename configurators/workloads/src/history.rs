@@ -60,7 +60,7 @@ impl History {
         };
         let current = older.extract_if(.., is_current).last();
         let number = older.last().map_or(1, |last| last.revision + 1);
-        match current {
+        match &current {
             Some(current) if current.revision >= number => {}
             Some(current) => reconcile.patch(
                 CONTROLLER_REVISION,
@@ -81,6 +81,13 @@ impl History {
                 reconcile.create(CONTROLLER_REVISION, &name, revision);
             }
         }
+        let (name, hash) = match current {
+            Some(Revision { metadata, .. }) => (
+                metadata.name.clone(),
+                metadata.labels.get(REVISION_LABEL).cloned().unwrap_or(hash),
+            ),
+            None => (name, hash),
+        };
         Ok(Self { name, hash, older })
     }
 
@@ -126,7 +133,7 @@ mod tests {
     fn a_revision_is_found_by_its_template() -> Result<(), HandlerError> {
         let template = json!({"spec": {"containers": [{"name": "main", "image": "v1"}]}});
         let copy = json!({
-            "metadata": {"name": "copy", "ownerReferences": [{"uid": "1", "controller": true}]},
+            "metadata": {"name": "copy", "labels": {REVISION_LABEL: "abc"}, "ownerReferences": [{"uid": "1", "controller": true}]},
             "revision": 2,
             "data": {"spec": {"template": template}},
         });
@@ -136,7 +143,8 @@ mod tests {
         let owner = serde_json::from_str(r#"{"name": "agent", "uid": "1"}"#)?;
         let mut reconcile = Reconcile::new(&input, DAEMON_SET, &owner)?;
         let template = serde_json::from_str(&template.to_string())?;
-        History::record(&input, &mut reconcile, &template)?;
+        let history = History::record(&input, &mut reconcile, &template)?;
+        assert_eq!((&*history.name, &*history.hash), ("copy", "abc"));
         assert!(reconcile.finish().requests.resource_requests.is_empty());
         Ok(())
     }
