@@ -93,6 +93,12 @@ impl StateHandle {
         self.stored.is_some()
     }
 
+    /// Returns whether the config store holds the nodes and the engine part of the stored state.
+    fn is_offloaded(&self) -> bool {
+        let parts = self.stored.as_deref().and_then(split_memento);
+        parts.is_some_and(|(.., engine)| engine.is_empty())
+    }
+
     /// Returns whether this handle is still valid, given the stored state `found`. It is valid if `found` is the state that this handle
     /// last stored or tried to store.
     pub(crate) fn is_valid_for(&self, found: &Self) -> bool {
@@ -322,7 +328,7 @@ impl StateStore {
         };
         let saved = self.write(handle, &memento.phase, nodes, &text).await?;
         if saved == SaveOutcome::Stored {
-            if is_offloaded && handle.revision > 0 {
+            if handle.revision > 0 && (is_offloaded || handle.is_offloaded()) {
                 self.records
                     .delete_offloaded(&handle.uid, handle.revision, fences)
                     .await;

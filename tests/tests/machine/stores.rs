@@ -123,5 +123,10 @@ async fn a_large_state_moves_out_of_the_object_and_back() -> Result<()> {
         .command("Signal", json!({"signal": {"name": "go"}}))
         .await?;
     things.until_phase("Done").await?;
+    let is_removed = || async { Ok(things.world.config.scan("states/").await?.is_empty()) };
+    things
+        .world
+        .until("the copy is removed", is_removed)
+        .await?;
     things.world.stop().await
 }
