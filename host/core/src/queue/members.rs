@@ -2,7 +2,6 @@
 
 use super::object_state::Work;
 use super::{Action, AwaitedObjects, MIN_MEMBER_RUN_INTERVAL, Queue, Ticket};
-use crate::handler::WatchEvent;
 use crate::request::ObjectRef;
 use crate::time::Timestamp;
 
@@ -24,13 +23,7 @@ impl<R> Queue<R> {
                 let mut is_deleting = true;
                 if let Some(live) = self.live_mut(key) {
                     is_deleting = live.is_deleting;
-                    let event = match is_deleting {
-                        true => WatchEvent::Deleted,
-                        false => WatchEvent::Resync,
-                    };
-                    if !live.deletion_done {
-                        live.pending.get_or_insert(event);
-                    }
+                    live.request_run();
                 }
                 match (work, self.members_due(key, now)) {
                     (Work::Idle, Some(due)) if !is_deleting => self.delay(key, due),
