@@ -16,6 +16,7 @@ mod executor;
 mod headers;
 mod in_flight;
 mod socket;
+mod watch_backoff;
 
 use std::pin::Pin;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -24,7 +25,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use configurator_core::desired::marks;
-use configurator_core::{backoff, field_manager};
+use configurator_core::field_manager;
 use futures::future::BoxFuture;
 use http::{Request, Response};
 use http_body::{Body as HttpBody, Frame, SizeHint};
@@ -36,7 +37,6 @@ use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::TokioTimer;
 use kube::client::retry::RetryPolicy;
 use kube::client::{Body, ConfigExt as _};
-use kube::runtime::utils::Backoff;
 use kube::{Client, Config};
 use tokio::runtime::{Handle, RuntimeFlavor};
 use tokio_util::task::AbortOnDropHandle;
@@ -49,6 +49,7 @@ use self::batching::{Connector, ReadMode};
 use self::coalescing::CoalescingStream;
 use self::executor::SingleTaskExecutor;
 use self::in_flight::{InFlight, RequestGuard};
+pub use self::watch_backoff::WatchBackoff;
 
 /// The interval between pings on an idle connection.
 const PING_INTERVAL: Duration = Duration::from_secs(4);
@@ -60,47 +61,8 @@ const MAX_WATCHES: usize = 60;
 const INITIAL_BACKOFF: Duration = Duration::from_millis(500);
 /// The maximum backoff for the host's own requests.
 const MAX_BACKOFF: Duration = Duration::from_secs(30);
-/// The initial backoff after a watch fails.
-const INITIAL_WATCH_BACKOFF: Duration = Duration::from_millis(800);
-/// The maximum backoff after a watch fails.
-const MAX_WATCH_BACKOFF: Duration = Duration::from_secs(8);
 /// The maximum number of retries for the host's own requests.
 const MAX_RETRIES: u32 = 5;
-
-/// The backoff of a failed watch. It grows with each failure until the watch delivers an event. Other clients wait up to 30 s, but a host
-/// must catch up soon after an outage.
-pub struct WatchBackoff {
-    failures: u32,
-    seed: u64,
-}
-
-impl WatchBackoff {
-    /// Creates a backoff with no failures recorded. `seed` determines the jitter.
-    pub const fn new(seed: u64) -> Self {
-        Self { failures: 0, seed }
-    }
-}
-
-impl Iterator for WatchBackoff {
-    type Item = Duration;
-
-    fn next(&mut self) -> Option<Duration> {
-        self.failures = self.failures.saturating_add(1);
-        let policy = backoff::RetryPolicy {
-            max_attempts: u32::MAX,
-            initial_delay: INITIAL_WATCH_BACKOFF,
-            max_delay: MAX_WATCH_BACKOFF,
-            ..backoff::RetryPolicy::default()
-        };
-        Some(policy.delay(self.failures, self.seed))
-    }
-}
-
-impl Backoff for WatchBackoff {
-    fn reset(&mut self) {
-        self.failures = 0;
-    }
-}
 
 /// The host's access to a Kubernetes API. Use [`connect`] for a real cluster, or convert the [`Client`] of any other API.
 #[derive(Clone)]
