@@ -9,6 +9,7 @@ mod handle;
 mod objects;
 mod report;
 mod runs;
+mod watch_states;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use std::sync::Arc;
@@ -31,6 +32,7 @@ use self::commands::command_stream;
 use self::handle::ModuleChange;
 pub use self::handle::WorkerHandle;
 pub use self::report::WorkerReport;
+use self::watch_states::WatchStates;
 use super::awaited::AwaitedWatches;
 use super::cleanup::Cleanups;
 use super::commands::{CommandEvent, CommandTasks};
@@ -142,10 +144,9 @@ pub fn start(parts: WorkerParts) -> WorkerHandle {
         unavailable: parts.availability.unavailable(),
         refused: BTreeMap::new(),
         ledger_error: None,
-        pending_listings: 0,
+        watch_states: WatchStates::default(),
         is_listed: false,
         held_shards: BTreeSet::new(),
-        watch_error: None,
         is_bootstrapped: false,
         report_due: Timestamp::default(),
         is_unreported: true,
@@ -226,13 +227,11 @@ struct Worker {
     refused: BTreeMap<SinkName, String>,
     /// The reason why the worker cannot read the record of previously handled objects.
     ledger_error: Option<(SinkName, String)>,
-    /// The number of watches whose first listing is incomplete.
-    pending_listings: usize,
+    watch_states: WatchStates,
     /// True once every watch has completed a listing.
     is_listed: bool,
     /// The shards that this worker handles, if hosts share the objects.
     held_shards: BTreeSet<u16>,
-    watch_error: Option<String>,
     is_bootstrapped: bool,
     report_due: Timestamp,
     is_unreported: bool,
@@ -286,6 +285,14 @@ impl Worker {
             }
             if self.pending.next_deadline().is_some_and(|at| at <= now) {
                 self.expire(now);
+            }
+            if self
+                .watch_states
+                .next_deadline()
+                .is_some_and(|at| at <= now)
+            {
+                self.watch_states.expire(now);
+                self.is_unreported = true;
             }
             if self.pending.take_relist_request() {
                 self.command_events = command_stream(&self.parts);

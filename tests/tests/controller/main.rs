@@ -18,3 +18,4 @@ mod response_memory;
 mod selection;
 mod shutdown;
 mod throttling;
+mod watches;

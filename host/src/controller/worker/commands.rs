@@ -87,7 +87,7 @@ impl Worker {
         let Some(command) = commands::parse(command, command_ref, target, target_uid) else {
             return;
         };
-        if self.is_known(&command) && self.is_listed && self.pending_listings == 0 {
+        if self.is_known(&command) && self.is_listed && self.watch_states.are_listed() {
             self.pending.remove(&command.reference.uid);
             let PendingCommand {
                 reference,
@@ -149,7 +149,7 @@ impl Worker {
 
     /// Checks whether the target of a Command exists, but only after the worker has listed all objects.
     fn check_target_exists(&mut self, command: &PendingCommand) {
-        if self.is_listed && self.pending_listings == 0 {
+        if self.is_listed && self.watch_states.are_listed() {
             self.command_tasks.push(CommandTask::CheckTarget(
                 command.reference.uid.clone(),
                 command.target.clone(),

@@ -79,6 +79,7 @@ impl Worker {
         let next = [
             self.queue.next_deadline(),
             self.pending.next_deadline(),
+            self.watch_states.next_deadline(),
             report_due,
         ];
         let next = next.into_iter().flatten().min();

@@ -13,6 +13,7 @@ use kube::Resource as _;
 use kube::api::{Api, ApiResource};
 use kube::runtime::watcher::Event;
 
+use super::watch_states::WatchStates;
 use super::{ObjectStream, RelatedStream, Worker};
 use crate::controller::cleanup::{self, Cleanup, Records};
 use crate::controller::driver::PausedWork;
@@ -39,7 +40,7 @@ impl Worker {
             selectors,
         );
         self.related = self.related_changes();
-        self.pending_listings = self.streams.len();
+        self.watch_states = WatchStates::new(self.watched_namespaces(self.parts.is_namespaced));
     }
 
     pub(super) fn stop_watching(&mut self) {
@@ -70,7 +71,7 @@ impl Worker {
         }
         if held.is_empty() {
             self.stop_watching();
-            self.pending_listings = 0;
+            self.watch_states = WatchStates::default();
         } else if held.difference(&before).next().is_some() {
             // The worker keeps nothing about another host's objects, so it must list again after gaining a shard.
             self.list().await;
@@ -129,6 +130,14 @@ impl Worker {
         }
     }
 
+    /// Returns the namespace of each watch that a kind needs. The empty namespace means all namespaces.
+    fn watched_namespaces(&self, is_namespaced: bool) -> Vec<String> {
+        match &self.parts.configurator.watch.namespaces {
+            namespaces if is_namespaced && !namespaces.is_empty() => namespaces.clone(),
+            _ => vec![String::new()],
+        }
+    }
+
     /// Watches a kind in the namespaces of `spec.watch`.
     fn streams(
         &self,
@@ -136,14 +145,8 @@ impl Worker {
         is_namespaced: bool,
         (labels, fields): (&str, &str),
     ) -> SelectAll<ObjectStream> {
-        let watched = &self.parts.configurator.watch;
-        let namespaces: Vec<String> = if watched.namespaces.is_empty() || !is_namespaced {
-            vec![String::new()]
-        } else {
-            watched.namespaces.clone()
-        };
         let mut streams = SelectAll::new();
-        for namespace in namespaces {
+        for namespace in self.watched_namespaces(is_namespaced) {
             let client = self.parts.context.client.clone();
             let api: Api<LazyObject> = if namespace.is_empty() {
                 Api::all_with(client, resource)
@@ -174,8 +177,10 @@ impl Worker {
 
     pub(super) async fn on_event(&mut self, scope: &str, event: ObjectEvent) {
         let event = match event {
+            // `Init` only announces an attempt to list, so it does not clear the error.
+            Ok(Event::Init) => Event::Init,
             Ok(event) => {
-                self.watch_error = None;
+                self.watch_states.on_success(scope);
                 event
             }
             Err(error) => {
@@ -184,7 +189,7 @@ impl Worker {
                     error,
                     "the watch failed; the host retries"
                 );
-                self.watch_error = Some(error);
+                self.watch_states.on_error(scope, error, self.now());
                 return;
             }
         };
@@ -218,24 +223,23 @@ impl Worker {
                 self.queue.gone(&object.key(), object.uid(), now)
             }
             Event::InitDone => {
-                if self.pending_listings == 0 {
+                if self.watch_states.are_listed() {
                     self.recorded = self.read_recorded().await;
                 }
-                self.pending_listings = self.pending_listings.saturating_sub(1);
-                is_listing_complete = self.pending_listings == 0;
-                self.is_listed |= self.pending_listings == 0;
+                self.watch_states.on_listed(scope);
+                is_listing_complete = self.watch_states.are_listed();
+                self.is_listed |= is_listing_complete;
                 // The last listing also covers the objects that the host handled in namespaces that it no longer watches.
-                let is_last = self.pending_listings == 0;
                 let in_scope = |(key, _): &mut (ObjectRef, String)| {
-                    is_last || scope.is_empty() || key.namespace == scope
+                    is_listing_complete || scope.is_empty() || key.namespace == scope
                 };
                 let expected = self.recorded.extract_if(.., in_scope).collect();
                 self.queue
-                    .listed(scope, expected, self.pending_listings == 0, self.now())
+                    .listed(scope, expected, is_listing_complete, self.now())
             }
         };
         self.execute(actions).await;
-        if self.is_listed && self.pending_listings == 0 {
+        if self.is_listed && self.watch_states.are_listed() {
             if !std::mem::replace(&mut self.has_swept, true) {
                 self.sweep().await;
             }

@@ -90,12 +90,12 @@ impl Worker {
             is_bootstrapped: self.is_bootstrapped || is_idle,
             counts,
             delayed: delayed.into_iter().map(delay_status).collect(),
-            is_settled: self.pending_listings == 0 && (self.queue.is_settled() || is_idle),
+            is_settled: self.watch_states.are_listed() && (self.queue.is_settled() || is_idle),
             has_stalled_poll: self.queue.has_stalled_poll(),
             failures: self.failures.iter().cloned().collect(),
             looping: self.looping.iter().cloned().collect(),
             parked: self.parked(),
-            watch_error: self.watch_error.clone(),
+            watch_error: self.watch_states.error().map(str::to_owned),
         };
         self.parts
             .context

@@ -1,0 +1,69 @@
+//! The state of a worker's watches. Each watch covers one namespace, and the empty namespace means all namespaces.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use configurator_core::time::Timestamp;
+
+/// The time without a new error after which a watch counts as healthy. A watch resumes without an event, so only time shows that it has
+/// recovered. A watch that keeps failing reports its next error well within this time.
+const RECOVERY_TIME: Duration = Duration::from_secs(60);
+
+/// Tracks which watches have listed their objects, and which are failing.
+#[derive(Default)]
+pub(super) struct WatchStates {
+    unlisted: BTreeSet<String>,
+    failures: BTreeMap<String, Failure>,
+}
+
+struct Failure {
+    error: String,
+    /// The time at which the watch counts as healthy. `None` before the first listing, because a successful listing ends with an event.
+    expires_at: Option<Timestamp>,
+}
+
+impl WatchStates {
+    /// Returns the states of new watches of these namespaces.
+    pub(super) fn new(namespaces: Vec<String>) -> Self {
+        Self {
+            unlisted: BTreeSet::from_iter(namespaces),
+            failures: BTreeMap::new(),
+        }
+    }
+
+    /// Returns whether every watch has completed a listing.
+    pub(super) fn are_listed(&self) -> bool {
+        self.unlisted.is_empty()
+    }
+
+    /// Returns the last error of the first watch that is failing.
+    pub(super) fn error(&self) -> Option<&str> {
+        self.failures.values().next().map(|failure| &*failure.error)
+    }
+
+    pub(super) fn on_listed(&mut self, namespace: &str) {
+        self.unlisted.remove(namespace);
+    }
+
+    pub(super) fn on_success(&mut self, namespace: &str) {
+        self.failures.remove(namespace);
+    }
+
+    pub(super) fn on_error(&mut self, namespace: &str, error: String, now: Timestamp) {
+        let expires_at = (!self.unlisted.contains(namespace)).then(|| now.after(RECOVERY_TIME));
+        self.failures
+            .insert(namespace.to_owned(), Failure { error, expires_at });
+    }
+
+    /// Returns the next time at which [`expire`](Self::expire) removes a failure.
+    pub(super) fn next_deadline(&self) -> Option<Timestamp> {
+        let failures = self.failures.values();
+        failures.filter_map(|failure| failure.expires_at).min()
+    }
+
+    /// Removes the failures of watches that have recovered without an event.
+    pub(super) fn expire(&mut self, now: Timestamp) {
+        self.failures
+            .retain(|_, failure| failure.expires_at.is_none_or(|at| at > now));
+    }
+}

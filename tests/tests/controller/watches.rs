@@ -1,0 +1,156 @@
+//! A Configurator that watches two namespaces, of which one cannot be watched for a while. The tests run in virtual time.
+
+use std::convert::Infallible;
+use std::time::Duration;
+
+use anyhow::Result;
+use bytes::Bytes;
+use configurator_host::call_mode::CallMode;
+use configurator_host::clock::VirtualClock;
+use configurator_host::resource::ClusterConfigurator;
+use configurator_tests::world::{Servers, StoreLocation, World};
+use futures::{StreamExt as _, stream};
+use http::{Request, Response};
+use http_body::Frame;
+use http_body_util::{BodyStream, Either, Full, StreamBody};
+use kube::client::Body;
+use kube::{Api, Client};
+use serde_json::json;
+use tokio::sync::watch;
+use tower::Service as _;
+
+use crate::fixture::{object, put, scripted, until_reason};
+
+/// A time that exceeds every backoff of a watch, and the time after which a watch counts as recovered.
+const LONG: Duration = Duration::from_secs(100);
+
+/// An embedded API whose watches of ConfigMaps fail on request.
+struct FaultyApi {
+    servers: Servers,
+    /// True while the API refuses new watches in the namespace `two`.
+    refuses: watch::Sender<bool>,
+    /// Ends the open watches with an error event that has this status code.
+    interrupts: watch::Sender<u16>,
+}
+
+impl FaultyApi {
+    async fn open() -> Result<Self> {
+        let mut servers = StoreLocation::default().open().await?;
+        let server = servers.server.clone().unwrap();
+        let (refuses, interrupts) = (watch::Sender::new(false), watch::Sender::new(0));
+        let (is_refusing, codes) = (refuses.clone(), interrupts.clone());
+        let front = tower::service_fn(move |request: Request<Body>| {
+            let (mut server, mut codes) = (server.clone(), codes.subscribe());
+            let path = request.uri().path();
+            let is_watch = path.ends_with("/configmaps");
+            let is_refused = *is_refusing.borrow() && path.ends_with("/two/configmaps");
+            async move {
+                if is_refused {
+                    let body = Either::Left(Full::new(Bytes::from("refused")));
+                    return Ok::<_, Infallible>(
+                        Response::builder().status(403).body(body).unwrap(),
+                    );
+                }
+                let response = server.call(request).await?;
+                if !is_watch {
+                    return Ok(response.map(|body| Either::Right(Either::Left(body))));
+                }
+                let code = codes.clone();
+                let error = stream::once(async move {
+                    let status = json!({"status": "Failure", "message": "interrupted", "code": *code.borrow()});
+                    let event = json!({"type": "ERROR", "object": status});
+                    Ok(Frame::data(Bytes::from(format!("{event}\n"))))
+                });
+                Ok(response.map(|body| {
+                    let events =
+                        BodyStream::new(body).take_until(async move { codes.changed().await });
+                    Either::Right(Either::Right(StreamBody::new(events.chain(error).boxed())))
+                }))
+            }
+        });
+        servers.cluster = Client::new(front, "default").into();
+        Ok(Self {
+            servers,
+            refuses,
+            interrupts,
+        })
+    }
+
+    async fn start_host(&self) -> Result<World> {
+        World::start_on(self.servers.clone(), |builder| {
+            builder
+                .clock(VirtualClock::starting_at(Default::default()))
+                .call_mode(CallMode::Inline)
+        })
+        .await
+    }
+
+    /// Starts a host, and waits until it has handled one object in each namespace.
+    async fn start_settled_host(&self) -> Result<World> {
+        let world = self.start_host().await?;
+        for name in ["one", "two"] {
+            world
+                .apply(
+                    &json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}}),
+                )
+                .await?;
+            create(&world, name, "web").await?;
+        }
+        let mut both = scripted("both", json!({"requests": [put("put", "{namespace}")]}));
+        both["spec"]["watch"]["namespaces"] = json!(["one", "two"]);
+        both["spec"]["deletion"] = json!({"phases": [{"name": "clean", "handler": "root"}]});
+        both["spec"]["parameters"]["clean"] =
+            json!({"requests": [put("put", "{namespace}-deleted")]});
+        world.apply(&both).await?;
+        world.settled(&["both"]).await?;
+        Ok(world)
+    }
+}
+
+async fn create(world: &World, namespace: &str, name: &str) -> Result<()> {
+    let mut config_map = object(name);
+    config_map["metadata"]["namespace"] = namespace.into();
+    world.apply(&config_map).await
+}
+
+async fn reports_failed_watch(world: &World) -> Result<bool> {
+    let api: Api<ClusterConfigurator> = Api::all(world.client.clone());
+    let status = api.get("both").await?.status.unwrap_or_default();
+    let mut conditions = status.conditions.iter();
+    Ok(conditions.any(|condition| condition.reason == "WatchFailed"))
+}
+
+#[tokio::test(start_paused = true)]
+async fn objects_of_an_unlisted_namespace_do_not_count_as_deleted() -> Result<()> {
+    let api = FaultyApi::open().await?;
+    api.start_settled_host().await?.stop().await?;
+    api.refuses.send_replace(true);
+    let world = api.start_host().await?;
+    until_reason(&world, "both", "Ready", "WatchFailed").await?;
+    // After 410 Gone, the host lists the namespace `one` a second time.
+    api.interrupts.send_replace(410);
+    tokio::time::sleep(LONG).await;
+    let keys = Vec::from_iter(world.keys().await?.into_iter().map(|(key, _)| key));
+    assert_eq!(keys, ["basic/one", "basic/two"]);
+    api.refuses.send_replace(false);
+    until_reason(&world, "both", "Ready", "Running").await?;
+    world.stop().await
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_watch_is_reported_as_failed_until_it_resumes_even_without_an_event() -> Result<()> {
+    let api = FaultyApi::open().await?;
+    let world = api.start_settled_host().await?;
+    api.refuses.send_replace(true);
+    api.interrupts.send_replace(500);
+    tokio::time::sleep(LONG).await;
+    for number in 0..10 {
+        create(&world, "one", &format!("web-{number}")).await?;
+        tokio::time::sleep(Duration::from_secs(2)).await;
+        assert!(reports_failed_watch(&world).await?);
+    }
+    api.refuses.send_replace(false);
+    tokio::time::sleep(LONG).await;
+    assert!(!reports_failed_watch(&world).await?);
+    world.stop().await
+}
