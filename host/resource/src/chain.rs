@@ -16,7 +16,7 @@ use super::PipelineStepSpec;
         .field_path(".phases")
 )]
 pub struct ChainSpec {
-    /// The phases, in order. The first phase, called the root phase, receives only the object.
+    /// The phases, in order. The first phase, called the root phase, receives the object, but no request results.
     #[schemars(length(min = 1, max = 64))]
     pub phases: Vec<ChainPhaseSpec>,
     /// If set, handlers receive a batch (a list of objects) instead of a single object.

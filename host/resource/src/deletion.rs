@@ -35,7 +35,8 @@ pub enum SetsDeletionSpec {
     Block,
     /// The host deletes the members of each set in reverse order, as if the set's owner were deleted. The owners remain.
     Delete,
-    /// The host removes the set's labels and annotations from the members. It deletes only the ObjectSets that list the members.
+    /// The host keeps the members, and removes the marks that tie them to the set, such as labels and annotations. It deletes the
+    /// ObjectSets that list the members.
     Orphan,
 }
 

@@ -25,8 +25,8 @@ use crate::terminal::{BAD, GOOD, WAITING};
 const REPLAYS: usize = 3;
 /// The maximum number of faults in one attempt.
 const MAX_FAULTS: usize = 6;
-/// The maximum number of requests of one class that the search tries individually. Requests of a class have the same server, verb and
-/// resource.
+/// The maximum number of requests of one class that the search tries individually. Requests of a class have the same Configurator,
+/// server, verb and resource.
 const MAX_OCCURRENCES: u64 = 20;
 
 /// A fault to inject: one effect on one request.
