@@ -1,7 +1,7 @@
 //! Compiles modules, either in this process or in one child process per module. The operating system enforces a child's limits.
 //!
 //! The size of a function does not predict the cost of compiling it: 2 KiB of nested loops take longer than all of CPython. No limit on the
-//! content of a module bounds that cost. The operating system can kill a process, but it cannot kill a single thread.
+//! content of a module bounds that cost. The host can kill a process, but it cannot kill a thread.
 
 use std::ffi::OsString;
 use std::io::{Read, Write};

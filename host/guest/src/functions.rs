@@ -10,7 +10,7 @@ use wasmtime::CacheStore;
 /// The maximum size of the cache, in bytes. The JavaScript and Python runtimes need 5 and 35 MB.
 const MAX_BYTES: usize = 256 << 20;
 
-/// An in-memory cache of compiled functions, intended for developing modules. When you rebuild a module, the runtime compiles only its
+/// An in-memory cache of compiled functions, intended for developing modules. When you rebuild a module, the host compiles only its
 /// changed functions. Languages with a runtime benefit most, because the runtime never changes. Clones share the cache.
 #[derive(Debug, Clone, Default)]
 pub struct CompiledFunctions {

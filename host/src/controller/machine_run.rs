@@ -177,7 +177,7 @@ struct TurnWrites {
 
 /// Runs one turn of an object's machine.
 ///
-/// The caller may drop the future at any await. The turn stores the state before any action that depends on it.
+/// The caller may drop the future at any await. The turn stores state that must not be lost before any action that depends on it.
 pub(crate) async fn take_turn(parts: TurnParts) -> RunReport {
     let start = parts.start.clone();
     let machine_context = parts.machine_context.clone();

@@ -1,6 +1,6 @@
 //! Confines a Configurator to its namespace.
 //!
-//! A *partition* is the part of the config store and the secret store that belongs to one namespace.
+//! A *partition* is the part of the config store and the secret store that belongs to one namespace, or to all ClusterConfigurators.
 
 use configurator_core::capability::Capabilities;
 use configurator_core::configurator::Watch;

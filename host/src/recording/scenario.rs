@@ -1,6 +1,6 @@
 //! Converts a recording to a simulator scenario.
 //!
-//! A *partition* is the part of the config store and the secret store that belongs to one namespace.
+//! A *partition* is the part of the config store and the secret store that belongs to one namespace, or to all ClusterConfigurators.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,7 +1,8 @@
 //! Checks that the Configurator may do everything that a set needs, before the host writes anything.
 //!
 //! A *set* consists of the objects, keys and secrets (its *members*) that should exist for one watched object (its *owner*). An *entry*
-//! describes one member. A *partition* is the part of the config store and the secret store that belongs to one namespace.
+//! describes one member. A *partition* is the part of the config store and the secret store that belongs to one namespace, or to all
+//! ClusterConfigurators.
 
 use std::borrow::Cow;
 use std::cell::LazyCell;

@@ -178,8 +178,8 @@ impl Inbox {
 }
 
 impl Listing {
-    /// Marks the known members that the listing lacks, so that the host reads them again. A member that is newer than the listing causes
-    /// one unnecessary read.
+    /// Marks the members that have a recorded uid but are missing from the listing, so that the host reads them again. A member that is
+    /// newer than the listing causes one unnecessary read.
     fn apply(&self, set: &mut LiveSet, now: Timestamp) -> bool {
         let is_missing = |key: &MemberKey| {
             let is_of_kind = matches!(key, MemberKey::Kubernetes { group, kind, namespace, .. }

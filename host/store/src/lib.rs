@@ -8,8 +8,8 @@
 //! - A failed transaction wrote nothing, unless the error is [`StoreError::Unknown`].
 //! - In a file, all readable data is durable.
 //! - Readers see one consistent state. In a file, they wait only during a compaction, and never for a writer.
-//! - Callbacks given to [`Store::write_then`] run in revision order, after the transaction is durable. Every callback runs, even if the
-//!   caller received an unknown outcome.
+//! - Callbacks given to [`Store::write_then`] run in revision order, after the transaction is durable. The callback of every written
+//!   transaction runs, even if the caller received an unknown outcome.
 //!
 //! # Examples
 //! ```

@@ -17,7 +17,7 @@ pub enum Action {
         /// The token of the entry.
         token: u64,
     },
-    /// Store the state. Later actions must not start until this write has finished.
+    /// Store the state. Later actions must not start until this write has succeeded.
     Persist,
     /// Publish this notice.
     Notify(MachineNotice),

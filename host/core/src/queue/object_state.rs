@@ -100,7 +100,7 @@ impl LiveObject {
         };
     }
 
-    /// Records that a run has ended without a retry. If the object needs another run by now, schedules that run. Otherwise the ended run
+    /// Records that a run has ended without a retry. If `needs_rerun` requests another run, schedules that run. Otherwise the ended run
     /// used the object's current module, so it counts as the canary run.
     pub(super) fn end_run(&mut self) {
         if std::mem::take(&mut self.needs_rerun) {

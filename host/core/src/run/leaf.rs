@@ -57,7 +57,7 @@ impl Run {
     /// call of the leaf's handler.
     ///
     /// A failed request or handler ends the run, and the machine decides what follows. The exception is a server that temporarily refuses a
-    /// request or does not respond, which pauses the run.
+    /// request or does not respond, which [parks](crate::parking) the run.
     #[must_use]
     pub fn enter_leaf(
         start: RunStart,

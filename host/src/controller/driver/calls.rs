@@ -108,7 +108,7 @@ impl Driver {
         })
     }
 
-    /// Redacts the parts of a handler's output that the host stores, because users can read the stored state.
+    /// Redacts the parts of a handler's output that a machine stores, because users can read the stored state.
     fn redact_persisted(&self, output: &mut HandlerOutput) {
         let clean = |document: &mut Document| {
             let value = document.to_value();

@@ -9,8 +9,8 @@ use configurator_guest::module::Module;
 use crate::controller::status::Refusal;
 use crate::declaration;
 
-/// Checks that the module has the handlers that the Configurator names. Also checks that the Configurator grants their declared
-/// capabilities. `key` is the module's key in `spec.modules`.
+/// Checks that the module has the handlers that the Configurator names. Also checks that the Configurator and the policies allow their
+/// declared capabilities. `key` is the module's key in `spec.modules`.
 pub(super) fn check_handlers(
     configurator: &Configurator,
     ceiling: Option<&Ceiling>,
@@ -47,7 +47,7 @@ pub(super) fn check_handlers(
     Ok(())
 }
 
-/// Checks that the Configurator grants the capabilities that a handler declares.
+/// Checks that the Configurator and the policies allow the capabilities that a handler declares.
 fn check_capabilities(
     configurator: &Configurator,
     ceiling: Option<&Ceiling>,

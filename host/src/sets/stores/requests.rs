@@ -1,7 +1,7 @@
 //! The requests that read and write members in the stores. The host authorizes them in the same way as handler requests.
 //!
 //! Such a *member* is a key or secret that belongs to a desired set. An *entry* describes one member. A *partition* is the part of the
-//! config store and the secret store that belongs to one namespace.
+//! config store and the secret store that belongs to one namespace, or to all ClusterConfigurators.
 
 use configurator_core::authorization::{AuthorizationError, AuthorizedOperation};
 use configurator_core::document::Document;

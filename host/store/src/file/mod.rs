@@ -235,7 +235,8 @@ impl Shared {
         Ok(())
     }
 
-    /// Finishes a failed group. If the outcome is unknown, the store finishes the group only after it reopens the file.
+    /// Finishes a failed group immediately if its outcome is certain. If the outcome is unknown, the store finishes the group only after it
+    /// reopens the file.
     fn recover(&self, jobs: Vec<Box<dyn Job>>, failure: GroupFailure) {
         let GroupFailure { error, committing } = failure;
         tracing::error!(jobs = jobs.len(), "transactions failed: {error}");
