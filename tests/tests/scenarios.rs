@@ -168,7 +168,7 @@ fn an_unmet_expectation_is_reported() {
             the config store has basic/made-web: 1
             the config store has no basic/never
             the secret store has no none
-            no Event Nothing was published
+            the host published no Event Nothing
             default/web did not fail permanently"#]],
     );
 }

@@ -42,7 +42,7 @@ impl ModuleCopies {
     /// Opens the cache in this folder, and creates the folder if it is missing. `max_size` limits the total bytes of modules.
     ///
     /// # Errors
-    /// Fails if the folder cannot be created, belongs to another user, or is writable by others.
+    /// Fails if the host cannot create the folder, or if the folder belongs to another user or is writable by others.
     pub fn open(folder: impl Into<PathBuf>, max_size: u64) -> io::Result<Self> {
         let folder = folder.into();
         let with_folder = |error: io::Error| {

@@ -14,7 +14,7 @@ use rustix::fs::OFlags;
 use super::file_threads::FileThreads;
 use super::{FetchedModule, MAX_MODULE_SIZE, ModulePolicies, ModuleSource, SourceError};
 
-/// A source that reads modules from files under a list of directories. A name cannot escape these directories.
+/// A source that reads modules from files under a list of folders. A name cannot escape these folders.
 #[derive(Debug, Clone)]
 pub struct ModuleDirectory {
     roots: Vec<PathBuf>,
@@ -23,13 +23,13 @@ pub struct ModuleDirectory {
 }
 
 impl ModuleDirectory {
-    /// Creates a source for the modules under this directory.
+    /// Creates a source for the modules under this folder.
     #[must_use]
     pub fn new(root: impl Into<PathBuf>) -> Self {
         Self::of(vec![root.into()])
     }
 
-    /// Creates a source for the modules under these directories. If a name exists in several, the first directory wins.
+    /// Creates a source for the modules under these folders. If a name exists in several folders, the first folder wins.
     #[must_use]
     pub fn of(roots: Vec<PathBuf>) -> Self {
         Self {

@@ -97,8 +97,8 @@ pub enum SourceError {
         /// The field names of the supported sources.
         known: String,
     },
-    /// The name escapes the module directory.
-    #[error("module.file {file:?} must be a plain relative path inside the module directory")]
+    /// The name escapes the module folder.
+    #[error("module.file {file:?} must be a plain relative path inside the module folder")]
     Outside {
         /// The name.
         file: String,

@@ -41,7 +41,7 @@ pub struct ModulePolicy {
     /// The registries or repositories that the host may pull modules from. Use `ghcr.io/our-team/greeter` for one repository, or
     /// `ghcr.io/our-team/*` for everything under a path. If you omit the list, the policy allows all registries.
     registries: Option<Vec<String>>,
-    /// Public keys in PEM. If any are set, every module that is not a file must be signed by one of them.
+    /// Public keys in PEM. If you list any keys, every module that is not a file needs a signature from one of them.
     #[serde(default)]
     signers: Vec<Signer>,
 }

@@ -88,7 +88,7 @@ impl Addresses {
         let network: IpNet = text.parse().map_err(|_| {
             format!(
                 "{text:?} is not an address, a network such as 10.0.0.0/8, or an address class (private or shared); \
-                 loopback, link-local and metadata addresses must be listed one by one"
+                 list loopback, link-local and metadata addresses one by one"
             )
         })?;
         if network.prefix_len() == network.max_prefix_len() {
@@ -99,7 +99,7 @@ impl Addresses {
         // Checking both ends is enough, because the networks of these classes do not overlap with other classes.
         if class.needs_exact_address() && class == AddressClass::of(last) {
             return Err(format!(
-                "{text} has {class} addresses, which must be listed one by one"
+                "{text} has {class} addresses; list them one by one"
             ));
         }
         Ok(Self::Network(network.trunc()))
@@ -284,43 +284,43 @@ mod tests {
         check(
             "a = loopback",
             expect![[
-                r#""a = loopback": "loopback" is not an address, a network such as 10.0.0.0/8, or an address class (private or shared); loopback, link-local and metadata addresses must be listed one by one"#
+                r#""a = loopback": "loopback" is not an address, a network such as 10.0.0.0/8, or an address class (private or shared); list loopback, link-local and metadata addresses one by one"#
             ]],
         );
         check(
             "a = public",
             expect![[
-                r#""a = public": "public" is not an address, a network such as 10.0.0.0/8, or an address class (private or shared); loopback, link-local and metadata addresses must be listed one by one"#
+                r#""a = public": "public" is not an address, a network such as 10.0.0.0/8, or an address class (private or shared); list loopback, link-local and metadata addresses one by one"#
             ]],
         );
         check(
             "a = 10.0.0.0/33",
             expect![[
-                r#""a = 10.0.0.0/33": "10.0.0.0/33" is not an address, a network such as 10.0.0.0/8, or an address class (private or shared); loopback, link-local and metadata addresses must be listed one by one"#
+                r#""a = 10.0.0.0/33": "10.0.0.0/33" is not an address, a network such as 10.0.0.0/8, or an address class (private or shared); list loopback, link-local and metadata addresses one by one"#
             ]],
         );
         check(
             "a = 127.0.0.0/8",
             expect![[
-                r#""a = 127.0.0.0/8": 127.0.0.0/8 has loopback addresses, which must be listed one by one"#
+                r#""a = 127.0.0.0/8": 127.0.0.0/8 has loopback addresses; list them one by one"#
             ]],
         );
         check(
             "a = 169.254.0.0/16",
             expect![[
-                r#""a = 169.254.0.0/16": 169.254.0.0/16 has link-local addresses, which must be listed one by one"#
+                r#""a = 169.254.0.0/16": 169.254.0.0/16 has link-local addresses; list them one by one"#
             ]],
         );
         check(
             "a = fe80::/10",
             expect![[
-                r#""a = fe80::/10": fe80::/10 has link-local addresses, which must be listed one by one"#
+                r#""a = fe80::/10": fe80::/10 has link-local addresses; list them one by one"#
             ]],
         );
         check(
             "a = 2001::/32",
             expect![[
-                r#""a = 2001::/32": 2001::/32 has tunnel addresses, which must be listed one by one"#
+                r#""a = 2001::/32": 2001::/32 has tunnel addresses; list them one by one"#
             ]],
         );
     }

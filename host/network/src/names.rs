@@ -12,7 +12,7 @@ pub trait NameResolver: fmt::Debug + Send + Sync + 'static {
     /// Returns every address of a name, the preferred one first.
     ///
     /// # Errors
-    /// Fails if the name does not exist or cannot be resolved at the moment. Handlers see the error text.
+    /// Fails if the name does not exist or the lookup fails temporarily. Handlers see the error text.
     async fn resolve(&self, name: &str) -> io::Result<Vec<IpAddr>>;
 }
 

@@ -174,7 +174,7 @@ pub enum RequesterStatus {
     Unverified,
 }
 
-/// The outcome of a Command.
+/// The phase of a Command.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CommandPhase {
     /// The Command waits until the Configurator selects its object.

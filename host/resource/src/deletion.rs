@@ -30,10 +30,10 @@ pub struct DeletionSpec {
 /// The action to take on the sets of a deleted Configurator. The Configurator remains until it has no sets. The action calls no handlers.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub enum SetsDeletionSpec {
-    /// The host reconciles the sets until their owners are deleted.
+    /// The host reconciles the sets until you delete their owners.
     #[default]
     Block,
-    /// The host deletes the members of each set in reverse order, as if the set's owner were deleted. The owners remain.
+    /// The host deletes the members of each set in reverse order, as if you had deleted the set's owner. The owners remain.
     Delete,
     /// The host keeps the members, and removes the marks that tie them to the set, such as labels and annotations. It deletes the
     /// ObjectSets that list the members.

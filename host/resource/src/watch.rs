@@ -40,7 +40,7 @@ pub struct WatchSpec {
     /// Handlers do not receive other fields, and changes to other fields do not start runs.
     #[serde(default)]
     pub fields: Vec<String>,
-    /// Other kinds whose changes start runs, such as the Pods of a ReplicaSet. Only a chain supports this field. Each kind requires a
+    /// Other kinds whose changes start runs, such as the Pods of a ReplicaSet. This field requires `spec.chain`. Each kind requires a
     /// capability with the verb `watch`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 16))]

@@ -286,7 +286,8 @@ impl FieldSet {
 
     /// Returns `object` without these fields, and without the containers that become empty as a result. Needs no schema.
     ///
-    /// The running time is proportional to the sizes of the object and the set.
+    /// The running time is proportional to the sizes of the object and the set, except that each list item needs a linear search of its
+    /// list's steps.
     #[must_use]
     pub fn remove_from(&self, object: &Value) -> Value {
         self.strip(object)

@@ -112,7 +112,7 @@ enum WorldOutcome {
     Completed(Vec<SeenRequest>),
     /// The setup of the world failed.
     SetupFailed,
-    /// The call budget was exhausted before the world finished.
+    /// The explorer exhausted its call budget before the world finished.
     OutOfBudget,
 }
 

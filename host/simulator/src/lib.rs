@@ -1,7 +1,7 @@
 //! A host with scripted servers and a virtual clock, which tests a module in milliseconds.
 //!
 //! A [`Scenario`] describes the initial state, the requests that fail, and the steps that follow. The production host runs it with the same
-//! queue, runs, executor and sinks, on an in-memory embedded API and stores. The only differences are that the simulator injects faults in
+//! queue, runs, executor and sinks, on an in-memory embedded API and stores. The main differences are that the simulator injects faults in
 //! front of the sinks and that time is virtual, so a one-minute backoff takes no real time.
 //!
 //! ```no_run
@@ -65,7 +65,7 @@ pub enum SimulatorError {
         /// A description of the problem.
         message: String,
     },
-    /// The simulator could not set up the environment of the scenario.
+    /// The simulator could not set up or finish the scenario.
     #[error("{scenario}: {message}")]
     Setup {
         /// The scenario.
@@ -102,8 +102,8 @@ impl Simulator {
     /// Runs a scenario to completion. Do not call it on an async runtime thread.
     ///
     /// # Errors
-    /// Fails if the simulator cannot read the scenario's files or set up its environment. Handler failures appear in the outcome
-    /// instead.
+    /// Fails if the simulator cannot read the scenario's files or set up its environment. Also fails if the scenario loops or exceeds its
+    /// time limit. Handler failures appear in the outcome instead.
     pub fn play(&self, scenario: &Scenario) -> Result<Outcome, SimulatorError> {
         play::play(&self.guest, scenario)
     }
@@ -112,7 +112,7 @@ impl Simulator {
     /// runtime thread.
     ///
     /// # Errors
-    /// Fails in the same cases as [`play`](Self::play).
+    /// Fails if the simulator cannot read the scenario's files or set up its environment.
     pub fn explore(
         &self,
         scenario: &Scenario,

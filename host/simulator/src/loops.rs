@@ -34,7 +34,7 @@ impl LoopDetector {
         }
     }
 
-    /// Returns whether a loop was found.
+    /// Returns whether the detector has found a loop.
     pub fn has_found_loop(&self) -> bool {
         self.found_loop.initialized()
     }

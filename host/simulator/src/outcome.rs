@@ -42,7 +42,7 @@ impl Outcome {
     /// Returns the contents of the golden file.
     ///
     /// # Errors
-    /// Fails if the outcome cannot be serialized as YAML.
+    /// Fails if the simulator cannot serialize the outcome as YAML.
     pub fn golden(&self) -> Result<String, SimulatorError> {
         let mut golden = Map::new();
         golden.insert("runs".into(), self.runs.clone().into());
@@ -69,7 +69,7 @@ impl Outcome {
     /// Returns all unmet expectations and differences from the golden file. An empty list means that the scenario passed.
     ///
     /// # Errors
-    /// Fails if the golden file cannot be read.
+    /// Fails if the simulator cannot read the golden file.
     pub fn problems(&self, scenario: &Scenario) -> Result<Vec<String>, SimulatorError> {
         let mut problems = self.unmet(scenario);
         let file = scenario.golden_file();
@@ -87,7 +87,7 @@ impl Outcome {
     /// Writes the golden file. Returns whether it changed.
     ///
     /// # Errors
-    /// Fails if the file cannot be written.
+    /// Fails if the simulator cannot write the file.
     pub fn accept(&self, scenario: &Scenario) -> Result<bool, SimulatorError> {
         let file = scenario.golden_file();
         let golden = self.golden()?;
@@ -107,7 +107,7 @@ impl Outcome {
         for notice in &self.notices {
             match notice {
                 Notice::Refused { reason, message } => {
-                    unmet.push(format!("the Configurator was refused: {reason}: {message}"));
+                    unmet.push(format!("the host refused the Configurator: {reason}: {message}"));
                 }
                 Notice::Waiting { message } => waiting_message = Some(message),
                 Notice::Started { .. } => waiting_message = None,
@@ -170,7 +170,7 @@ impl Outcome {
                 .iter()
                 .any(|event| event.split(':').next() == Some(reason))
             {
-                unmet.push(format!("no Event {reason} was published"));
+                unmet.push(format!("the host published no Event {reason}"));
             }
         }
         for object in &expect.failures {

@@ -34,7 +34,8 @@ pub struct Scenario {
     /// The maximum number of handler calls for one object at one instant of virtual time. Exceeding it fails the scenario with `NoProgress`.
     #[serde(default = "default_calls_per_instant")]
     pub max_calls_per_instant: usize,
-    /// The seed for uids, generated names, jitter, the assignment of Pods to Nodes, and the choice among Stages.
+    /// The seed for uids, generated names, jitter, the assignment of Pods to Nodes, and the choice among KWOK Stages, which simulate
+    /// controllers.
     #[serde(default = "default_seed")]
     pub seed: u64,
     /// The initial time of the virtual clock.
@@ -68,7 +69,7 @@ pub struct Scenario {
     /// The steps to execute in order. Each step starts when the host has no work left.
     #[serde(default)]
     pub steps: Vec<Step>,
-    /// The expectations for the final state, in addition to the golden file.
+    /// The expectations for the final state, in addition to the golden file, which holds the last accepted outcome.
     #[serde(default)]
     pub expect: Expectation,
 }
@@ -266,7 +267,7 @@ impl Scenario {
     /// Reads a scenario.
     ///
     /// # Errors
-    /// Fails if the file cannot be read or is not a valid scenario.
+    /// Fails if the simulator cannot read the file, or the scenario is invalid.
     pub fn read(file: &Path) -> Result<Self, SimulatorError> {
         let path = file.display().to_string();
         let text = std::fs::read_to_string(file).map_err(|source| SimulatorError::File {
@@ -326,7 +327,7 @@ impl Scenario {
     /// `scenarios`, or else in the folder itself.
     ///
     /// # Errors
-    /// Fails if a folder cannot be read.
+    /// Fails if the simulator cannot read a folder.
     pub fn files(folder: &Path) -> Result<Vec<PathBuf>, SimulatorError> {
         let mut files = Vec::new();
         collect(folder, folder.ends_with("scenarios"), 0, &mut files)?;

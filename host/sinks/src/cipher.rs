@@ -1,4 +1,4 @@
-//! Seals (encrypts and authenticates) values that are stored where others may read or change them.
+//! Seals (encrypts and authenticates) values that the host stores where others may read or change them.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -7,8 +7,8 @@ use chacha20poly1305::{Key, XChaCha20Poly1305, XNonce};
 
 use crate::random::random;
 
-/// Seals values with XChaCha20-Poly1305 under one key. Each value is bound to a purpose, such as the name it is stored under, and opens
-/// only for that purpose.
+/// Seals values with XChaCha20-Poly1305 under one key. The cipher binds each value to a purpose, such as the value's name in a store. The
+/// value opens only for that purpose.
 #[derive(Clone)]
 pub struct Cipher(XChaCha20Poly1305);
 
@@ -29,11 +29,11 @@ impl Cipher {
             aad: purpose.as_bytes(),
         };
         let sealed = self.0.encrypt(&XNonce::from(nonce), payload);
-        let sealed = sealed.map_err(|_| "the value could not be sealed".to_owned())?;
+        let sealed = sealed.map_err(|_| "cannot seal the value: it is too large".to_owned())?;
         Ok(STANDARD.encode([nonce.as_slice(), &sealed].concat()))
     }
 
-    /// Returns the value, or `None` if it was sealed for another purpose or with another key, or was altered.
+    /// Returns the value, or `None` if the purpose or the key is wrong, or the sealed text has changed.
     pub fn open(&self, purpose: &str, sealed: &str) -> Option<Vec<u8>> {
         let bytes = STANDARD.decode(sealed).ok()?;
         let (nonce, sealed) = bytes.split_first_chunk::<24>()?;

@@ -139,7 +139,7 @@ impl KubernetesSink {
         Ok((parts, chunks))
     }
 
-    /// Parses a body. Parses a large body in the background, on behalf of `owner`.
+    /// Parses a body. Parses a large body in the background, and charges the CPU time to `owner`.
     async fn read<T: Send + 'static>(
         &self,
         description: &(impl fmt::Display + Sync + ?Sized),
@@ -245,9 +245,9 @@ fn text(body: Chunks) -> Result<String, Fault> {
 }
 
 fn document(body: Chunks) -> Result<Document, Fault> {
-    parsed(text(body)?)
+    parse_document(text(body)?)
 }
 
-fn parsed(text: impl Into<Arc<str>>) -> Result<Document, Fault> {
+fn parse_document(text: impl Into<Arc<str>>) -> Result<Document, Fault> {
     Document::parse(text).map_err(|error| generic(format!("the server's response is {error}")))
 }

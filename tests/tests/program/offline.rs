@@ -129,7 +129,7 @@ fn validate_reports_every_error_with_its_location() -> Result<()> {
             "{file: ../pod_config.wasm}",
             expect![[r#"
                 ✗ wrong.yaml pod-config
-                  spec.module: module.file "../pod_config.wasm" must be a plain relative path inside the module directory
+                  spec.module: module.file "../pod_config.wasm" must be a plain relative path inside the module folder
             "#]],
         ),
         (

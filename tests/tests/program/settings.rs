@@ -165,7 +165,7 @@ fn an_error_in_the_settings_is_reported_with_its_location() -> Result<()> {
             "CONFIGURATOR_HTTP_INTERNAL_HOSTS",
             "hooks.shop.svc = everything",
             expect![[r#"
-                error: CONFIGURATOR_HTTP_INTERNAL_HOSTS: "hooks.shop.svc = everything": "everything" is not an address, a network such as 10.0.0.0/8, or an address class (private or shared); loopback, link-local and metadata addresses must be listed one by one
+                error: CONFIGURATOR_HTTP_INTERNAL_HOSTS: "hooks.shop.svc = everything": "everything" is not an address, a network such as 10.0.0.0/8, or an address class (private or shared); list loopback, link-local and metadata addresses one by one
             "#]],
         ),
         (

@@ -7,7 +7,7 @@ use super::bindings::wasi::io::{error, poll, streams};
 use crate::state::CallState;
 
 /// The number of bytes that a guest may write before it must call `check-write` again.
-const PERMIT: u64 = 64 << 10;
+const MAX_WRITE_SIZE: u64 = 64 << 10;
 
 /// The maximum number of pollables in one call of `poll`.
 const MAX_POLLABLES: usize = 1000;
@@ -124,7 +124,7 @@ impl streams::HostInputStream for CallState {
 
 impl streams::HostOutputStream for CallState {
     fn check_write(&mut self, _stream: Resource<LogTail>) -> StreamResult<u64> {
-        Ok(Ok(PERMIT))
+        Ok(Ok(MAX_WRITE_SIZE))
     }
 
     fn write(&mut self, _stream: Resource<LogTail>, contents: Vec<u8>) -> StreamResult<()> {

@@ -59,7 +59,7 @@ struct Component<'a> {
 
 impl Artifact {
     /// Builds the artifact for a component, and returns it with its configuration.
-    pub(super) fn of(component: &[u8], metadata: &ArtifactMetadata) -> (Self, Vec<u8>) {
+    pub(super) fn build(component: &[u8], metadata: &ArtifactMetadata) -> (Self, Vec<u8>) {
         let layer = descriptor(LAYER, component);
         let config = Config {
             created: &metadata.created,
@@ -202,7 +202,7 @@ mod tests {
             created: "2026-01-01T00:00:00Z".to_owned(),
             ..ArtifactMetadata::default()
         };
-        let (built, config) = Artifact::of(b"component", &metadata);
+        let (built, config) = Artifact::build(b"component", &metadata);
         let read = Artifact::read(built.text().to_vec()).unwrap();
         assert_eq!(read.digest(), built.digest());
         assert_eq!(built.component(), Digest::of(b"component").to_string());

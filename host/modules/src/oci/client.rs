@@ -67,7 +67,7 @@ pub enum RegistryError {
         /// The HTTP status, 500 or above.
         code: u16,
     },
-    /// Connecting to a server is not permitted. The server is the registry, its token server, or a redirect target.
+    /// The operator does not permit connections to a server. That server is the registry, its token server, or a redirect target.
     #[error("{0}")]
     NotPermitted(String),
     /// The response is malformed. The server is not a registry, or a proxy interfered.
@@ -84,7 +84,7 @@ pub enum RegistryError {
     /// The caller lacks the required permission.
     #[error("the registry denied this operation: use a login that has permission")]
     Forbidden,
-    /// The registry refused the request, or holds something other than expected.
+    /// The registry refused the request, or holds unexpected content.
     #[error("{0}")]
     Refused(String),
 }
@@ -426,7 +426,7 @@ impl Registry {
         component: Vec<u8>,
         metadata: &ArtifactMetadata,
     ) -> Result<Artifact, RegistryError> {
-        let (artifact, config) = Artifact::of(&component, metadata);
+        let (artifact, config) = Artifact::build(&component, metadata);
         self.push_blob(config, RESPONSE_TIMEOUT).await?;
         self.push_blob(component, TRANSFER_TIMEOUT).await?;
         let text = artifact.text().to_vec();

@@ -387,7 +387,7 @@ fn decrypt(text: &[u8], password: &str) -> Result<Vec<u8>, KeyError> {
         .decrypt(&Nonce::from(nonce), &*bytes(&ciphertext)?)
         .map_err(|_| {
             KeyError::new(
-                "the password of the signing key is wrong; it is read from COSIGN_PASSWORD",
+                "the password of the signing key is wrong; set COSIGN_PASSWORD to the correct one",
             )
         })
 }

@@ -257,12 +257,12 @@ impl<'m> PinnedDigests<'m> {
 }
 
 /// Returns the cache record name for a reference.
-fn by_reference(reference: &Reference) -> String {
+fn reference_record_name(reference: &Reference) -> String {
     format!("oci {}", reference.whole())
 }
 
 /// Returns the cache record name for a component of a repository.
-fn by_component(repository: &str, digest: &str) -> String {
+fn component_record_name(repository: &str, digest: &str) -> String {
     format!("oci {repository} {digest}")
 }
 
@@ -308,10 +308,10 @@ impl ModuleSource for Registries {
         let reference = self.reference(oci, policies)?;
         let pinned = PinnedDigests::of(module, &reference);
         let repository = repository(&reference);
-        let record_name = by_reference(&reference);
+        let record_name = reference_record_name(&reference);
         if pinned.is_pinned() {
             let name = match pinned.component {
-                Some(digest) => by_component(&repository, digest),
+                Some(digest) => component_record_name(&repository, digest),
                 None => record_name.clone(),
             };
             if let Some(bytes) = self.cached(name, &pinned, policies).await {
@@ -324,7 +324,7 @@ impl ModuleSource for Registries {
         };
         match pulled {
             Ok((artifact, pulled, bytes)) => {
-                let names = vec![record_name, by_component(&repository, artifact.component())];
+                let names = vec![record_name, component_record_name(&repository, artifact.component())];
                 self.store(names, pulled, bytes.clone()).await;
                 Ok(bytes.into())
             }
@@ -403,7 +403,7 @@ mod tests {
             Registries::new(&RegistryOptions::default(), Arc::new(policy))
                 .pull_secrets(failing_cluster())
         };
-        let (artifact, _) = Artifact::of(b"component", &ArtifactMetadata::default());
+        let (artifact, _) = Artifact::build(b"component", &ArtifactMetadata::default());
         let pulled = PullRecord {
             manifest: String::from_utf8(artifact.text().to_vec()).unwrap(),
             signatures: Vec::new(),
@@ -413,7 +413,7 @@ mod tests {
         let tag = "example.com/team/a:1".to_owned();
         let other = format!("example.com/team/a@sha256:{}", "0".repeat(64));
         // The source rejects a record that is stored under another manifest's name.
-        let names = [&tag, &other].map(|name| by_reference(&name.parse().unwrap()));
+        let names = [&tag, &other].map(|name| reference_record_name(&name.parse().unwrap()));
         open.store(names.to_vec(), pulled, b"component".into())
             .await;
 

@@ -229,7 +229,7 @@ impl Transport {
     /// Returns the client for a URL, which may come from the registry.
     ///
     /// # Errors
-    /// Fails if the URL lacks TLS and the operator does not permit that for its server, or if its address is not permitted.
+    /// Fails if the URL contains credentials, or if the operator does not permit its address or its lack of TLS.
     fn client(&self, url: &Url) -> Result<Client, RegistryError> {
         if !url.username().is_empty() || url.password().is_some() {
             return Err(RegistryError::Malformed(
@@ -473,7 +473,7 @@ fn idle_timeout_error() -> RegistryError {
     ))
 }
 
-/// Converts a client error without its URL. The message shows at most the host, which the module's name already contains.
+/// Converts a client error without its URL. The message shows at most the server's name, which the module's reference already contains.
 fn client_error(error: reqwest::Error) -> RegistryError {
     RegistryError::Unavailable(shortened(&describe_client_error(error)))
 }

@@ -102,7 +102,7 @@ impl World<'_> {
         };
         let (reference, after) = reference
             .split_once(')')
-            .ok_or_else(|| format!("{key}: `uid-of(` is not closed"))?;
+            .ok_or_else(|| format!("{key}: `uid-of(` is not closed; add `)`"))?;
         Ok(format!("{before}{}{after}", self.uid_of(reference).await?))
     }
 

@@ -13,7 +13,7 @@ use serde_json::Value;
 
 use super::chunks::Chunks;
 use super::list_items::ListItems;
-use super::{generic, parsed};
+use super::{generic, parse_document};
 
 /// A page without its items.
 #[derive(Deserialize)]
@@ -44,7 +44,7 @@ pub(super) fn read_page(
     while let Some(item) = items.next().map_err(|error| unreadable(&error))? {
         // A server formats all items of a list the same way.
         prefix.take_if(|prefix| objects.is_empty() && has_kind(item, prefix));
-        let object = parsed(with_type(item, prefix.as_deref()))?;
+        let object = parse_document(with_type(item, prefix.as_deref()))?;
         objects.push(object);
         pause_if_due();
     }
