@@ -81,7 +81,7 @@ pub struct ModulePolicySpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub registries: Option<Vec<String>>,
     /// Public keys in PEM. If set, a module needs a signature from one of these keys. Modules in ConfigMaps have no signature, so the host
-    /// then refuses them.
+    /// then refuses them. Module files need no signature.
     #[serde(default)]
     pub signers: Vec<String>,
 }
