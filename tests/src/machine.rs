@@ -141,7 +141,7 @@ impl Machine {
     /// Creates a Command for the object and returns its outcome.
     ///
     /// # Errors
-    /// Fails if the Command cannot be created or gets no outcome.
+    /// Fails if creating the Command fails, or if the Command gets no outcome.
     pub async fn command(&self, name: &str, verb: &str, extra_spec: Value) -> Result<String> {
         let command_name = self.create_command(name, verb, extra_spec).await?;
         let has_outcome = || async { Ok(self.command_outcome(&command_name).await?.is_some()) };
@@ -174,7 +174,7 @@ impl Machine {
     /// Creates a Command for the object and returns its name.
     ///
     /// # Errors
-    /// Fails if the Command cannot be created.
+    /// Fails if the object does not exist, or if creating the Command fails.
     pub async fn create_command(
         &self,
         name: &str,
@@ -246,7 +246,7 @@ pub fn step(name: &str, script: Value) -> Value {
     json!({"name": name, "handler": "root", "parameters": {"script": script}})
 }
 
-/// Like [`step`], with one script for each time that the machine enters the step.
+/// Returns a [`step`] with one script for each time that the machine enters the step.
 #[must_use]
 pub fn steps(name: &str, scripts: Value) -> Value {
     json!({"name": name, "handler": "root", "parameters": {"scripts": scripts}})

@@ -40,7 +40,7 @@ enum Benchmark {
     /// Measure 100,000 waiting flows on durable embedded stores, and a restart of the host.
     Waits,
     /// Measure a call in each language, in fresh and reused instances. Also measure loading each module from the cache, loading a module
-    /// with Firefox's runtime, and a swap under load.
+    /// with Firefox's runtime, and swapping a module under load.
     Modules {
         /// Additional components for which to measure the load time from the cache.
         files: Vec<PathBuf>,

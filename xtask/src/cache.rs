@@ -35,7 +35,7 @@ pub fn target() -> Result<PathBuf> {
 /// Installs into a folder of the cache, unless `files` and the output of the version command `program` are unchanged.
 ///
 /// # Errors
-/// Fails if a file cannot be read, the program cannot be run, or `install` fails. The next call then installs again.
+/// Fails if a file is unreadable, the program does not start, or `install` fails. After `install` fails, the next call installs again.
 pub fn install(
     name: &str,
     files: &[PathBuf],
@@ -54,7 +54,7 @@ pub fn install(
     )?;
     stamp.build(&folder, || {
         eprintln!("xtask: installing {name}");
-        // A Python virtual environment contains its own path, so it cannot be installed elsewhere and moved.
+        // A Python virtual environment contains its own path, so the task cannot install it elsewhere and then move it.
         if folder.exists() {
             fs::remove_dir_all(&folder)
                 .with_context(|| format!("cannot clear {}", folder.display()))?;

@@ -60,7 +60,7 @@ pub fn run(arguments: &[&str]) -> Result<()> {
     run_with(arguments, &[])
 }
 
-/// Like [`run`], with these variables in its environment.
+/// Runs cargo as [`run`] does, with these variables in its environment.
 pub fn run_with(arguments: &[&str], variables: &[(&str, &str)]) -> Result<()> {
     let line = format!("cargo {}", arguments.join(" "));
     eprintln!("xtask: {line}");

@@ -36,7 +36,7 @@ impl Package {
         })
     }
 
-    /// Like [`install`](Self::install), without a fallback.
+    /// Installs the package as [`install`](Self::install) does, but never builds it from source.
     ///
     /// # Errors
     /// Fails if micromamba is missing or fails.

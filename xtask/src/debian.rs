@@ -17,7 +17,7 @@ pub fn install(packages: &[&str], instructions: &str) -> Result<()> {
         .is_ok_and(|output| output.stdout.trim_ascii() == b"0");
     ensure!(
         is_root && Path::new("/usr/bin/apt-get").exists(),
-        "{} cannot be installed here.\n{instructions}",
+        "cannot install {}: this needs apt and root privileges.\n{instructions}",
         packages.join(" ")
     );
     // apt fails if another instance is running.
@@ -46,7 +46,7 @@ pub fn install(packages: &[&str], instructions: &str) -> Result<()> {
     Ok(())
 }
 
-/// Installs the packages unless this program can be run.
+/// Installs the packages unless this program runs successfully.
 ///
 /// # Errors
 /// Fails in the same cases as [`install`].
@@ -70,7 +70,7 @@ pub fn ensure_installed(
     install(packages, &instructions)?;
     ensure!(
         is_installed(),
-        "{program} still cannot be run.\n{instructions}"
+        "{program} does not run, even after its installation.\n{instructions}"
     );
     Ok(())
 }

@@ -7,8 +7,8 @@ use anyhow::{Context as _, Result, ensure};
 use crate::go::Optimize;
 use crate::{cache, cargo, controlplane, debian, guests};
 
-/// Builds the modules and a host, and shows the whole life cycle: objects are created, configured, changed and deleted, individually and as
-/// a set.
+/// Builds the modules and a host, and shows the whole life cycle. The demo creates, configures, changes and deletes objects, individually
+/// and as a set.
 #[derive(clap::Args)]
 pub struct Demo {
     /// Use real servers: a Kubernetes control plane, etcd and Vault.

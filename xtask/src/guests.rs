@@ -147,7 +147,7 @@ fn build_released(root: &Path, toolchain: &Toolchain, folder: &Path) -> Result<V
 }
 
 /// Builds the guests in other languages, each into the output folder for its language, and returns their components. The program
-/// `configurator` does the work, so it must already be built.
+/// `configurator` does the work, so you must build it first.
 ///
 /// Skips unchanged guests. Rebuilding a Python guest changes its digest, which forces hosts to compile the module again.
 ///
@@ -269,7 +269,7 @@ fn non_rust_guests(root: &Path) -> Result<Vec<(PathBuf, Language)>> {
     Ok(found)
 }
 
-/// Returns the language of a folder named `LANGUAGE` or `LANGUAGE-hello`.
+/// Returns the language of a folder named `LANGUAGE` or `LANGUAGE-*`.
 fn language_of(folder: &Path) -> Option<Language> {
     let name = folder.file_name()?.to_str()?;
     let name = name.split_once('-').map_or(name, |(language, _)| language);

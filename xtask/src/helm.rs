@@ -20,7 +20,7 @@ const SOURCES: Program = Program::main("controlplane/helm");
 /// Installs Helm as `bin/helm` in the cache folder, where tests look for it, and returns that path.
 ///
 /// # Errors
-/// Fails if Helm can be neither downloaded nor built.
+/// Fails if both the download and the build fail.
 pub fn install() -> Result<PathBuf> {
     let program = PACKAGE.install(|prefix| {
         let built = SOURCES.build(Optimize::HotPackages)?;

@@ -17,7 +17,7 @@ const COPY_GOAL: &str = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:
 /// path.
 ///
 /// # Errors
-/// Fails if a JDK or Maven is missing and cannot be installed, or if Maven fails.
+/// Fails if a JDK or Maven is missing and the task cannot install it, or if Maven fails.
 pub fn install() -> Result<PathBuf> {
     let reason = "a test client is written in Java";
     debian::ensure_installed("javac", &["-version"], &["default-jdk-headless"], reason)?;

@@ -17,7 +17,7 @@ const PACKAGE: Package = Package {
 /// Installs kubectl, and returns a value for `PATH` that finds it. If the download fails, uses the system's kubectl.
 ///
 /// # Errors
-/// Fails if kubectl is missing and cannot be installed.
+/// Fails if kubectl is missing and the task cannot install it.
 pub fn install() -> Result<String> {
     let path = env::var("PATH").context("cannot read PATH")?;
     match PACKAGE.download() {

@@ -23,19 +23,19 @@ pub struct Tools {
 /// Installs the tools for all languages except Rust in the cache folder: npm packages, and Python packages that include a C compiler.
 ///
 /// # Errors
-/// Fails if Node.js, Python or Go is missing and cannot be installed, or if a package cannot be installed.
+/// Fails if Node.js, Python or Go is missing and the task cannot install it, or if installing a package fails.
 pub fn tools() -> Result<Tools> {
-    let reason = "modules in JavaScript are built with it";
+    let reason = "it builds JavaScript modules";
     debian::ensure_installed("node", &["--version"], &["nodejs", "npm"], reason)?;
     debian::ensure_installed("npm", &["--version"], &["npm"], reason)?;
-    let reason = "modules in Python are built with it";
+    let reason = "it builds Python modules";
     debian::ensure_installed(
         "python3",
         &["-m", "venv", "--help"],
         &["python3", "python3-venv"],
         reason,
     )?;
-    let reason = "modules in Go are built with it";
+    let reason = "it builds Go modules";
     debian::ensure_installed("go", &["version"], &["golang"], reason)?;
     Ok(Tools {
         node_modules: packages("npm", SOURCES)?,
@@ -46,7 +46,7 @@ pub fn tools() -> Result<Tools> {
 /// Builds workload-config in JavaScript with Firefox's runtime, which is among the largest runtimes, and returns its file.
 ///
 /// # Errors
-/// Fails if the packages cannot be installed, or the module cannot be built.
+/// Fails if installing the packages or building the module fails.
 pub fn starlingmonkey() -> Result<PathBuf> {
     let sources = "tests/benches/starlingmonkey";
     let modules = packages("starlingmonkey", sources)?;
@@ -66,7 +66,8 @@ pub fn starlingmonkey() -> Result<PathBuf> {
     Ok(module)
 }
 
-/// Installs the npm packages that the manifest in `sources` lists, and returns their `node_modules`. `sources` is relative to the workspace.
+/// Installs the npm packages that the manifest in `sources` lists, and returns their `node_modules`. `sources` is relative to the
+/// workspace.
 fn packages(name: &str, sources: &str) -> Result<PathBuf> {
     let manifest = cargo::workspace().join(sources).join("package.json");
     let files = [manifest.clone()];

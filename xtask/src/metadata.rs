@@ -34,7 +34,7 @@ impl Metadata {
             .args(["metadata", "--no-deps", "--format-version=1"])
             .current_dir(cargo::workspace())
             .output()
-            .context("cannot run cargo: is it on the PATH?")?;
+            .context("cannot run cargo; put it on the PATH")?;
         ensure!(
             output.status.success(),
             "cargo metadata failed:\n{}",

@@ -12,7 +12,7 @@ use crate::{cache, cargo};
 /// Builds each package, installs it in isolation from the SDK's sources, and uses it.
 ///
 /// # Errors
-/// Fails if a package cannot be built, or lacks something that its users need. The tool's output appears above the error.
+/// Fails if a package does not build, or lacks something that its users need. The tool's output appears above the error.
 pub fn check(tools: &Tools) -> Result<()> {
     rust().context("cannot verify the package of guest-sdk/rust")?;
     javascript().context("cannot verify the package of guest-sdk/javascript")?;

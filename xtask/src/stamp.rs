@@ -19,7 +19,7 @@ impl Stamp {
     /// Hashes `settings`, and the names and contents of all files in `sources`. The location of the checkout does not affect the digest.
     ///
     /// # Errors
-    /// Fails if a source cannot be read.
+    /// Fails if a source is unreadable.
     pub fn new(file: PathBuf, settings: &str, sources: &[PathBuf]) -> Result<Self> {
         let mut digest = Sha256::new_with_prefix(settings);
         for source in sources {
@@ -29,7 +29,7 @@ impl Stamp {
         Ok(Self { file, digest })
     }
 
-    /// Calls `build`, unless `output` exists and was built from the same inputs.
+    /// Calls `build`, unless `output` exists and the last successful build had the same inputs.
     ///
     /// # Errors
     /// Fails if `build` fails. The next call then builds again.

@@ -1,4 +1,4 @@
-//! `cargo xtask controlplane`, run as a person runs it. It needs `kubectl` on the PATH. `cargo xtask test` builds the servers.
+//! Runs `cargo xtask controlplane` as a terminal does. The test needs `kubectl` on the PATH. `cargo xtask test` builds the servers.
 
 #![allow(
     clippy::unwrap_used,
@@ -31,7 +31,7 @@ fn kubectl(exports: &str, home: &Path, arguments: &str) -> Result<String> {
     let stderr = String::from_utf8_lossy(&output.stderr);
     ensure!(
         output.status.success(),
-        "kubectl {arguments}: {stderr}; `cargo xtask test` installs it"
+        "kubectl {arguments}: {stderr}; `cargo xtask test` installs kubectl"
     );
     Ok(String::from_utf8(output.stdout)?)
 }
@@ -51,7 +51,7 @@ fn the_servers_run_until_an_interrupt() -> Result<()> {
     let kubeconfig = exports
         .lines()
         .find_map(|line| line.strip_prefix("export KUBECONFIG="))
-        .context("no KUBECONFIG is printed")?;
+        .context("the task printed no KUBECONFIG")?;
     assert!(Path::new(kubeconfig).is_file(), "{exports}");
 
     let kubectl = |arguments: &str| kubectl(&exports, home.path(), arguments);

@@ -177,12 +177,12 @@ fn header(
         .map_err(|_| generic_fault(format!("{name:?} is not a valid header name")))?;
     let value = HeaderValue::from_str(value).map_err(|_| {
         generic_fault(format!(
-            "the header `{header_name}` has a value with a control character"
+            "the header `{header_name}` has a value with a control character; remove the character"
         ))
     })?;
     if header_name == HOST {
         return Err(generic_fault(
-            "a request cannot set the header `host`: it is derived from the URL".into(),
+            "a request cannot set the header `host`: the sink derives it from the URL; remove the header".into(),
         ));
     }
     // The client would cut the body to this length, or wait for the rest of it.

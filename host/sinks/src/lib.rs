@@ -51,7 +51,7 @@ pub trait Sink: Send + Sync + 'static {
 pub struct Scope {
     /// The Configurator's namespace and name.
     pub configurator: ObjectRef,
-    /// The Configurator's own partition of the stores.
+    /// The Configurator's own [`Partition`] of the stores.
     pub partition: Partition,
     /// The ServiceAccount to impersonate in Kubernetes. With `None`, the sink uses the host's identity.
     pub service_account: Option<ServiceAccount>,

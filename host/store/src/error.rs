@@ -31,10 +31,10 @@ pub enum OpenError {
 /// An error from a store operation. A failed transaction is guaranteed to have written nothing, unless the error is
 /// [`Unknown`](Self::Unknown).
 ///
-/// The store remains usable. Later calls succeed once the cause is resolved.
+/// The store remains usable. Later calls succeed once you resolve the cause.
 #[derive(Debug, Clone, thiserror::Error)]
 pub enum StoreError {
-    /// The disk is full, or a quota or file size limit has been reached.
+    /// The disk is full, or the file has reached a quota or size limit.
     #[error("no space is left for {path}: {cause}. Nothing was written; free some space and try again", path = path.display())]
     Full {
         /// The file.

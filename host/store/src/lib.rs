@@ -97,7 +97,7 @@ impl Store {
         })
     }
 
-    /// Creates an in-memory store, which lives until its last clone is dropped. It starts no thread and runs everything on the caller's
+    /// Creates an in-memory store, which lives until you drop its last clone. It starts no thread and runs everything on the caller's
     /// thread.
     pub fn memory() -> Self {
         Self {
@@ -124,8 +124,8 @@ impl Store {
 
     /// Calls `inspect` with one consistent state of the whole store.
     ///
-    /// In a file, `inspect` sees a snapshot from the start of the call while writers continue. In memory, writers wait, so `inspect` should be
-    /// quick.
+    /// In a file, `inspect` sees a snapshot from the start of the call while writers continue. In memory, writers wait, so `inspect` should
+    /// be quick.
     ///
     /// # Errors
     /// Fails if the file cannot be read. In that case `inspect` does not run.
@@ -183,15 +183,15 @@ impl Store {
     /// Runs `change` as one transaction. Once the transaction is durable, calls `then` and returns.
     ///
     /// `change` sees all earlier transactions. Its puts and deletes take effect only if it returns `Ok`. In a file, it runs on the store's
-    /// own thread, and many transactions share one flush to the disk. A bounded queue provides backpressure. The `then` callbacks run one at
-    /// a time in transaction order, and must not call the store.
+    /// own thread, and many transactions share one flush to the disk. A bounded queue provides backpressure. The `then` callbacks run one
+    /// at a time in transaction order, and must not call the store.
     ///
-    /// If you drop the future before the transaction is queued, nothing happens. If you drop it later, the outcome is unknown.
+    /// If you drop the future before the store queues the transaction, nothing happens. If you drop it later, the outcome is unknown.
     ///
     /// # Errors
     /// Fails with [`WriteError::Refused`] if `change` returns an error, or with [`WriteError::Store`] if the store fails. The store then
-    /// wrote nothing, unless the error is [`StoreError::Unknown`]. If such a transaction turns out to be written, `then` runs when the file
-    /// opens again.
+    /// wrote nothing, unless the error is [`StoreError::Unknown`]. If the store did write such a transaction, it calls `then` when it
+    /// reopens the file.
     pub async fn write_then<T, E>(
         &self,
         change: impl FnOnce(&mut Transaction<'_>) -> Result<T, E> + Send + 'static,
@@ -226,7 +226,7 @@ impl Store {
     }
 }
 
-/// Displays the path of the file.
+/// Displays the path of the file, or `the in-memory store`.
 impl std::fmt::Display for Store {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match &self.engine {

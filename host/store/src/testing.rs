@@ -218,7 +218,8 @@ impl Disk {
     }
 }
 
-/// A guard that blocks a store's writer until it is dropped. Transactions that arrive in the meantime share the next flush to the disk.
+/// A guard that blocks a store's writer until you drop the guard. Transactions that arrive in the meantime share the next flush to the
+/// disk.
 ///
 /// The guard uses a thread. It has no effect if the store cannot start a transaction.
 #[derive(Debug)]

@@ -26,13 +26,13 @@ pub enum TaskKind {
     Watch,
     /// Executes one run. It may finish during the first shutdown stage. The host drops it in the second stage.
     Run,
-    /// Sends declarative requests. Observes the drain token itself.
+    /// Sends declarative requests, whose results no run waits for. Observes the drain token itself.
     Declarative,
-    /// Publishes Events and statuses. Ends when all senders are dropped.
+    /// Publishes Events and statuses. Ends when no sender remains.
     Publisher,
-    /// Keeps a login session alive. Ends when its owner is dropped.
+    /// Keeps a login session alive. Dropping the session's owner ends this task.
     Session,
-    /// Divides the objects among the hosts. Observes the drain token itself, and releases this host's shards.
+    /// Divides the objects among the hosts. Observes the drain token itself, and releases this host's shards (subsets of the objects).
     Election,
 }
 

@@ -50,7 +50,7 @@ pub struct VaultSecretStore {
 enum Lookup {
     /// A secret.
     Secret(Secret),
-    /// No secret exists. `last_version` is the version of the deleted secret, or 0 if the name was never used.
+    /// No secret exists. `last_version` is the version of the deleted secret, or 0 if Vault has no record of the name.
     None { last_version: u64 },
 }
 

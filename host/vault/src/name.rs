@@ -36,7 +36,7 @@ pub fn is_path(path: &str) -> bool {
 /// Encodes a segment for storage in Vault.
 fn storage_segment(segment: &str) -> String {
     if segment.is_empty() {
-        // No other segment encodes to this, because `%` is otherwise always followed by two digits.
+        // No other segment encodes to this, because two hexadecimal digits follow every other `%`.
         return "%".into();
     }
     let has_dots = segment == "." || segment.contains("..");

@@ -78,7 +78,7 @@ pub enum VaultAuth {
     },
 }
 
-/// A secret string that is never displayed.
+/// A secret string. Its `Debug` output hides the value.
 #[derive(Clone, PartialEq, Eq)]
 pub struct SecretText(String);
 

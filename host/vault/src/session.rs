@@ -72,7 +72,7 @@ struct Lease {
     /// The lease duration granted at login.
     initial_duration: Duration,
     expires_at: Timestamp,
-    /// The time of the next renewal. `None` if the lease cannot be extended.
+    /// The time of the next renewal. `None` if the host cannot extend the lease.
     renew_at: Option<Timestamp>,
 }
 
@@ -256,7 +256,7 @@ impl Sessions {
                 fault.retry_after.get_or_insert(REFUSED_WAIT);
                 // The refusal concerns the host's own login, not the request.
                 fault.status = None;
-                fault.message += "; it has expired, was revoked, or may not look itself up. Provide another token";
+                fault.message += "; the token has expired, was revoked, or lacks permission to look itself up. Provide another token";
             }
             return Err(fault);
         }
@@ -292,7 +292,7 @@ impl Sessions {
                 fault.retry_after.get_or_insert(REFUSED_WAIT);
                 // The refusal concerns the host's own login, not the request.
                 fault.status = None;
-                fault.message += "; check the role, its credential, and where the login is mounted";
+                fault.message += "; check the role, its credential, and the setting `auth.mount`";
             }
             return Err(fault);
         }
@@ -361,7 +361,7 @@ impl Sessions {
         };
         let lease = match result {
             Ok(LoginResponse { auth }) => {
-                tracing::debug!(seconds = auth.lease_duration, "the Vault login was renewed");
+                tracing::debug!(seconds = auth.lease_duration, "renewed the Vault login");
                 self.lease(
                     &auth,
                     previous.initial_duration,
@@ -375,7 +375,7 @@ impl Sessions {
                 let wait = (previous.expires_at.since(now) / 4)
                     .max(failure.retry_after.unwrap_or(MIN_WAIT))
                     .max(MIN_WAIT);
-                tracing::warn!(%fault, ?wait, "the Vault login was not renewed; retrying");
+                tracing::warn!(%fault, ?wait, "cannot renew the Vault login; retrying");
                 Some(Lease {
                     renew_at: Some(now.after(wait)).filter(|at| *at < previous.expires_at),
                     ..previous
@@ -389,7 +389,7 @@ impl Sessions {
     async fn on_refused_renewal(&self, session: &Session, refusal: &VaultResponse) {
         let fault = refusal.to_failure().fault(Step::Login, "renew the token");
         if self.is_accepted(session).await.unwrap_or(true) {
-            tracing::warn!(%fault, "the Vault login cannot be renewed; the host logs in again after it expires");
+            tracing::warn!(%fault, "Vault refused to renew the login; the host logs in again after the login expires");
             let lease = session.lease.map(|lease| Lease {
                 renew_at: None,
                 ..lease
@@ -428,13 +428,13 @@ impl Sessions {
         if granted.is_zero() {
             return None;
         }
-        let can_grow = grant.renewable && granted * 2 > initial_duration;
+        let can_extend = grant.renewable && granted * 2 > initial_duration;
         let seed = self.seed ^ mix(number) ^ granted_at.as_millis().unsigned_abs();
         let wait = granted * 3 / 5 + spread(granted / 10, seed);
         Some(Lease {
             initial_duration,
             expires_at: granted_at.after(granted),
-            renew_at: can_grow.then(|| granted_at.after(wait)),
+            renew_at: can_extend.then(|| granted_at.after(wait)),
         })
     }
 }
@@ -469,7 +469,7 @@ fn header(token: &SecretText, subject: &str) -> Result<HeaderValue, Fault> {
         .filter(|value| !value.is_empty())
         .ok_or_else(|| {
             unavailable(format!(
-                "{subject}: the value provided is not a valid token"
+                "{subject}: the token is empty or contains a control character; provide a valid token"
             ))
         })?;
     value.set_sensitive(true);

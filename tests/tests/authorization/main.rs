@@ -46,7 +46,7 @@ const EXTENSION_CASES: u64 = 3_000;
 struct Rules {
     /// The rules of the Configurator, the host, and optionally a policy.
     early: Vec<Capabilities>,
-    /// The rules of a policy that is created after the request was authorized.
+    /// The rules of a policy that appears after the host has authorized the request.
     late: Option<Capabilities>,
 }
 
@@ -58,7 +58,7 @@ impl Rules {
         Self { early, late }
     }
 
-    /// Authorizes an operation, and checks it again when it is about to be sent, as a host does.
+    /// Authorizes an operation, and checks it again as a host does just before it sends the operation.
     fn authorize(
         &self,
         operation: &Operation,
@@ -79,8 +79,8 @@ impl Rules {
         Ok(authorized)
     }
 
-    /// Returns whether a request is sent. All rules must allow its verb. If the early rules let the handler see the response, the late
-    /// rules must also allow that.
+    /// Returns whether the host sends a request. All rules must allow its verb. If the early rules let the handler see the response, the
+    /// late rules must also allow that.
     fn allow<V>(&self, verb: V, get: V, allows: impl Fn(&Capabilities, &V) -> bool) -> bool {
         let early = |verb: &V| self.early.iter().all(|rules| allows(rules, verb));
         let late = |verb: &V| self.late.iter().all(|rules| allows(rules, verb));

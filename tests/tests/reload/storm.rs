@@ -29,7 +29,7 @@ fn next_module(number: usize, good: &[Vec<u8>]) -> (Result<Vec<u8>, String>, boo
                 (Ok(Guest::new().describe(other).build()), false)
             }
         },
-        7 => (Err(format!("away {number}")), false),
+        7 => (Err(format!("unavailable {number}")), false),
         _ => (Ok(intact.clone()), true),
     }
 }

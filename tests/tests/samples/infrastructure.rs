@@ -1,4 +1,5 @@
-//! A stand-in for the nodes and storage that tests lack. It makes Pods ready, binds claims and grows volumes. Tests can inject failures.
+//! A stand-in for the nodes and storage that tests lack. It makes Pods ready, binds PersistentVolumeClaims and expands volumes. Tests can
+//! inject failures.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
@@ -13,7 +14,7 @@ use kube::{Client, ResourceExt as _};
 use serde_json::{Value, json};
 use tokio::task::JoinHandle;
 
-/// The simulated infrastructure. It runs until it is dropped.
+/// The simulated infrastructure. It runs until the test drops it.
 pub struct Infrastructure {
     client: Client,
     faults: Arc<Mutex<PodFaults>>,
@@ -23,9 +24,9 @@ pub struct Infrastructure {
 /// The injected failures, and the Pods seen so far.
 #[derive(Default)]
 struct PodFaults {
-    /// Pods that are created but never become ready.
+    /// The names of Pods that do not become ready until the test releases them.
     held: BTreeSet<String>,
-    /// Pods that fail the next time they are created.
+    /// The names under which the next Pod fails.
     failing: BTreeSet<String>,
     /// Versions whose image is unavailable.
     missing: BTreeSet<String>,

@@ -1,4 +1,4 @@
-//! Sets whose inventory has several pages.
+//! Desired sets whose inventory has several pages. The inventory lists the members of a set, and each page is one `ObjectSet`.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! A host, and owners with sets in a namespace of their own.
+//! The fixture for tests of desired sets. Each [`Scene`] has its own host and namespace. An *owner* is an object whose run returns a set.
 
 use std::sync::Mutex;
 use std::time::Duration;
@@ -112,7 +112,7 @@ impl Scene {
         self.restart_with(|builder| builder).await
     }
 
-    /// Restarts the host with a gate in front of its Kubernetes requests with this verb.
+    /// Restarts the host with a [`Gate`] in front of its Kubernetes requests with this verb.
     pub async fn with_gate(self, verb: KubernetesVerb, mode: GateMode) -> Result<(Self, Gate)> {
         let gate = Gate::new(mode);
         let sink_gate = gate.clone();
@@ -289,7 +289,7 @@ impl Scene {
         Ok(())
     }
 
-    /// Returns the inventory of an owner, or `None` if it does not exist.
+    /// Returns the `ObjectSet` that lists the members of an owner's set, or `None` if it does not exist.
     pub async fn object_set(&self, owner: &str) -> Result<Option<ObjectSet>> {
         // The CRDs that another scene's host applies take a moment to become available.
         let client = with_retries(&self.world.client);
@@ -342,7 +342,7 @@ impl Scene {
         .await
     }
 
-    /// Waits until the ConfigMap with this name is deleted.
+    /// Waits until the ConfigMap with this name no longer exists.
     pub async fn until_gone(&self, name: &str) -> Result<()> {
         let description = format!("{name} is gone");
         let gone = self.world.until(&description, || async {

@@ -96,5 +96,5 @@ fn install_tools() -> Result<()> {
     if missing.is_empty() {
         return Ok(());
     }
-    debian::install(&missing, "Put them on the PATH, then run this again.")
+    debian::install(&missing, "Put these tools on the PATH, then run this task again.")
 }

@@ -124,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn pages_are_read() {
+    fn a_page_returns_its_items_and_its_continue_token() {
         check(
             r#"{"kind":"PodList","metadata":{"continue":"next"},"items":[{"a":1},{"b":2}]}"#,
             expect![[

@@ -36,7 +36,7 @@ pub enum OpenSecretsError {
         store: String,
     },
     /// Sealing a value failed.
-    #[error("the secret store cannot seal: {0}")]
+    #[error("the secret store cannot seal a value: {0}")]
     Seal(String),
 }
 
@@ -111,7 +111,7 @@ impl EmbeddedSecretStore {
         Ok(this)
     }
 
-    /// Creates an in-memory store. Its data is lost when the last clone is dropped.
+    /// Creates an in-memory store. Dropping the last clone discards the data.
     #[must_use]
     pub fn memory(key: &SealingKey) -> Self {
         Self::without_key_check(Store::memory(), key)

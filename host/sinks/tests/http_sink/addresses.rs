@@ -533,15 +533,15 @@ fn proxies_of_the_environment_are_not_used() {
         return;
     }
     let (server, proxy) = runtime.block_on(async { (Server::ok().await, Server::ok().await) });
-    let mut other = std::process::Command::new(std::env::current_exe().unwrap());
-    other.args(["--exact", TEST]).env(TARGET, server.url("/"));
+    let mut child = std::process::Command::new(std::env::current_exe().unwrap());
+    child.args(["--exact", TEST]).env(TARGET, server.url("/"));
     for name in ["HTTP_PROXY", "http_proxy", "ALL_PROXY", "all_proxy"] {
-        other.env(name, proxy.url(""));
+        child.env(name, proxy.url(""));
     }
     for name in ["NO_PROXY", "no_proxy"] {
-        other.env_remove(name);
+        child.env_remove(name);
     }
-    let output = other.output().unwrap();
+    let output = child.output().unwrap();
     assert!(output.status.success(), "{output:?}");
     assert_eq!(server.requests().len(), 1);
     assert_eq!(proxy.requests(), Vec::<String>::new());

@@ -116,7 +116,7 @@ async fn host_and_content_length_headers_must_match_the_request() {
     check_arrival(
         |server| with_headers(get(server.url("/")), &[("HOST", "other.example")]),
         expect![
-            "ResourceGeneric: a request cannot set the header `host`: it is derived from the URL"
+            "ResourceGeneric: a request cannot set the header `host`: the sink derives it from the URL; remove the header"
         ],
     )
     .await;
@@ -193,12 +193,12 @@ async fn hop_by_hop_headers_are_sent_as_the_handler_set_them() {
 async fn a_header_or_method_that_cannot_be_sent_is_named_and_its_value_is_not_shown() {
     check_arrival(
         |server| with_headers(get(server.url("/")), &[("x-a", "s3cret\r\nx-b: 1")]),
-        expect!["ResourceGeneric: the header `x-a` has a value with a control character"],
+        expect!["ResourceGeneric: the header `x-a` has a value with a control character; remove the character"],
     )
     .await;
     check_arrival(
         |server| with_headers(get(server.url("/")), &[("x-a", "s3cret\0")]),
-        expect!["ResourceGeneric: the header `x-a` has a value with a control character"],
+        expect!["ResourceGeneric: the header `x-a` has a value with a control character; remove the character"],
     )
     .await;
     check_arrival(

@@ -15,9 +15,9 @@ impl Shared {
         self.free_percent < 100 && length >= MIN_FILE_BYTES && removed >= length / 4
     }
 
-    /// Compacts the file if more than the allowed percentage is free and at most `max_used_bytes` bytes are in use. Writers wait during the call,
-    /// and readers wait during the compaction itself. Returns false if an active reader prevents compaction. The function never waits for
-    /// readers.
+    /// Compacts the file if more than the allowed percentage is free and at most `max_used_bytes` bytes are in use. Writers wait during the
+    /// call, and readers wait during the compaction itself. Returns false if an active reader prevents compaction. The function never waits
+    /// for readers.
     ///
     /// After a failure, the store logs the error, closes the file and reopens it later. Committed data is unaffected.
     pub(super) fn compact_if_needed(&self, max_used_bytes: u64) -> bool {
@@ -32,7 +32,7 @@ impl Shared {
         };
         compacted.unwrap_or_else(|failure| {
             let error = failure.into_store_error(&self.path);
-            tracing::warn!("the file could not be compacted: {error}");
+            tracing::warn!("the store could not compact its file: {error}");
             self.close(None);
             true
         })
@@ -76,7 +76,7 @@ impl Shared {
         if let Some(database) = slot.as_mut() {
             let before = self.length.get();
             guarded(|| Ok(database.compact()?))?;
-            tracing::info!(before, after = self.length.get(), "the file was compacted");
+            tracing::info!(before, after = self.length.get(), "the store compacted its file");
         }
         Ok(true)
     }

@@ -182,10 +182,10 @@ struct Shared {
     unresolved_group: Mutex<Option<UnresolvedGroup>>,
 }
 
-/// A group of transactions whose commit failed. The store keeps it until the reopened file shows whether the group was written.
+/// A group of transactions whose commit failed. The store keeps it until the reopened file shows whether it contains the group.
 struct UnresolvedGroup {
     jobs: Vec<Box<dyn Job>>,
-    /// The revision that the file has if the group was written.
+    /// The revision that the file has if it contains the group.
     revision: u64,
     error: StoreError,
 }

@@ -22,7 +22,7 @@ pub(super) fn open_file(path: &Path) -> io::Result<Box<dyn StorageBackend>> {
         .create(true)
         .truncate(false)
         .open(path)?;
-    // Without syncing the directory, a power loss can remove a new file even if its contents were synced.
+    // Unless the store syncs the directory, a power loss can remove a new file, even one with synced contents.
     let folder = path.parent().filter(|path| !path.as_os_str().is_empty());
     fs::File::open(folder.unwrap_or(Path::new(".")))?.sync_all()?;
     let backend = FileBackend::new(file).map_err(io::Error::other)?;

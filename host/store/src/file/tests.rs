@@ -136,8 +136,8 @@ async fn check_fault(after: u64, fault: Fault) -> bool {
     was_injected
 }
 
-/// Whichever operation fails, an error means that the store wrote nothing, unless the error reports an unknown outcome. Every written
-/// transaction is published and durable.
+/// Whichever operation fails, an error means that the store wrote nothing, unless the error reports an unknown outcome. The store publishes
+/// every written transaction and makes it durable.
 #[tokio::test]
 async fn an_error_means_that_nothing_was_written() {
     for fault in [
@@ -154,8 +154,8 @@ async fn an_error_means_that_nothing_was_written() {
     }
 }
 
-/// A sync fails, and the process is killed before it rewrites the lost data. The next process must not rely on data that is readable but
-/// not on the disk. The store must open after a power loss at any point.
+/// A sync fails, and the test kills the process before it rewrites the lost data. The next process must not rely on data that is readable
+/// but not on the disk. The store must open after a power loss at any point.
 #[test]
 fn data_from_a_failed_sync_of_an_earlier_process_is_discarded() {
     let mut positions = 0;

@@ -49,7 +49,7 @@ pub enum VaultError {
         source: std::io::Error,
     },
     /// The CA file contains no certificate.
-    #[error("vault: the CA file {path} contains no PEM certificate", path = path.display())]
+    #[error("vault: the CA file {path} contains no PEM certificate; set `ca` to a PEM file", path = path.display())]
     Ca {
         /// The file.
         path: PathBuf,

@@ -56,7 +56,7 @@ async fn a_secret_written_by_another_client_is_returned_as_its_fields() -> Resul
 }
 
 #[tokio::test]
-async fn secrets_that_an_operator_restores_destroys_or_removes_are_handled() -> Result<()> {
+async fn the_store_sees_when_an_operator_restores_destroys_or_removes_a_secret() -> Result<()> {
     let vault = Tenant::on_shared("restores").await?;
     let store = vault.store(VaultAuth::token(vault.token(json!({})).await?))?;
     store.create("a", document("1")).await?;

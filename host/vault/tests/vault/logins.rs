@@ -111,7 +111,7 @@ async fn a_service_account_logs_in() -> Result<()> {
     check_use(&*vault.store(auth)?).await?;
 
     // Vault refuses another account, and the message does not contain that account's token.
-    let jwt = token_of("stranger").await?;
+    let jwt = token_of("unauthorized").await?;
     let auth = VaultAuth::Kubernetes {
         mount: "kubernetes".into(),
         role: vault.name.clone(),
@@ -120,7 +120,7 @@ async fn a_service_account_logs_in() -> Result<()> {
     let fault = vault.store(auth)?.get("a").await.unwrap_err();
     assert!(!fault.message.contains(&jwt), "{fault}");
     expect![[r#"
-        SecretstoreUnavailable: the Vault login at auth/kubernetes: Vault at URL responds with 403: service account name not authorized; check the role, its credential, and where the login is mounted
+        SecretstoreUnavailable: the Vault login at auth/kubernetes: Vault at URL responds with 403: service account name not authorized; check the role, its credential, and the setting `auth.mount`
     "#]].assert_eq(&render(&fault, &[(&vault.info.vault.url, "URL")]));
     Ok(())
 }
@@ -158,7 +158,7 @@ async fn a_login_is_renewed_before_it_expires_and_repeated_at_its_max_ttl() -> R
     let store = vault.store(VaultAuth::approle(&role_id, secret_id))?;
     store.create("a", document("1")).await?;
     let first = vault.logins(&role_id)[0].clone();
-    // The store sends no requests in the meantime.
+    // The test does not use the store in the meantime.
     until("two renewals", || vault.renewals(&first) >= 2).await?;
     store.get("a").await?;
     assert_eq!(vault.logins(&role_id), std::slice::from_ref(&first));
@@ -218,8 +218,8 @@ async fn an_externally_supplied_token_is_also_renewed() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_wrong_credential_parks_runs_until_it_is_corrected() -> Result<()> {
-    let vault = Tenant::on_shared("healing").await?;
+async fn a_wrong_credential_makes_the_store_unavailable_until_it_is_corrected() -> Result<()> {
+    let vault = Tenant::on_shared("wrong-credential").await?;
     let (role_id, secret_id) = vault.approle(json!({})).await?;
     let missing = vault.folder.path().join("secret-id");
     let store = vault.store(VaultAuth::AppRole {
@@ -253,11 +253,11 @@ async fn a_wrong_credential_parks_runs_until_it_is_corrected() -> Result<()> {
     expect![[r#"
         SecretstoreUnavailable: the credential for Vault in FILE cannot be read: No such file or directory (os error 2)
         SecretstoreUnavailable: the credential for Vault in FILE is empty
-        SecretstoreUnavailable: the Vault login at auth/approle: Vault at URL responds with 500: invalid secret id; check the role, its credential, and where the login is mounted
-        SecretstoreUnavailable: the Vault login at auth/approle: Vault at URL responds with 500: invalid secret id; check the role, its credential, and where the login is mounted
-        SecretstoreUnavailable: the Vault login at auth/elsewhere: Vault at URL responds with 403: permission denied; check the role, its credential, and where the login is mounted
-        SecretstoreUnavailable: the token for Vault: Vault at URL responds with 403: permission denied; it has expired, was revoked, or may not look itself up. Provide another token
-        SecretstoreUnavailable: the token for Vault: Vault at URL responds with 403: permission denied; it has expired, was revoked, or may not look itself up. Provide another token
+        SecretstoreUnavailable: the Vault login at auth/approle: Vault at URL responds with 500: invalid secret id; check the role, its credential, and the setting `auth.mount`
+        SecretstoreUnavailable: the Vault login at auth/approle: Vault at URL responds with 500: invalid secret id; check the role, its credential, and the setting `auth.mount`
+        SecretstoreUnavailable: the Vault login at auth/elsewhere: Vault at URL responds with 403: permission denied; check the role, its credential, and the setting `auth.mount`
+        SecretstoreUnavailable: the token for Vault: Vault at URL responds with 403: permission denied; the token has expired, was revoked, or lacks permission to look itself up. Provide another token
+        SecretstoreUnavailable: the token for Vault: Vault at URL responds with 403: permission denied; the token has expired, was revoked, or lacks permission to look itself up. Provide another token
     "#]].assert_eq(&actual);
 
     // Vault locks out a client whose logins fail too often.

@@ -254,7 +254,7 @@ async fn sealed_uninitialized_and_non_vault_servers_are_distinguished() -> Resul
 
     // After the login, a 404 that does not come from Vault does not mean that the secret is absent.
     let is_data = |seen: &SeenRequest| seen.line.contains("/v1/secret/data/");
-    let vault = Tenant::on_shared("strangers").await?;
+    let vault = Tenant::on_shared("non-vault").await?;
     let token = vault.token(json!({})).await?;
     for body in ["<html>Not Found</html>", r#"{"message":"no route"}"#] {
         let proxy = VaultProxy::in_front_of(&vault, move |seen| match is_data(seen) {

@@ -35,7 +35,7 @@ async fn secrets_are_never_revealed() -> Result<()> {
         .with_max_level(tracing::Level::TRACE)
         .with_writer(move || writer.clone())
         .finish();
-    // Set the subscriber globally, because the first thread to reach a call site decides whether it is logged.
+    // Set the subscriber globally, because the first thread to reach a call site decides whether `tracing` enables that call site.
     tracing::subscriber::set_global_default(subscriber)?;
 
     let vault = Tenant::on_shared("redaction").await?;

@@ -239,7 +239,7 @@ fn unused_ca_certificate() -> Result<String> {
 }
 
 #[tokio::test]
-async fn a_quota_is_respected() -> Result<()> {
+async fn an_exceeded_quota_is_reported_as_unavailable_with_its_retry_delay() -> Result<()> {
     let vault = Tenant::on_shared("quota").await?;
     vault
         .operator

@@ -175,7 +175,7 @@ pub fn document(text: &str) -> Document {
     Document::parse(text).unwrap()
 }
 
-/// Creates, reads and deletes a secret.
+/// Creates, reads and deletes a secret and a folder, and then probes the store.
 pub async fn check_use(store: &VaultSecretStore) -> Result<()> {
     let (secret, is_new) = store.create("a", document("{\"n\":1}")).await?;
     assert!(is_new);

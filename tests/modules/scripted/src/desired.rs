@@ -42,7 +42,7 @@ struct ScriptedEntry {
     /// The value of the secret. If `None`, the host generates one.
     #[serde(default)]
     value: Option<Value>,
-    /// The namespace whose partition contains the secret or the key.
+    /// The namespace whose partition (its part of the store) contains the secret or the key.
     #[serde(default)]
     partition: Option<String>,
     /// A plain key of the config store, and its value.

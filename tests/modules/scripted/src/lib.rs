@@ -1,10 +1,10 @@
 //! A handler for host tests that runs a script from its Configurator's parameters.
 //!
 //! `spec.parameters` has a script for each phase, keyed by phase name. In a machine, a node's parameters may have a script under `script`,
-//! or a list under `scripts` with one script per entry. The last script applies to all later entries. In every string of a script, the
-//! handler replaces `{name}`, `{namespace}`, `{uid}`, `{event}`, `{run}`, `{attempt}`, `{entry}`, `{cause}`, `{results}`, `{last}`,
-//! `{outputs}`, `{args}`, `{now}` and `{seed}` with the call's input. It replaces `{calls}` with the number of earlier calls
-//! that the instance has served.
+//! or a list under `scripts` with one script per entry (invocation of the node's handler). The last script applies to all later entries. In
+//! every string of a script, the handler replaces `{name}`, `{namespace}`, `{uid}`, `{event}`, `{run}`, `{attempt}`, `{entry}`, `{cause}`,
+//! `{results}`, `{last}`, `{outputs}`, `{args}`, `{parameter}`, `{now}` and `{seed}` with the call's input. It replaces `{calls}` with the
+//! number of earlier calls that the instance has served.
 
 mod desired;
 mod misbehavior;
@@ -515,7 +515,7 @@ fn resource_of(kind: &str) -> Result<Resource, HandlerError> {
     use configurator_sdk::kubernetes::{CONFIG_MAP, NAMESPACE, POD};
     let known = [CONFIG_MAP, NAMESPACE, POD];
     let found = known.into_iter().find(|resource| resource.kind == kind);
-    found.ok_or_else(|| HandlerError::fatal(format!("a script cannot apply a {kind}")))
+    found.ok_or_else(|| HandlerError::fatal(format!("a script cannot apply a {kind}; use `kubernetes` instead")))
 }
 
 fn keys(input: &Input) -> Result<Vec<ObjectRef>, HandlerError> {

@@ -61,7 +61,7 @@ pub(crate) fn cause_of(input: &Input) -> String {
     }
 }
 
-/// Returns the outcome of the previous entry as JSON text.
+/// Returns the outcome of the handler's previous invocation as JSON text.
 fn previous_outcome_json(input: &Input) -> String {
     let last = input.last.as_ref().map(|last| {
         json!({

@@ -1,6 +1,6 @@
 //! The reference module for SDK conformance. It covers all input and output that every SDK must support.
 //!
-//! Each handler is simple enough to be written the same way in every language. The folder's README lists them.
+//! Each handler is simple enough to write the same way in every language. The folder's README lists the handlers.
 #![allow(
     clippy::indexing_slicing,
     clippy::panic,

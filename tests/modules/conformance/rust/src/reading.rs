@@ -57,7 +57,7 @@ fn kind(kind: configurator_sdk::ErrorKind) -> &'static str {
     }
 }
 
-/// Reports each result in order. Also reports whether the required result `wanted` was found, and whether a result named `absent` exists.
+/// Reports each result in order. Also reports whether the request `wanted` found its target, and whether a result named `absent` exists.
 pub fn results(input: &Input) -> Result<Output, HandlerError> {
     let mut summaries = Vec::new();
     for (_, entry) in &input.request_results {
@@ -165,8 +165,8 @@ pub fn context(input: &Input) -> Result<Output, HandlerError> {
     })))
 }
 
-/// Increments the counter in the data that the previous entry stored. Reports the last failure, the response to `ask`, and the output of
-/// the step named by the parameter `step`.
+/// Increments the counter in the data that the handler's previous invocation stored. Reports the last failure, the response to `ask`, and
+/// the output of the step named by the parameter `step`.
 pub fn state(input: &Input) -> Result<Output, HandlerError> {
     let notes: Option<Value> = input.notes()?;
     let count = notes.as_ref().and_then(|notes| notes["count"].as_u64());

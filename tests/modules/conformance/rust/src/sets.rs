@@ -174,7 +174,7 @@ pub fn plan(input: &Input) -> Result<Output, HandlerError> {
     output.pass("seen", &seen)
 }
 
-/// Requests two reads. When their results arrive, reports whether the key `class` was found.
+/// Requests two reads. When their results arrive, reports whether the read of the key `class` succeeded.
 pub fn plan_reads(input: &Input) -> Result<Output, HandlerError> {
     if let Some(response) = input.answer("class") {
         return Output::new().pass("found", &response.error.is_none());
