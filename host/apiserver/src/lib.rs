@@ -5,8 +5,8 @@
 //!
 //! Requests and responses use JSON or, for built-in kinds and for metadata, protobuf. Request bodies may also be YAML.
 //!
-//! The server stores objects and enforces their rules. Its only controllers are garbage collection and namespace deletion, so a Deployment
-//! creates no Pods.
+//! The server stores objects and enforces their rules. It collects garbage and deletes namespaces, but it has no workload controllers, so a
+//! Deployment creates no Pods.
 //!
 //! # Examples
 //! ```

@@ -166,7 +166,7 @@ async fn all_versions_serve_the_same_objects() {
         response.warnings,
         ["299 - \"stable.example.com/v1beta1 Shirt is deprecated\""]
     );
-    let mut lines = Lines::of(api.send("GET", &format!("{beta}?watch=1"), &[], "").await);
+    let mut lines = Lines::new(api.send("GET", &format!("{beta}?watch=1"), &[], "").await);
     assert_eq!(
         lines.next().await.unwrap()["object"]["apiVersion"],
         "stable.example.com/v1beta1"
@@ -190,7 +190,7 @@ async fn deleting_a_definition_deletes_its_objects() {
     api.post(SHIRTS, shirt("a", json!({"color": "red"})))
         .await
         .ok();
-    let mut lines = Lines::of(api.send("GET", &format!("{SHIRTS}?watch=1"), &[], "").await);
+    let mut lines = Lines::new(api.send("GET", &format!("{SHIRTS}?watch=1"), &[], "").await);
     lines.next().await.unwrap();
     api.delete(&format!("{DEFINITIONS}/shirts.stable.example.com"))
         .await

@@ -100,7 +100,7 @@ async fn a_watch_without_a_revision_begins_with_the_existing_objects() {
 async fn objects_are_added_and_deleted_as_they_start_and_stop_matching() {
     let api = Api::new().await;
     let pods = "/api/v1/namespaces/default/pods";
-    let mut lines = Lines::of(
+    let mut lines = Lines::new(
         api.send(
             "GET",
             &format!("{pods}?watch=1&labelSelector=app%3Da&fieldSelector=status.phase!%3DFailed"),
@@ -221,7 +221,7 @@ async fn a_compacted_revision_is_refused_with_410() {
         )
         .await;
     assert_eq!(events[0]["object"]["code"], 410);
-    let mut lines = Lines::of(
+    let mut lines = Lines::new(
         api.send(
             "GET",
             &format!("{MAPS}?watch=1&resourceVersion={current}"),
@@ -292,7 +292,7 @@ async fn the_number_of_open_watches_is_limited() {
 #[tokio::test]
 async fn a_stopping_server_ends_its_watches() {
     let api = Api::new().await;
-    let lines = Lines::of(api.send("GET", &format!("{MAPS}?watch=1"), &[], "").await);
+    let lines = Lines::new(api.send("GET", &format!("{MAPS}?watch=1"), &[], "").await);
     api.server.stop_watches();
     assert!(lines.take(1).await.is_empty());
 }

@@ -90,7 +90,7 @@ impl MemoryBudget {
         self.state().waiting.len()
     }
 
-    /// Reserves this many bytes, if they are free and no wait has been overtaken too often.
+    /// Reserves this many bytes, if they are free and no waiting reservation has reached the limit of overtakes.
     #[must_use]
     pub fn try_reserve(&self, bytes: u64) -> Option<Reservation> {
         let mut state = self.state();

@@ -173,7 +173,7 @@ mod tests {
 
     const EXPECTED: Duration = Duration::from_millis(50);
 
-    /// Checks the order in which waiting calls get the only turn, given the owner of each call.
+    /// Checks the order in which waiting jobs get the only turn, given the owner of each job.
     #[track_caller]
     fn check(owners: &[u128], expected: &[usize]) {
         let queue = FairQueue::new(1);

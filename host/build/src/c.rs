@@ -98,7 +98,7 @@ pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, Bu
     let header = folder
         .join(&manifest.sdk)
         .join("include/configurator_sdk.h");
-    let sdk = sdk::of_sources([header], "#define CONFIGURATOR_SDK_VERSION ");
+    let sdk = sdk::version_from_sources([header], "#define CONFIGURATOR_SDK_VERSION ");
     Ok(CompilerOutput {
         component: component.map_err(|message| context.component_error(&manifest.name, message))?,
         name: manifest.name,

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use crate::language::Language;
 
-/// An error from building a module. Each message explains how to fix the problem.
+/// An error from building a module.
 #[derive(Debug, thiserror::Error)]
 pub enum BuildError {
     /// The folder has no manifest of a supported language.

@@ -141,7 +141,7 @@ pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, Bu
     let core = context.work.join("core.wasm");
     let found = stdout_of(&go, &["list", "-m", "-f", "{{.Dir}}", SDK], &folder);
     let version_file = found.map(|sdk| Path::new(&sdk).join("version.go"));
-    let sdk = sdk::of_sources(version_file, "const Version = ");
+    let sdk = sdk::version_from_sources(version_file, "const Version = ");
     let mut command = Command::new(go);
     command
         .args(["build", "-buildmode=c-shared", "-trimpath"])

@@ -113,7 +113,7 @@ fn sdk_version(
     let named = named.and_then(|specifier| Some(folder.join(specifier.strip_prefix("file:")?)));
     let fallback = fallback.map(|modules| modules.join(sdk::NAME));
     let packages = installed.chain(named).chain(fallback);
-    sdk::of_packages(packages.map(|package| package.join("package.json")))
+    sdk::version_from_manifests(packages.map(|package| package.join("package.json")))
 }
 
 /// Returns the `node_modules` folder that has the packages: the module's own, that of an enclosing workspace, or the fallback.

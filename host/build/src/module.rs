@@ -99,7 +99,7 @@ impl Build {
     /// changed.
     ///
     /// # Errors
-    /// Fails if the folder is not a module, a tool is missing, or the sources do not compile. Each error explains how to fix the problem.
+    /// Fails if the folder is not a module, a tool is missing, or the sources do not compile.
     pub fn run(&self, progress: &mut dyn FnMut(Progress<'_>)) -> Result<BuiltModule, BuildError> {
         let folder = self
             .folder

@@ -1,8 +1,8 @@
 //! Pre-initializes a module. The module runs at build time up to the point of the host's first call. The build then takes a snapshot of the
 //! module's memory.
 //!
-//! The runtime sees the same environment at every start, so that the same sources yield the same module. It gets no arguments, environment
-//! variables or files. Its clock reads the start of 1970, and its random bytes are deterministic.
+//! The language's runtime sees the same environment at every start, so that the same sources yield the same module. It gets no arguments,
+//! environment variables or files. Its clock reads the start of 1970, and its random bytes are deterministic.
 
 use std::pin::pin;
 use std::sync::mpsc;
@@ -47,19 +47,19 @@ pub(crate) fn preinitialize(
 ) -> Result<(Option<Vec<u8>>, String), String> {
     let mut wizer = Wizer::new();
     wizer.init_func(START);
-    let (context, instrumented) = wizer.instrument(core).map_err(text)?;
+    let (context, instrumented) = wizer.instrument(core).map_err(format_error)?;
     let mut config = Config::new();
     // Skip optimizations, because the code runs only once, for a few milliseconds.
     config
         .cranelift_opt_level(OptLevel::None)
         .epoch_interruption(true);
-    let engine = Engine::new(&config).map_err(text)?;
-    let module = Module::new(&engine, &instrumented).map_err(text)?;
+    let engine = Engine::new(&config).map_err(format_error)?;
+    let module = Module::new(&engine, &instrumented).map_err(format_error)?;
     let mut store = Store::new(&engine, HostState::default());
     store.set_epoch_deadline(1);
     let instance = linker(&module)
         .and_then(|linker| linker.instantiate(&mut store, &module))
-        .map_err(text)?;
+        .map_err(format_error)?;
     let started = with_timeout(&engine, || {
         let start = instance.get_typed_func::<(), ()>(&mut store, START)?;
         start.call(&mut store, ())
@@ -80,16 +80,16 @@ pub(crate) fn preinitialize(
     let snapshot = pin!(wizer.snapshot(&context, &mut state));
     match snapshot.poll(&mut Context::from_waker(Waker::noop())) {
         Poll::Ready(module) => {
-            let module = segments::merge(&module.map_err(text)?)?;
+            let module = segments::merge(&module.map_err(format_error)?)?;
             Ok((Some(module), output))
         }
         Poll::Pending => {
-            Err("the memory snapshot unexpectedly did not complete immediately".to_owned())
+            Err("the memory snapshot did not complete immediately; report this bug".to_owned())
         }
     }
 }
 
-fn text(error: wasmtime::Error) -> String {
+fn format_error(error: wasmtime::Error) -> String {
     format!("{error:#}")
 }
 

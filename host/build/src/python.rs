@@ -126,7 +126,7 @@ fn sdk_version(paths: &[PathBuf], venvs: &[PathBuf]) -> String {
         .map(|python| python.path().join("site-packages"));
     let sites = paths.iter().cloned().chain(installed);
     let files = sites.map(|site| site.join("configurator_sdk/__init__.py"));
-    sdk::of_sources(files, "__version__ = ")
+    sdk::version_from_sources(files, "__version__ = ")
 }
 
 /// Finds componentize-py in an environment, or on the PATH.

@@ -82,7 +82,7 @@ pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, Bu
         name: package.name,
         version,
         compiler: toolchain.version().to_owned(),
-        sdk: (sdk::NAME.to_owned(), sdk::of_crate(&folder)),
+        sdk: (sdk::NAME.to_owned(), sdk::version_from_lock_file(&folder)),
     })
 }
 

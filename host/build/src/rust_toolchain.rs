@@ -121,7 +121,7 @@ fn missing(rustc: &str, has_rustc: bool) -> BuildError {
     let (reason, rustup) = match has_rustc {
         true => (format!("{rustc} does not have this target installed"), ""),
         false => (
-            format!("{rustc} cannot be run"),
+            format!("cannot run {rustc}"),
             "see https://rustup.rs, and then: ",
         ),
     };
@@ -197,7 +197,7 @@ mod tests {
             or, on Debian: sudo apt-get install rustc-web cargo-web rust-web-src lld-19"#]]
         .assert_eq(&missing("rustc", true).to_string());
         expect![[r#"
-            cannot build a module in Rust without rustc and the target wasm32-unknown-unknown: rustc cannot be run
+            cannot build a module in Rust without rustc and the target wasm32-unknown-unknown: cannot run rustc
             see https://rustup.rs, and then: rustup target add wasm32-unknown-unknown
             or, on Debian: sudo apt-get install rustc-web cargo-web rust-web-src lld-19"#]]
         .assert_eq(&missing("rustc", false).to_string());

@@ -23,7 +23,7 @@ struct Package {
 }
 
 /// Returns the SDK version from the lock file of a crate, or of its enclosing workspace.
-pub(crate) fn of_crate(folder: &Path) -> String {
+pub(crate) fn version_from_lock_file(folder: &Path) -> String {
     let mut locks = folder.ancestors().map(|folder| folder.join("Cargo.lock"));
     let lock = locks.find_map(|path| fs::read_to_string(path).ok());
     let lock = lock.and_then(|text| toml::from_str::<Lock>(&text).ok());
@@ -36,7 +36,7 @@ pub(crate) fn of_crate(folder: &Path) -> String {
 }
 
 /// Returns the version from the first of these manifests that exists and describes the SDK.
-pub(crate) fn of_packages(manifests: impl IntoIterator<Item = PathBuf>) -> String {
+pub(crate) fn version_from_manifests(manifests: impl IntoIterator<Item = PathBuf>) -> String {
     let packages = manifests.into_iter().filter_map(|path| {
         let text = fs::read(path).ok()?;
         serde_json::from_slice::<Package>(&text).ok()
@@ -49,7 +49,7 @@ pub(crate) fn of_packages(manifests: impl IntoIterator<Item = PathBuf>) -> Strin
 }
 
 /// Returns the quoted version from the first of these files that has a line starting with `prefix`.
-pub(crate) fn of_sources(files: impl IntoIterator<Item = PathBuf>, prefix: &str) -> String {
+pub(crate) fn version_from_sources(files: impl IntoIterator<Item = PathBuf>, prefix: &str) -> String {
     let declared = files.into_iter().find_map(|path| {
         let text = fs::read_to_string(path).ok()?;
         let line = text.lines().find_map(|line| line.strip_prefix(prefix))?;
@@ -76,20 +76,20 @@ mod tests {
         let absent = folder.path().join("absent");
 
         let python = file("__init__.py", "import a\n__version__ = \"1.2.3\"\n");
-        let found = of_sources([absent.clone(), python], "__version__ = ");
+        let found = version_from_sources([absent.clone(), python], "__version__ = ");
         assert_eq!(found, "1.2.3");
         let unterminated = file("half.h", "#define VERSION \"1.2\n#define OTHER\n");
-        assert_eq!(of_sources([unterminated], "#define VERSION "), "");
+        assert_eq!(version_from_sources([unterminated], "#define VERSION "), "");
 
         let other = file("other.json", r#"{"name": "other", "version": "9.9.9"}"#);
         let sdk = file(
             "own.json",
             r#"{"name": "configurator-sdk", "version": "2.0.0"}"#,
         );
-        assert_eq!(of_packages([absent, other, sdk]), "2.0.0");
+        assert_eq!(version_from_manifests([absent, other, sdk]), "2.0.0");
 
         let locked = "[[package]]\nname = \"configurator-sdk\"\nversion = \"0.3.0\"\n";
         file("Cargo.lock", locked);
-        assert_eq!(of_crate(&folder.path().join("crate")), "0.3.0");
+        assert_eq!(version_from_lock_file(&folder.path().join("crate")), "0.3.0");
     }
 }

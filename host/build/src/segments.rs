@@ -30,9 +30,9 @@ pub(crate) fn merge(core: &[u8]) -> Result<Vec<u8>, String> {
 pub(crate) fn read(core: &[u8], gap: usize) -> Result<Vec<Segment>, String> {
     let mut segments: Vec<Segment> = Vec::new();
     for payload in Parser::new(0).parse_all(core) {
-        if let Payload::DataSection(section) = payload.map_err(text)? {
+        if let Payload::DataSection(section) = payload.map_err(format_error)? {
             for data in section {
-                let data = data.map_err(text)?;
+                let data = data.map_err(format_error)?;
                 if let DataKind::Active { offset_expr, .. } = data.kind {
                     add(&mut segments, gap, address_of(&offset_expr)?, data.data);
                 }
@@ -49,7 +49,7 @@ pub(crate) fn read(core: &[u8], gap: usize) -> Result<Vec<Segment>, String> {
 pub(crate) fn replace(core: &[u8], segments: &[Segment]) -> Result<Vec<u8>, String> {
     let mut module = Module::new();
     for payload in Parser::new(0).parse_all(core) {
-        let payload = payload.map_err(text)?;
+        let payload = payload.map_err(format_error)?;
         match &payload {
             Payload::DataCountSection { .. } => {
                 let count = u32::try_from(segments.len()).map_err(|error| error.to_string())?;
@@ -102,7 +102,7 @@ fn address_of(offset: &wasmparser::ConstExpr<'_>) -> Result<usize, String> {
     }
 }
 
-fn text(error: wasmparser::BinaryReaderError) -> String {
+fn format_error(error: wasmparser::BinaryReaderError) -> String {
     error.to_string()
 }
 

@@ -11,7 +11,7 @@ pub enum Template {
     Machine,
     /// Two phases that handle many objects per call, and group their reads.
     Batch,
-    /// A desired set with a dependency.
+    /// A desired set (the objects that should exist for an owner) with a dependency.
     Graph,
 }
 

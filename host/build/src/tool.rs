@@ -40,8 +40,8 @@ pub(crate) fn require(
             language,
             subject: subject.to_owned(),
             reason: match names.as_slice() {
-                [one] => format!("{one} cannot be run"),
-                several => format!("neither {} can be run", several.join(" nor ")),
+                [one] => format!("cannot find {one}"),
+                several => format!("cannot find {}", several.join(" or ")),
             },
             install: install.to_owned(),
         }
@@ -143,11 +143,11 @@ mod tests {
 
     #[test]
     fn a_missing_program_is_reported_with_its_install_command() {
-        let candidates = ["no-such-compiler", "nor-this"].map(PathBuf::from);
+        let candidates = ["no-such-compiler", "other-compiler"].map(PathBuf::from);
         let error =
             require(Language::C, "a C compiler", &candidates, "pip install zig").unwrap_err();
         expect![[r#"
-            cannot build a module in C without a C compiler: neither no-such-compiler nor nor-this can be run
+            cannot build a module in C without a C compiler: cannot find no-such-compiler or other-compiler
             pip install zig"#]]
         .assert_eq(&error.to_string());
     }

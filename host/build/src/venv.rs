@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-/// A description of where [`of`] searches, for error messages.
+/// A description of where [`search_paths`] searches, for error messages.
 pub(crate) const SEARCH_LOCATIONS: &str = "the `.venv` of the module's folder or a parent folder";
 
 /// Returns the environments to search: those in the folder and its ancestors, then the fallback.

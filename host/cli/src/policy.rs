@@ -23,7 +23,7 @@ pub struct Policy {
 /// `modules` does not limit capabilities.
 ///
 /// # Errors
-/// Fails if the file cannot be read or has the wrong format.
+/// Fails if the file is unreadable or has the wrong format.
 pub fn read(file: &Path) -> anyhow::Result<Policy> {
     let text = std::fs::read_to_string(file)
         .with_context(|| format!("cannot read the policy {}", file.display()))?;

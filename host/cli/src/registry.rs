@@ -116,7 +116,7 @@ pub fn push(args: &PushArgs) -> anyhow::Result<ExitCode> {
 /// Pulls a module from a registry.
 ///
 /// # Errors
-/// Fails if the registry does not return the module, a required signature is missing, or the file cannot be written.
+/// Fails if the registry does not return the module, a required signature is missing, or the command cannot write the file.
 pub fn pull(args: &PullArgs) -> anyhow::Result<ExitCode> {
     let signers: Vec<Signer> = args
         .verify_key

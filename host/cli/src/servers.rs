@@ -87,8 +87,8 @@ pub struct ShardingSettings {
 /// Checks that the settings are consistent.
 ///
 /// # Errors
-/// Fails if the settings combine an embedded API setting with a cluster, if sharded hosts would not share all their servers, or if a
-/// limited scope is set without a group of hosts. Also fails if a context is set without a kubeconfig.
+/// Fails if the settings combine an embedded API setting with a cluster, if sharded hosts would not share all their servers, or if the
+/// settings limit the scope without a group of hosts. Also fails if they name a context without a kubeconfig.
 pub fn check(settings: &Settings) -> anyhow::Result<()> {
     anyhow::ensure!(
         settings.listen.is_none() || !settings.is_cluster(),
@@ -183,7 +183,7 @@ fn default_host_name() -> String {
 /// commands, a host never uses a kubeconfig that its settings do not name.
 ///
 /// # Errors
-/// Fails if the kubeconfig or the service account cannot be read.
+/// Fails if the host cannot read the kubeconfig or the service account.
 pub async fn cluster_config(settings: &Settings) -> anyhow::Result<kube::Config> {
     if settings.kubeconfig.is_none() {
         return kube::Config::incluster()
@@ -199,7 +199,7 @@ pub async fn cluster_config(settings: &Settings) -> anyhow::Result<kube::Config>
 /// Returns the etcd config store, if the settings list any members.
 ///
 /// # Errors
-/// Fails if a setting is invalid or the password cannot be read.
+/// Fails if a setting is invalid or the host cannot read the password file.
 pub fn etcd(settings: &EtcdSettings) -> anyhow::Result<Option<EtcdConfigStore>> {
     if settings.endpoints.is_empty() {
         return Ok(None);

@@ -34,7 +34,8 @@ const MAX_WAVE: u32 = 20;
 /// The batch size, in bytes, at or above which no pause follows. New requests still start a pause.
 const LARGE_BATCH: usize = 32 << 10;
 
-/// The read mode of a connection. Batching depends on how many apply requests for members of desired sets are in flight.
+/// The read mode of a connection. Batching depends on how many apply requests for members of [desired sets](configurator_core::desired) are
+/// in flight.
 #[derive(Debug, Clone)]
 pub(super) enum ReadMode {
     /// Reads data as soon as it arrives.

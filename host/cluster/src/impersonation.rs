@@ -47,7 +47,7 @@ pub fn acting_as_user(client: &Client, user: String, groups: Vec<String>) -> Cli
 /// and the host's kubeconfig may add groups.
 ///
 /// # Errors
-/// Fails if the API server reports another identity or cannot be reached.
+/// Fails if the API server reports another identity or is unreachable.
 pub async fn check(client: &Client, account: &ServiceAccount) -> Result<(), ImpersonationError> {
     let review = Api::all(client.clone())
         .create(&PostParams::default(), &SelfSubjectReview::default())

@@ -203,8 +203,8 @@ type Connection = HttpClient<TlsConnector, Body>;
 #[derive(Clone)]
 struct Connections {
     short: Connection,
-    /// The connection that applies members of desired sets. The host sends these requests in concurrent groups, called
-    /// waves, and waits for all responses, so the connection batches its writes and reads.
+    /// The connection that applies members of [desired sets](configurator_core::desired). The host sends these requests in concurrent
+    /// groups, called waves, and waits for all responses, so the connection batches its writes and reads.
     member_applies: CountedConnection,
     watches: Arc<Pool>,
     /// The connections that watch members of desired sets. During a wave, most events only confirm an apply, so these connections read

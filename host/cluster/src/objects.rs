@@ -142,7 +142,7 @@ fn status_message(status: &Status) -> String {
     }
 }
 
-/// Returns the API for a resource in `namespace`. An empty namespace means cluster-scoped, or all namespaces.
+/// Returns the API for a resource in `namespace`. Pass an empty namespace for a cluster-scoped resource or for all namespaces.
 #[must_use]
 pub fn api_for(client: Client, resource: &ApiResource, namespace: &str) -> Api<DynamicObject> {
     if namespace.is_empty() {
@@ -242,7 +242,8 @@ pub async fn apply(
     Ok(())
 }
 
-/// Waits until the API serves every version of the definition. A new kind appears in discovery shortly after the server accepts it.
+/// Waits until the API serves every version that the definition marks as `served`. A new kind appears in discovery shortly after the server
+/// accepts it.
 async fn wait_until_served(client: &Client, definition: &Value) -> Result<(), ObjectError> {
     let group = text(definition, "/spec/group");
     let kind = text(definition, "/spec/names/kind");

@@ -22,7 +22,7 @@ use crate::request::ObjectRef;
 use crate::service_account::ServiceAccount;
 use crate::time::Timestamp;
 
-/// A validated declaration. Its phases are not empty and have unique names.
+/// A validated declaration. Its chain or machine has at least one phase, and its phases have unique names.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Configurator {
     /// The namespace and name. A ClusterConfigurator has no namespace.
@@ -107,7 +107,7 @@ impl Watch {
             .any(|pattern| glob::matches(pattern, namespace))
     }
 
-    /// Returns whether this event starts a run. A resync always starts a run. A deletion alone never starts a run (see [`Deletion`]).
+    /// Returns whether this event starts a run. A resync always starts a run. For deletions, see [`Deletion`].
     #[must_use]
     pub fn starts_run(&self, event: WatchEvent) -> bool {
         event == WatchEvent::Resync || self.events.contains(&event)

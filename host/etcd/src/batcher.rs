@@ -18,8 +18,9 @@ pub trait Batchable: Clone {
 }
 
 /// Batches queries. One caller sends the request for the whole batch. If no request is in flight, the caller sends its query immediately.
-/// A query never joins a request that was already sent, so a response is never older than its query. If the next query does not fit into
-/// the pending batch, a caller sends that batch without waiting. If the sending caller is dropped, another caller in the batch takes over.
+/// A query never joins a request that is already in flight, so a response is never older than its query. If the next query does not fit
+/// into the pending batch, a caller sends that batch without waiting. If the sending caller is dropped, another caller in the batch takes
+/// over.
 pub struct Batcher<Q: Batchable, A> {
     state: Arc<Mutex<State<Q, A>>>,
 }

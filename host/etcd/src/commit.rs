@@ -196,7 +196,7 @@ impl Batchable for Arc<Commit> {
 
 impl CommitError {
     /// Classifies the error of a request that held this number of commits.
-    pub fn of(error: &RequestError, commits: usize) -> Self {
+    pub fn classify(error: &RequestError, commits: usize) -> Self {
         Self {
             fault: error.fault(),
             recovery: match commits {
@@ -334,7 +334,7 @@ mod tests {
             assert!(commit.fits(&load));
             commit.add_to(&mut load);
         }
-        // 28 parts on one level and 100 operations on the next.
+        // The request already has 28 commits on one level and 100 operations on the next.
         assert!(!next(1).fits(&load));
 
         let mut load = Load::default();

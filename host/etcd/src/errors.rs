@@ -25,7 +25,7 @@ impl RequestError {
         }
     }
 
-    /// Returns whether retrying the same request shortly may succeed.
+    /// Returns whether the same request may succeed after a short wait.
     pub fn is_transient(&self) -> bool {
         match self {
             Self::Etcd(error) => is_transient(error),

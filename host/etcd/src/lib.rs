@@ -1,8 +1,9 @@
 //! The config store on etcd.
+//!
 //! A transaction reads its keys at one revision, plans its writes, and commits them in one etcd transaction. The commit succeeds only if
 //! the data that the plan depends on is unchanged. etcd's transactions are atomic and serializable (see its "API guarantees"). Parent keys,
 //! cascading deletions and uid checks therefore behave as in the embedded store, and partial changes are never visible. Concurrent reads
-//! share one request, and so do concurrent writes.
+//! share one request. Concurrent writes also share one request.
 
 mod batcher;
 mod commit;
@@ -112,11 +113,11 @@ impl EtcdConfigStore {
     }
 
     async fn read(&self, reads: &[Read]) -> Result<Snapshot, Fault> {
-        let response = self.response(reads).await?;
+        let response = self.send_reads(reads).await?;
         Ok(self.snapshot(reads, &response))
     }
 
-    async fn response(&self, reads: &[Read]) -> Result<TxnResponse, Fault> {
+    async fn send_reads(&self, reads: &[Read]) -> Result<TxnResponse, Fault> {
         let operations = snapshot::read_operations(&self.prefix, reads);
         self.send_with_retry(|mut client| {
             let txn = Txn::new().and_then(operations.clone());
@@ -127,7 +128,7 @@ impl EtcdConfigStore {
 
     /// Reads like [`read`](Self::read), but shares one request with concurrent reads.
     async fn read_batched(&self, reads: &Arc<[Read]>) -> Result<Snapshot, Fault> {
-        let read = async |batch: &[Arc<[Read]>]| match self.response(&batch.concat()).await {
+        let read = async |batch: &[Arc<[Read]>]| match self.send_reads(&batch.concat()).await {
             Ok(response) => Snapshot::from_batch(&self.prefix, batch, &response)
                 .into_iter()
                 .map(Ok)
@@ -143,7 +144,7 @@ impl EtcdConfigStore {
     }
 
     fn snapshot(&self, reads: &[Read], response: &TxnResponse) -> Snapshot {
-        Snapshot::of(&self.prefix, reads, response)
+        Snapshot::new(&self.prefix, reads, response)
     }
 
     /// Commits, sharing one request with concurrent commits.
@@ -227,7 +228,7 @@ impl EtcdConfigStore {
         let response = self
             .with_timeout(client.txn(Commit::request(commits)))
             .await;
-        response.map_err(|error| CommitError::of(&error, commits.len()))
+        response.map_err(|error| CommitError::classify(&error, commits.len()))
     }
 }
 
@@ -351,7 +352,7 @@ impl ConfigStore for EtcdConfigStore {
         if response.succeeded() {
             return Ok(());
         }
-        let found = Snapshot::of(&self.prefix, &[Read::Key(OWNER.into())], &response);
+        let found = Snapshot::new(&self.prefix, &[Read::Key(OWNER.into())], &response);
         match found.stored.get(OWNER) {
             Some(found) if found != owner => Err(Fault::new(
                 FaultKind::ConfigstoreUnavailable,

@@ -39,7 +39,7 @@ pub fn read_operations(prefix: &str, reads: &[Read]) -> Vec<TxnOp> {
 
 impl Snapshot {
     /// Builds a snapshot from the response to the [`read_operations`] for these reads.
-    pub fn of(prefix: &str, reads: &[Read], response: &TxnResponse) -> Self {
+    pub fn new(prefix: &str, reads: &[Read], response: &TxnResponse) -> Self {
         Self::from_responses(
             prefix,
             reads,

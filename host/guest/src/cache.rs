@@ -54,7 +54,7 @@ pub enum CacheError {
     },
     /// The folder belongs to another user, or other users can write to it.
     #[error(
-        "the module cache {} is not safe to use: {reason}. Its contents are run as machine code; restrict it to this user with `chown` and `chmod 700`, or choose another folder",
+        "the module cache {} is not safe to use: {reason}. The host runs its contents as machine code; restrict it to this user with `chown` and `chmod 700`, or choose another folder",
         path.display()
     )]
     Untrusted {
@@ -156,7 +156,7 @@ impl ModuleCache {
         }
     }
 
-    /// Stores a precompiled module. Logs a failure as a warning, because it only costs time.
+    /// Stores a precompiled module. Logs a failure as a warning, because a missing entry only costs compilation time.
     pub(crate) fn put(&self, source: &Digest, component: &Component) {
         let name = self.name(source);
         let stored = component
@@ -321,7 +321,7 @@ impl CacheFolder {
     /// Lists the cached modules, least recently used first.
     ///
     /// # Errors
-    /// Fails if the folder cannot be read.
+    /// Fails if this process cannot read the folder.
     pub fn list(&self) -> std::io::Result<Vec<CachedModule>> {
         let mut files = self.cache.files()?;
         files.sort_by(|a, b| (a.last_used, &a.name).cmp(&(b.last_used, &b.name)));
@@ -357,7 +357,7 @@ impl CacheFolder {
     /// Deletes a cached module.
     ///
     /// # Errors
-    /// Fails if the file cannot be deleted.
+    /// Fails if this process cannot delete the file.
     pub fn remove(&self, module: &CachedModule) -> std::io::Result<()> {
         rustix::fs::unlinkat(&self.cache.folder, &module.file, AtFlags::empty())?;
         Ok(())

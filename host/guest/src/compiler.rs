@@ -1,7 +1,7 @@
 //! Compiles modules, either in this process or in one child process per module. The operating system enforces a child's limits.
 //!
-//! The size of a function does not predict the cost of compiling it: 2 KiB of nested loops take longer than all of CPython. No limit on the
-//! content of a module bounds that cost. The host can kill a process, but it cannot kill a thread.
+//! The size of a function does not predict the cost of compiling it. For example, 2 KiB of nested loops take longer than all of CPython. No
+//! limit on the content of a module bounds that cost. The host can kill a process, but it cannot kill a thread.
 
 use std::ffi::OsString;
 use std::io::{Read, Write};
@@ -26,7 +26,7 @@ const MAX_MESSAGE: u64 = 4 << 10;
 /// The maximum ratio of machine code size to module size. The host reads no more code than that. For the functions of CPython, the ratio is
 /// 7.
 const MAX_GROWTH: u64 = 64;
-/// The signals that end a process when it runs out of memory or exceeds its CPU time. Their numbers are the same on all systems.
+/// The signals that end a process when it runs out of memory or exceeds its CPU time. Their numbers are the same on all supported systems.
 const SIGABRT: i32 = 6;
 const SIGXCPU: i32 = 24;
 
@@ -183,10 +183,10 @@ const EXIT_REFUSED: i32 = 3;
 /// are those that come after [`CompilerProcess::arguments`]. Returns the exit code.
 ///
 /// # Errors
-/// Fails if the arguments are wrong, a limit cannot be set, or standard input or output fails.
+/// Fails if the arguments are wrong, the process cannot set a limit, or standard input or output fails.
 pub fn compile(arguments: &[u64]) -> std::io::Result<u8> {
     let [memory, seconds, guest_memory, stack] = arguments else {
-        return Err(std::io::Error::other("expected four numbers"));
+        return Err(std::io::Error::other("expected four numbers: compiler memory, CPU seconds, instance memory and stack size"));
     };
     let limit = |resource, current: u64, maximum: u64| {
         let limit = Rlimit {

@@ -1,4 +1,4 @@
-//! The host's state for a call while the guest runs.
+//! The host's state for a call while the module instance runs.
 
 use crate::limiter::MemoryLimiter;
 use crate::log::CallLog;

@@ -128,7 +128,7 @@ pub(crate) struct TurnParts {
     /// The in-memory state from the previous turn.
     pub(crate) memory: Option<Box<MachineMemory>>,
     pub(crate) permit: Option<Arc<Permit>>,
-    /// The slot that the runs of the turn's entries share.
+    /// The concurrency slot that the runs of the turn's entries share.
     pub(crate) slot: Arc<Slot>,
     /// The signal to start no new work. The turn still finishes and stores the work in progress.
     pub(crate) stop: CancellationToken,
@@ -401,7 +401,7 @@ impl MachineRun {
         self.wait(now).await
     }
 
-    /// Handles an idle machine: runs any remaining housekeeping, or else ends the turn.
+    /// Handles an idle machine. Runs any remaining housekeeping, or else ends the turn.
     async fn on_idle(&mut self, now: Timestamp) -> Result<(), TurnEnd> {
         if !self.memory.pending.is_empty() {
             return Ok(());

@@ -54,7 +54,7 @@ enum PlannedObject {
 /// The expected effect of a write.
 struct Effect {
     before: Option<Value>,
-    /// The object after the write, or `None` if it is deleted.
+    /// The object after the write, or `None` if the write deletes it.
     after: Option<Value>,
     approximate: Option<Approximation>,
 }

@@ -151,7 +151,7 @@ impl Api {
     pub async fn watch(&self, path: &str, count: usize) -> Vec<Value> {
         let response = self.send("GET", path, &[], "").await;
         assert_eq!(response.status(), 200);
-        Lines::of(response).take(count).await
+        Lines::new(response).take(count).await
     }
 
     /// Waits until an object is deleted. Yields between polls, so that the garbage collector can run.
@@ -173,7 +173,7 @@ pub struct Lines {
 }
 
 impl Lines {
-    pub fn of(response: Response<ApiBody>) -> Self {
+    pub fn new(response: Response<ApiBody>) -> Self {
         Self {
             body: response.into_body(),
             buffer: Vec::new(),

@@ -19,7 +19,7 @@ use crate::listing::{Listing, OutputArgs, Row};
 pub struct EventsArgs {
     #[command(flatten)]
     configurator: ConfiguratorArgs,
-    /// Only warnings.
+    /// List only warnings.
     #[arg(long)]
     warnings: bool,
     #[command(flatten)]

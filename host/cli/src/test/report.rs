@@ -88,7 +88,7 @@ impl Outcome {
             status,
             requests,
             recording,
-        } = result.unwrap_or_else(|error| TestRunResult::of(Err(error)));
+        } = result.unwrap_or_else(|error| TestRunResult::new(Err(error)));
         let (message, mut status) = match status {
             Ok(status) => (text(&status, "/message").to_owned(), status),
             Err(error) => (explain(&error), Value::Null),

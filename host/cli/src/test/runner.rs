@@ -118,7 +118,7 @@ impl Runner {
         }
         match &self.target {
             Target::Sandbox(sandbox) => sandbox.run(case, attempt, control).await,
-            Target::Cluster { client, keep } => Ok(TestRunResult::of(
+            Target::Cluster { client, keep } => Ok(TestRunResult::new(
                 case.run_on_cluster(client, *keep, control).await,
             )),
         }

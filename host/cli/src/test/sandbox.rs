@@ -100,7 +100,7 @@ impl Attempt {
 }
 
 impl TestRunResult {
-    pub const fn of(status: anyhow::Result<Value>) -> Self {
+    pub const fn new(status: anyhow::Result<Value>) -> Self {
         Self {
             status,
             requests: Requests::new(),
@@ -113,7 +113,7 @@ impl Sandbox {
     /// Starts the engine, compiles the modules, and applies the setup.
     ///
     /// # Errors
-    /// Fails if a required built-in module is missing from the module folders, a secret cannot be read, or the API rejects an object.
+    /// Fails if a required built-in module is missing from the module folders, a secret file is unreadable, or the API rejects an object.
     pub async fn new(
         options: &Options,
         suite: &Suite,

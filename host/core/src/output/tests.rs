@@ -24,7 +24,7 @@ use crate::request::{
 
 use self::statuses::event;
 
-/// Returns the result of checking an output for a run of `ns/a` and `ns/b`, with no earlier applies.
+/// Returns the result of checking an output for a run of `ns/a`, with no earlier applies. A batch also contains `ns/b`.
 fn check_result(output: &HandlerOutput, is_batch: bool) -> String {
     let members = [key("a"), key("b")];
     let members = if is_batch {

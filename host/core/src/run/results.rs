@@ -17,7 +17,7 @@ impl Run {
         let Some(plan) = self.plan.take() else {
             let fault = Fault::new(
                 FaultKind::ResourceGeneric,
-                "the run received results without pending requests",
+                "the run received results without pending requests; report this bug",
             );
             return self.handle_failure(host_failure(fault, Reaction::Fail));
         };
@@ -30,7 +30,7 @@ impl Run {
         if self.pipeline.is_some() {
             return self.on_reads(&plan, results);
         }
-        // The next leaf sees errors caught here.
+        // The next leaf (a handler in a machine's tree) sees errors caught here.
         let is_last = self.leaf.is_none() && self.position + 1 >= self.phases().len();
         let mut concluded = plan::conclude(&plan, results, is_last, self.is_batch());
         self.park_whole_batch(&mut concluded);

@@ -1,4 +1,4 @@
-//! Implements `wasi:random` with deterministic random numbers, derived from the run's seed.
+//! Implements `wasi:random` with deterministic random numbers, derived from the seed in the handler's input.
 
 use super::bindings::wasi::random::{insecure, insecure_seed, random};
 use crate::state::CallState;

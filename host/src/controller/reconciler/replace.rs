@@ -1,4 +1,4 @@
-//! Replaces the running worker.
+//! Replaces the running worker. A *worker* watches the objects of one Configurator and starts their runs.
 
 use std::sync::Arc;
 

@@ -136,7 +136,7 @@ impl<'a> TestEnvironment<'a> {
             let _ = tokio::time::timeout(control.timeout, started).await;
             self.observer.check_refusals()?;
             let before = self.requests();
-            let mut result = TestRunResult::of(case.run(&self.client, control).await);
+            let mut result = TestRunResult::new(case.run(&self.client, control).await);
             for (class, count) in self.requests() {
                 let count = count - before.get(&class).unwrap_or(&0);
                 result
@@ -147,7 +147,7 @@ impl<'a> TestEnvironment<'a> {
         };
         tokio::select! {
             biased;
-            found = self.observer.loops.found_loop() => Ok(TestRunResult::of(Err(anyhow!("NoProgress: {found}; let the handler wait")))),
+            found = self.observer.loops.found_loop() => Ok(TestRunResult::new(Err(anyhow!("NoProgress: {found}; let the handler wait")))),
             failed = hosting => failed,
             result = testing => result,
         }
