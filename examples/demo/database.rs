@@ -47,7 +47,7 @@ pub async fn show(workspace: &Path, modules: &Path) -> Result<()> {
     plan(&demo, Subject::Applied(vec![changed.clone()])).await?;
     roll_out(&demo, &changed).await?;
 
-    title("The Cluster is deleted: both the plan and the deletion keep the retained Backup");
+    title("The deletion of the Cluster keeps the retained Backup, as the plan predicts");
     let clusters = demo.api(VERSION, "Cluster").await?;
     let orders = clusters.get("orders").await?;
     for (name, policy) in [("daily", "Delete"), ("yearly", "Retain")] {

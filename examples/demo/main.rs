@@ -1,8 +1,8 @@
 //! An end-to-end demo, from creation to deletion: `cargo xtask demo`.
 //!
 //! Runs a host on embedded stores in a folder, or on a cluster, etcd and Vault. It applies the manifests of a small shop, shows each run
-//! and its results, and then makes a change and a deletion. Next it shows a desired set through its ordered creation, drift correction,
-//! change and deletion. Finally, the demo shows a database Cluster, and previews each change with a plan.
+//! and its results, and then makes a change and a deletion. Next it creates a desired set (the objects that should exist for an owner) in
+//! order, corrects drift, changes the set and deletes it. Finally, the demo shows a database Cluster, and previews each change with a plan.
 
 mod database;
 
@@ -43,7 +43,7 @@ async fn main() -> Result<()> {
     let (Some(workspace), Some(modules), Some(location)) = (args.next(), args.next(), args.next())
     else {
         anyhow::bail!(
-            "usage: demo WORKSPACE MODULES PLACE, where PLACE is a folder for embedded stores or a file that describes servers; or run `cargo xtask demo`"
+            "usage: demo WORKSPACE MODULES LOCATION, where LOCATION is a folder for embedded stores or a file that describes servers; or run `cargo xtask demo`"
         );
     };
     let servers = if location.is_file() {
@@ -65,7 +65,7 @@ async fn main() -> Result<()> {
         )
         .await?;
     }
-    let victim = demo.pods().await?;
+    let victim = demo.ensure_pods().await?;
     demo.wait_until_settled().await?;
     demo.show().await?;
 
@@ -102,7 +102,7 @@ async fn main() -> Result<()> {
     .await?;
     demo.wait_until_settled().await?;
     demo.show().await?;
-    demo.desired_set(&workspace).await?;
+    demo.show_desired_set(&workspace).await?;
     demo.stop().await?;
     database::show(&workspace, &modules).await
 }
@@ -229,15 +229,15 @@ impl Demo {
 
     /// Ensures that every workload has its Pods, scheduled on Nodes. Returns the name of a Pod that the demo can delete, because its
     /// workload has other Pods.
-    async fn pods(&self) -> Result<String> {
+    async fn ensure_pods(&self) -> Result<String> {
         let log_level = json!({"config.configurator.dev/log-level": "debug"});
         if !self.has_controllers {
-            let replica_set = self.replica_set("web").await?;
+            let replica_set = self.create_replica_set("web").await?;
             for (name, node) in [("web-7d4b9-1", "node-a"), ("web-7d4b9-2", "node-b")] {
-                self.pod(name, node, &replica_set, json!({})).await?;
+                self.create_pod(name, node, &replica_set, json!({})).await?;
             }
             let orders = self.owner("apps/v1", "StatefulSet", "orders").await?;
-            self.pod("orders-0", "node-a", &orders, log_level).await?;
+            self.create_pod("orders-0", "node-a", &orders, log_level).await?;
             return Ok("web-7d4b9-2".to_owned());
         }
         let pods = self.api("v1", "Pod").await?;
@@ -292,7 +292,7 @@ impl Demo {
     }
 
     /// Creates the ReplicaSet of a Deployment, as the Deployment controller would.
-    async fn replica_set(&self, deployment: &str) -> Result<Value> {
+    async fn create_replica_set(&self, deployment: &str) -> Result<Value> {
         let owner = self.owner("apps/v1", "Deployment", deployment).await?;
         self.apply(&json!({
             "apiVersion": "apps/v1",
@@ -321,7 +321,7 @@ impl Demo {
         )
     }
 
-    async fn pod(&self, name: &str, node: &str, owner: &Value, annotations: Value) -> Result<()> {
+    async fn create_pod(&self, name: &str, node: &str, owner: &Value, annotations: Value) -> Result<()> {
         self.apply(&json!({
             "apiVersion": "v1",
             "kind": "Pod",
@@ -376,7 +376,7 @@ impl Demo {
     }
 
     /// Shows a desired set through its creation, drift, change and deletion.
-    async fn desired_set(&self, workspace: &Path) -> Result<()> {
+    async fn show_desired_set(&self, workspace: &Path) -> Result<()> {
         let folder = workspace.join("examples/books");
         title("A set comes up in order: the database first, then its dependents");
         self.apply_file(&folder.join("definition.yaml")).await?;
@@ -450,7 +450,7 @@ impl Demo {
         )
         .await?;
 
-        title("The Application is deleted: the host deletes its objects in reverse order");
+        title("The demo deletes the Application, and the host deletes its objects in reverse order");
         applications
             .delete("books", &DeleteParams::default())
             .await?;

@@ -19,7 +19,7 @@ pub fn bind_eips(input: &Input) -> Result<Output, HandlerError> {
     let cloud = Cloud::of(input)?;
     let ids: Vec<&str> = plan.moves.iter().map(|one| one.instance.as_str()).collect();
     let queries = [format!("/instances?ids={}", ids.join(","))];
-    // Trust the notes only if this entry directly follows the handler's own requests.
+    // Trust the notes (the data from the previous call) only if this call directly follows the handler's own requests.
     let follows_own_requests = input.context.cause == Cause::Again;
     let mut notes = if follows_own_requests {
         Notes::of(input)?

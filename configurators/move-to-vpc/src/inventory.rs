@@ -72,7 +72,7 @@ pub struct Interface {
     pub ip: String,
     /// The subnet that the interface is in.
     pub subnet_id: String,
-    /// True for the primary interface, which was created with the instance and moves with it.
+    /// True for the primary interface, which the cloud creates and moves together with the instance.
     pub is_first: bool,
     /// The public address that is bound to the interface.
     pub public_address: Option<String>,

@@ -25,7 +25,7 @@ pub struct Job {
     pub body: Value,
 }
 
-/// The state that a step keeps between entries.
+/// The state that a step keeps between entries. An *entry* is one invocation of the step's handler.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct Notes {
     /// The plan, for a step that keeps one in its notes.
@@ -101,7 +101,7 @@ impl Notes {
 /// Starts or polls the operations for these jobs.
 ///
 /// # Errors
-/// Fails fatally if the cloud rejects the key, or sends an invalid response.
+/// Fails fatally if the cloud rejects the access key. A failed operation or an invalid response becomes a failed output.
 pub fn execute(
     cloud: &Cloud<'_>,
     mut notes: Notes,

@@ -22,7 +22,8 @@ pub fn record_reason(
         Outcome::Failed(error) => Some(error.message.clone()),
         _ => None,
     };
-    // Only a retried leaf clears the reason. A parallel sibling of the failed leaf just continues, and leaves the reason in place.
+    // Only a retried handler clears the reason. A handler that runs in parallel with the failed one continues, and leaves the reason in
+    // place.
     let is_retry = matches!(input.context.cause, Cause::Retry | Cause::Recovered);
     if reason.is_none() && !(is_retry && MoveToVpc::of(input)?.has_reason(phase)) {
         return Ok(output);

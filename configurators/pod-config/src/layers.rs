@@ -76,7 +76,7 @@ struct LayerSourceMetadata<'a> {
 }
 
 impl<'a> LayerSource<'a> {
-    /// Parses the object in a result. Returns empty layers if the object is absent or was not requested.
+    /// Parses the object in a result. Returns empty layers if the object is absent, or the root phase did not request it.
     ///
     /// # Errors
     /// Fails if the request failed for a reason other than "not found", or the response is not a Kubernetes object.
@@ -117,7 +117,7 @@ impl<'a> EffectiveConfig<'a> {
         let found = effective.keys.len();
         if found > MAX_KEYS {
             return Err(HandlerError::fatal(format!(
-                "the Pod and its layers have {found} annotations `{PREFIX}…`; at most {MAX_KEYS} are supported: remove some"
+                "the Pod and its layers have {found} keys `{PREFIX}…`; the limit is {MAX_KEYS}; remove some keys"
             )));
         }
         Ok(effective)
@@ -178,21 +178,21 @@ mod tests {
 
     use super::*;
 
-    fn layered(text: &str) -> LayerSource<'_> {
+    fn layer_source(text: &str) -> LayerSource<'_> {
         serde_json::from_str(text).unwrap()
     }
 
     #[test]
     fn the_later_layer_wins() {
-        let namespace = layered(
+        let namespace = layer_source(
             r#"{"metadata":{"annotations":{"config.configurator.dev/a":"1","config.configurator.dev/b":"1"},
                 "labels":{"config.configurator.dev/ignored":"1"}}}"#,
         );
-        let node = layered(
+        let node = layer_source(
             r#"{"metadata":{"labels":{"config.configurator.dev/b":"2","config.configurator.dev/c":"2"},
                 "annotations":{"config.configurator.dev/c":"3"}}}"#,
         );
-        let workload = layered(
+        let workload = layer_source(
             r#"{"metadata":{"annotations":{"config.configurator.dev/d":"4","other/d":"x"}}}"#,
         );
         let pod: Layer<'_> = serde_json::from_str(r#"{"config.configurator.dev/d":"5"}"#).unwrap();
@@ -214,7 +214,7 @@ mod tests {
             r#"{"metadata":{"annotations":null,"labels":null}}"#,
         ] {
             let none = LayerSource::default();
-            let object = layered(text);
+            let object = layer_source(text);
             assert_eq!(
                 EffectiveConfig::compose(&object, &none, &none, None)
                     .unwrap()
@@ -243,6 +243,6 @@ mod tests {
         let none = LayerSource::default();
         let error = EffectiveConfig::compose(&none, &none, &none, Some(&pod)).unwrap_err();
         assert!(error.fatal);
-        expect_test::expect![[r#"the Pod and its layers have 97 annotations `config.configurator.dev/…`; at most 96 are supported: remove some"#]].assert_eq(&error.message);
+        expect_test::expect![[r#"the Pod and its layers have 97 keys `config.configurator.dev/…`; the limit is 96; remove some keys"#]].assert_eq(&error.message);
     }
 }

@@ -1,7 +1,7 @@
 //! Composes the effective configuration of each Pod.
 //!
-//! Annotations `config.configurator.dev/<key>: <value>` on four layers configure a Pod. If several layers have the same key, the later one
-//! wins. The order is: the Namespace, the Node (labels, then annotations), the workload, the Pod itself.
+//! You configure a Pod with annotations `config.configurator.dev/<key>: <value>` on four objects, called *layers*. If several layers have
+//! the same key, the later one wins. The order is: the Namespace, the Node (labels, then annotations), the workload, the Pod itself.
 //!
 //! | phase | handler | does |
 //! |---|---|---|

@@ -32,7 +32,7 @@ pub struct Metadata<'a> {
     /// The labels. The handlers read only `pod-template-hash`.
     #[serde(borrow, default)]
     pub labels: Option<Labels<'a>>,
-    /// The Pod's own layer.
+    /// The Pod's own configuration [`Layer`].
     #[serde(borrow, default)]
     pub annotations: Option<Layer<'a>>,
     /// The Pod's owners. One of them may be the controller.

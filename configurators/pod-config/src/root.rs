@@ -21,8 +21,8 @@ pub mod results {
 
 /// Requests the Pod's Node, Namespace, workload and stored configuration.
 ///
-/// Any of them may be absent. The requests catch their failures, and the next phase distinguishes absence from other failures. Kubernetes
-/// reads may come from the host's watch cache. Config store reads always return the stored value.
+/// Any of them may be absent. The requests catch their failures, and the next phase distinguishes absence from other failures. The
+/// Kubernetes reads allow a cached response. Config store reads always return the stored value.
 ///
 /// # Errors
 /// Fails fatally if the object is not a valid Pod.

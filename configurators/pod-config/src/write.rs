@@ -14,9 +14,9 @@ use crate::{config_map, names};
 /// The maximum number of operations that the config store accepts in one transaction.
 const MAX_OPERATIONS: usize = 100;
 
-/// Writes the Pod's effective configuration.
+/// Writes the Pod's effective configuration. The handler requests these writes:
 ///
-/// - One transaction in the config store with the Pod's entry, its configuration keys (app-conf), and its leaf in the index of its
+/// - One transaction in the config store with the Pod's entry, its configuration keys (app-conf), and its key in the index of its
 ///   workload. It writes new and changed keys, and deletes removed keys. The handler omits the transaction if the entry shows that nothing
 ///   changed.
 /// - The Pod's secret. An existing secret keeps its value.
@@ -96,7 +96,7 @@ fn transaction(
         changed.for_each(|(key, value, _)| transaction.push(app_conf(key).update(value)));
     }
     if moved || previous.index.is_empty() {
-        // The leaf has a constant value, because lookups use only its name.
+        // The key in the index has a constant value, because lookups use only its name.
         transaction.push(TwoLayers::new(index, name).update("{}"));
     }
     transaction

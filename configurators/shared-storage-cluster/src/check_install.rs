@@ -4,7 +4,7 @@ use configurator_sdk::{HandlerError, Input, Output};
 
 use crate::cluster::Cluster;
 
-/// Completes if the cluster has not been created yet.
+/// Completes if the flow that creates the cluster has not finished yet.
 ///
 /// # Errors
 /// Fails fatally if the object lacks a field.

@@ -4,7 +4,7 @@ use configurator_sdk::{HandlerError, Input, Output};
 
 use crate::cluster::Cluster;
 
-/// Accepts a newer version. Rejects an older version, because it may be unable to read data that the newer one stored.
+/// Accepts the current version or a newer one. Rejects an older version, because it may be unable to read data that the newer one stored.
 ///
 /// # Errors
 /// Fails fatally with the code `DOWNGRADE` if the version is older or invalid.
@@ -17,8 +17,8 @@ pub fn check_version(input: &Input) -> Result<Output, HandlerError> {
         ))
         .code("DOWNGRADE")
     };
-    let desired = parts(&spec.version).ok_or_else(|| invalid_version(&spec.version))?;
-    let current = parts(&current_version).ok_or_else(|| invalid_version(&current_version))?;
+    let desired = parse_version(&spec.version).ok_or_else(|| invalid_version(&spec.version))?;
+    let current = parse_version(&current_version).ok_or_else(|| invalid_version(&current_version))?;
     if desired < current {
         let message = format!(
             "{} is older than the cluster's current version {current_version}",
@@ -29,7 +29,7 @@ pub fn check_version(input: &Input) -> Result<Output, HandlerError> {
     Ok(Output::new())
 }
 
-fn parts(version: &str) -> Option<Vec<u32>> {
+fn parse_version(version: &str) -> Option<Vec<u32>> {
     version.split('.').map(|part| part.parse().ok()).collect()
 }
 
@@ -39,7 +39,7 @@ mod tests {
 
     #[test]
     fn versions_are_compared_numerically() {
-        assert!(parts("2.10.0") > parts("2.9.9"));
-        assert_eq!(parts("latest"), None);
+        assert!(parse_version("2.10.0") > parse_version("2.9.9"));
+        assert_eq!(parse_version("latest"), None);
     }
 }

@@ -67,7 +67,7 @@ pub struct Storage {
     pub size: String,
 }
 
-/// The observed state of a cluster. Empty until the cluster is created.
+/// The observed state of a cluster. Only the phase is set until the flow that creates the cluster has finished.
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Status {

@@ -12,7 +12,7 @@ use crate::prepare_storage::{claim, is_bound};
 /// Requests the planned storage size, and waits until the volume has at least that capacity.
 ///
 /// # Errors
-/// Fails with the code `STORAGE_LOST` if the storage was lost. Also fails if the API refuses the change, such as a smaller size.
+/// Fails with the code `STORAGE_LOST` if the claim has lost its volume. Also fails if the API refuses the change, such as a smaller size.
 pub fn expand_storage(input: &Input) -> Result<Output, HandlerError> {
     let plan = Plan::of(input)?;
     let claim = claim(&Cluster::of(input)?, &input.parameters()?, &plan);

@@ -54,7 +54,7 @@ configurator_sdk::module! {
         Handler::new("workflow_shared.RebuildRwPod", rebuild_pods::rebuild_rw_pod).description("Recreates the read-write Pod."),
         Handler::new("workflow_shared.ExpandStorage", expand_storage::expand_storage).description("Requests more storage, and waits for it."),
         Handler::new("workflow_shared.RemoveRoPods", remove_ro_pods::remove_ro_pods).description("Deletes the surplus read-only Pods."),
-        Handler::new("recreatePod", recreate_pod::recreate_pod).description("Deletes failed Pods, so that they are created again."),
+        Handler::new("recreatePod", recreate_pod::recreate_pod).description("Deletes failed Pods, so that their step creates them again."),
         Handler::new("cleanup", cleanup::cleanup).description("Deletes the password of a deleted cluster."),
     ],
 }

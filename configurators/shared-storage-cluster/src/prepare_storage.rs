@@ -29,7 +29,7 @@ pub fn claim(cluster: &Cluster, parameters: &Parameters, plan: &Plan) -> Desired
 /// Claims the storage, and waits until it is bound.
 ///
 /// # Errors
-/// Fails with the code `STORAGE_LOST` if the storage was lost.
+/// Fails with the code `STORAGE_LOST` if the claim has lost its volume.
 pub fn prepare_storage(input: &Input) -> Result<Output, HandlerError> {
     let plan = Plan::of(input)?;
     let claim = claim(&Cluster::of(input)?, &input.parameters()?, &plan);
@@ -39,7 +39,7 @@ pub fn prepare_storage(input: &Input) -> Result<Output, HandlerError> {
 /// Returns whether a claim is bound.
 ///
 /// # Errors
-/// Fails with the code `STORAGE_LOST` if the storage was lost.
+/// Fails with the code `STORAGE_LOST` if the claim has lost its volume.
 pub fn is_bound(claim: &Value) -> Result<bool, HandlerError> {
     match text(claim, "/status/phase") {
         "Lost" => Err(HandlerError::fatal("the PersistentVolumeClaim has lost its volume; restore it from a backup").code("STORAGE_LOST")),

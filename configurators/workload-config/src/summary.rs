@@ -51,14 +51,14 @@ impl<'a> Summary<'a> {
         Summary {
             replicas: deployment.spec.replicas.unwrap_or(1),
             service_account: pod.service_account_name.as_deref().unwrap_or("default"),
-            containers: pod.containers.iter().map(ContainerSummary::of).collect(),
+            containers: pod.containers.iter().map(ContainerSummary::new).collect(),
             config: config.collect(),
         }
     }
 }
 
 impl<'a> ContainerSummary<'a> {
-    fn of(container: &'a Container<'_>) -> ContainerSummary<'a> {
+    fn new(container: &'a Container<'_>) -> ContainerSummary<'a> {
         let ports = container.ports.iter().flatten();
         let env = container.env.iter().flatten();
         ContainerSummary {

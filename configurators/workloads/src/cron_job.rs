@@ -11,7 +11,7 @@ use crate::api::{Object, Template, after, is_default};
 use crate::job::Job;
 use crate::reconcile::{Reconcile, items, list_all, read};
 
-/// The annotation of a Job with the time for which it was scheduled.
+/// The annotation that holds a Job's scheduled time.
 const SCHEDULED: &str = "batch.kubernetes.io/cronjob-scheduled-timestamp";
 
 #[derive(Clone, Default, Deserialize)]

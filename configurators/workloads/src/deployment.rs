@@ -85,7 +85,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
             write(&mut reconcile, before, set);
         }
     }
-    let status = status::of(&mut reconcile, &deployment, &rollout);
+    let status = status::compute(&mut reconcile, &deployment, &rollout);
     if spec.paused || status.is_complete(spec) {
         truncate_history(&mut reconcile, &mut rollout);
     }

@@ -16,7 +16,7 @@ use crate::reconcile::{BURST, Reconcile, list, read};
 /// The wait in seconds after the first failure of a Pod. It doubles with each further failure.
 const FIRST_BACKOFF: i64 = 10;
 const MAX_BACKOFF: i64 = 600;
-/// The conditions that announce the end of a Job, each with the condition that follows once no Pod is left.
+/// The pairs of conditions that end a Job. The first announces the end. The second follows once all Pods have ended.
 const END_CONDITIONS: [(&str, &str); 2] = [
     ("FailureTarget", "Failed"),
     ("SuccessCriteriaMet", "Complete"),

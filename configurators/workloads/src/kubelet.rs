@@ -40,7 +40,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
         spec,
         status: old,
     } = input.object()?;
-    let script = Script::of(&metadata, &spec)?;
+    let script = Script::parse(&metadata, &spec)?;
     if script.is_manual() || matches!(&*old.phase, "Succeeded" | "Failed") {
         return Ok(Output::new());
     }

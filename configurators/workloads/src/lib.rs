@@ -28,7 +28,7 @@ use configurator_sdk::{Accepts, Handler};
 configurator_sdk::module! {
     handlers: [
         Handler::new("deployment", deployment::handle).description("Rolls out the ReplicaSets of a Deployment."),
-        Handler::new("replica-set", replica_set::handle).description("Keeps the number of Pods of a ReplicaSet."),
+        Handler::new("replica-set", replica_set::handle).description("Maintains the desired number of Pods for a ReplicaSet."),
         Handler::new("replica-set-status", replica_set::report).description("Reports the Pods of a ReplicaSet, and failures to create them."),
         Handler::new("stateful-set", stateful_set::handle).description("Creates, updates and deletes the Pods of a StatefulSet in order."),
         Handler::new("daemon-set", daemon_set::handle).description("Keeps one Pod of a DaemonSet on each eligible Node."),

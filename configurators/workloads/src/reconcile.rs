@@ -9,7 +9,8 @@ use serde_json::{Value, json};
 
 use crate::api::{Metadata, OwnerReference, Pod, Selector, Template, after, count, hash};
 
-/// The maximum number of Pods that one reconcile creates or deletes. Their events start the next reconcile.
+/// The maximum number of Pods that one reconcile of a ReplicaSet, StatefulSet or Job creates. The limit also applies to the deletions of a
+/// ReplicaSet. The Pods' events start the next reconcile.
 pub const BURST: i64 = 500;
 /// The longest prefix of a generated name, which leaves room for a suffix within 63 characters.
 const MAX_PREFIX: usize = 57;

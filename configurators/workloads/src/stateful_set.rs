@@ -63,7 +63,7 @@ impl Spec {
         self.ordinals.start..self.ordinals.start + self.replicas
     }
 
-    /// Returns whether the partition keeps a Pod at the current revision.
+    /// Returns whether `rollingUpdate.partition` keeps a Pod at the current revision.
     fn holds_back(&self, ordinal: i64) -> bool {
         ordinal < self.ordinals.start + self.update_strategy.rolling_update.partition
     }

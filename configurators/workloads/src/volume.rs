@@ -24,7 +24,7 @@ pub struct Spec {
     persistent_volume_reclaim_policy: String,
 }
 
-/// The claim of a volume. With a name but no uid, it is a reservation.
+/// The claim of a volume. A reference with a name but no uid reserves the volume for that claim.
 #[derive(Clone, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct ClaimReference {

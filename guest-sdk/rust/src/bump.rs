@@ -1,7 +1,7 @@
 //! A bump allocator.
 //!
 //! A call is short, so freed memory is seldom worth reusing. The allocator hands out memory upward from the end of the module's data, and
-//! grows the memory in steps. It can resize in place or release only the newest block, which covers most growing `Vec`s and `String`s.
+//! grows the memory in steps. It can grow or reclaim only the newest block in place. That covers most growing `Vec`s and `String`s.
 //!
 //! The allocator starts over when all blocks are free. A reused instance therefore needs no more memory than its largest call, unless a
 //! global holds a block.

@@ -78,8 +78,8 @@ impl Entry {
         }
     }
 
-    /// Sets the resource's uid. A write then replaces the entry of an older uid, including its dependent keys. A `get` finds only an entry
-    /// with this uid.
+    /// Sets the resource's uid. A write then replaces the entry of an older uid, including its dependent keys, such as a Pod's [`AppConf`]
+    /// keys. A `get` finds only an entry with this uid.
     pub fn uid(mut self, uid: impl Into<String>) -> Entry {
         self.uid = Some(uid.into());
         self
@@ -354,7 +354,7 @@ mod tests {
     }
 
     #[test]
-    fn each_type_addresses_its_own_key() {
+    fn each_key_type_builds_a_request_for_its_key() {
         check(
             Entry::pod("shop", "web-1").uid("u").get(),
             expect!["r: config get pod shop/web-1 (u)"],

@@ -1,4 +1,5 @@
-//! Builders of desired sets.
+//! Builders of desired sets. A *desired set* lists the *members* (objects, keys and secrets) that should exist for a watched object, the
+//! *owner*. Each *entry* of the set describes one member.
 
 use std::time::Duration;
 
@@ -67,15 +68,15 @@ impl DesiredSet {
         self
     }
 
-    /// Sets what happens to the members when the owner is deleted. Default: [`TerminationPolicy::Delete`].
+    /// Sets what happens to the members when you delete the owner. Default: [`TerminationPolicy::Delete`].
     #[must_use]
     pub fn termination_policy(mut self, policy: TerminationPolicy) -> DesiredSet {
         self.termination_policy = Some(Termination::Policy(policy));
         self
     }
 
-    /// Takes the termination policy from this path of the owner, such as `.spec.terminationPolicy`. The host reads it when the owner is
-    /// deleted.
+    /// Takes the termination policy from this path of the owner, such as `.spec.terminationPolicy`. The host reads it when you delete the
+    /// owner.
     #[must_use]
     pub fn termination_policy_at(mut self, path: impl Into<String>) -> DesiredSet {
         self.termination_policy = Some(Termination::Path(path.into()));
@@ -202,7 +203,7 @@ impl DesiredEntry {
         self
     }
 
-    /// Sets what happens to the member when the owner is deleted. Default: [`OnDelete::WithOwner`].
+    /// Sets what happens to the member when you delete the owner. Default: [`OnDelete::WithOwner`].
     #[must_use]
     pub fn on_delete(mut self, on_delete: OnDelete) -> DesiredEntry {
         self.on_delete = Some(on_delete);
@@ -211,7 +212,7 @@ impl DesiredEntry {
 }
 
 impl ConfigContent {
-    /// Uses the partition of this namespace. Default: the Configurator's own partition.
+    /// Uses the [partition](Request::partition) of this namespace. Default: the Configurator's own partition.
     #[must_use]
     pub fn partition(mut self, namespace: impl Into<String>) -> ConfigContent {
         self.partition = Some(namespace.into());
@@ -220,7 +221,7 @@ impl ConfigContent {
 }
 
 impl SecretContent {
-    /// Uses the partition of this namespace. Default: the Configurator's own partition.
+    /// Uses the [partition](Request::partition) of this namespace. Default: the Configurator's own partition.
     #[must_use]
     pub fn partition(mut self, namespace: impl Into<String>) -> SecretContent {
         self.partition = Some(namespace.into());

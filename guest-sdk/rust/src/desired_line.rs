@@ -6,7 +6,7 @@ use crate::bindings::configurator::handler::desired::{
     ConfigKey, ConfigResourceKey, Content, Orders, Termination,
 };
 use crate::bindings::configurator::handler::requests::ConfigType;
-use crate::request_line::ready_when;
+use crate::request_line::write_ready_when;
 use crate::{
     DesiredEntry, DesiredSet, OnConflict, OnDelete, OnExisting, OnImmutable, TerminationPolicy,
 };
@@ -62,7 +62,7 @@ impl Display for DesiredEntry {
         for name in &self.depends_on {
             write!(f, ", depends-on {name}")?;
         }
-        ready_when(f, self.ready_when.as_ref())?;
+        write_ready_when(f, self.ready_when.as_ref())?;
         if let Some(expression) = &self.failed_when {
             write!(f, ", failed-when {expression}")?;
         }
@@ -105,7 +105,7 @@ impl Display for ContentLine<'_> {
             Content::Kubernetes(object) => return write!(f, "kubernetes {object}"),
             Content::Config(config) => {
                 f.write_str("config ")?;
-                key(f, &config.key)?;
+                write_key(f, &config.key)?;
                 write!(f, " = {}", config.value)?;
                 &config.partition
             }
@@ -124,9 +124,9 @@ impl Display for ContentLine<'_> {
     }
 }
 
-fn key(f: &mut Formatter<'_>, key: &ConfigKey) -> fmt::Result {
+fn write_key(f: &mut Formatter<'_>, key: &ConfigKey) -> fmt::Result {
     match key {
-        ConfigKey::Resource(key) => resource(f, key),
+        ConfigKey::Resource(key) => write_resource(f, key),
         ConfigKey::AppConf(key) => {
             f.write_str("app-conf ")?;
             if let Some(namespace) = &key.namespace {
@@ -141,7 +141,7 @@ fn key(f: &mut Formatter<'_>, key: &ConfigKey) -> fmt::Result {
     }
 }
 
-fn resource(f: &mut Formatter<'_>, key: &ConfigResourceKey) -> fmt::Result {
+fn write_resource(f: &mut Formatter<'_>, key: &ConfigResourceKey) -> fmt::Result {
     f.write_str(match key.config_type {
         ConfigType::Pod => "pod ",
         ConfigType::Node => "node ",

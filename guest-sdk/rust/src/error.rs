@@ -5,7 +5,8 @@ use std::time::Duration;
 use crate::HandlerError;
 
 impl HandlerError {
-    /// Creates a retryable error. After the backoff, the run starts again at the root phase with the newest version of the object.
+    /// Creates a retryable error. In a chain, the host waits for the backoff, and then restarts the run at the root phase with the newest
+    /// version of the object.
     ///
     /// ```
     /// use configurator_sdk::HandlerError;
@@ -35,8 +36,8 @@ impl HandlerError {
         }
     }
 
-    /// Sets the delay before the retry, which replaces the Configurator's backoff. The delay is truncated to milliseconds, and has no effect
-    /// on a fatal error.
+    /// Sets the delay before the retry, which replaces the Configurator's backoff. This method truncates the delay to milliseconds. The
+    /// delay has no effect on a fatal error.
     #[must_use]
     pub fn after(mut self, delay: Duration) -> HandlerError {
         self.retry_after = Some(milliseconds(delay));

@@ -30,8 +30,8 @@ impl Http {
     /// Creates a request with any method, written in upper case. The URL must not contain credentials. Its hostname must be in canonical
     /// form.
     ///
-    /// The host adds an `Idempotency-Key` header unless the request has one. The key is the same for every attempt of the request, even
-    /// after a restart of the host.
+    /// The host adds an `Idempotency-Key` header unless the request has one, or its method is `GET`, `HEAD`, `OPTIONS` or `TRACE`. The key
+    /// is the same for every attempt of the request, even after a restart of the host.
     pub fn new(method: impl Into<String>, url: impl Into<String>) -> Http {
         Http {
             request: HttpRequest {

@@ -138,9 +138,9 @@ impl Input {
             .map(|(_, value)| value.as_str())
     }
 
-    /// Returns the result of a request from the previous entry of a machine, or of a read that a pipeline step requested. Returns `None` in
-    /// the first entry, if the host did not send the request, or if the host no longer has the result. In these cases, send the request
-    /// again.
+    /// Returns the result of a request from the previous [entry](crate#two-modes) of a machine, or of a read that a pipeline step
+    /// requested. Returns `None` in the first entry, if the host did not send the request, or if the host no longer has the result. In
+    /// these cases, send the request again.
     pub fn answer(&self, request_name: &str) -> Option<&RequestResult> {
         match find(&self.last.as_ref()?.request_results, request_name)? {
             ResultEntry::One(result) => Some(result),

@@ -9,7 +9,7 @@ use crate::{
 
 /// Builds an [`Input`] as the host would, so that `cargo test` can call a handler.
 ///
-/// The default input is the object `{}` in the root phase, in the first entry and first attempt, at the start of 2026.
+/// The default input is the object `{}` in the root phase, in the first [entry](crate#two-modes) and first attempt, at the start of 2026.
 ///
 /// ```
 /// use configurator_sdk::{Input, RequestResult, RequestSink};
@@ -137,7 +137,8 @@ impl InputBuilder {
         self
     }
 
-    /// Sets up the entry that follows the output `previous`, with the notes of that output and these results for its requests.
+    /// Sets up the entry that follows the output `previous`, with the [notes](Input::notes) of that output and these results for its
+    /// requests.
     #[must_use]
     pub fn after(
         mut self,

@@ -369,7 +369,7 @@ mod tests {
     }
 
     #[test]
-    fn each_verb_has_its_options() {
+    fn each_verb_passes_its_options_to_the_request() {
         let location = ("shop", "web");
         check(
             NODE.get("n-1").cached(),

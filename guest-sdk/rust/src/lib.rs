@@ -45,9 +45,9 @@
 //! # Two modes
 //!
 //! In a chain, the phases of a Configurator run in order, and each phase receives the results of the previous one. In a machine, a handler
-//! is a leaf of a phase's tree, and the host enters it until it returns [`Outcome::Done`]. The handler sends requests with
-//! [`Output::again`]. In its next entry, it reads their results with [`Input::answer`] and its own notes (the data that it stored) with
-//! [`Input::notes`]. With [`Output::wait`], it waits without occupying memory in the host.
+//! is a leaf of a phase's tree, and the host *enters* (invokes) it until it returns [`Outcome::Done`]. Each invocation is an *entry*. The
+//! handler sends requests with [`Output::again`]. In its next entry, it reads their results with [`Input::answer`] and its own notes (the
+//! data that it stored) with [`Input::notes`]. With [`Output::wait`], it waits without occupying memory in the host.
 //!
 //! ```
 //! use configurator_sdk::kubernetes::POD;
@@ -97,9 +97,9 @@
 //!
 //! # Features
 //!
-//! - `bump-allocator` (default): on wasm32, a fast allocator that reuses memory only between calls, and only if no global variable holds an
-//!   allocation. Without this feature, a module uses Rust's default allocator.
-//! - `k8s-openapi`: adds `kubernetes::Resource::of`, which creates requests for the types of `k8s-openapi`.
+//! - `bump-allocator` (default): on wasm32, a fast allocator that reclaims only its newest block during a call. It reclaims all memory
+//!   between calls, unless a global variable holds an allocation. Without this feature, a module uses Rust's default allocator.
+//! - `k8s-openapi`: adds `kubernetes::Resource::of`, which returns the resource for a type of `k8s-openapi`.
 
 pub mod bindings;
 

@@ -1,7 +1,7 @@
 //! Log lines of a handler.
 //!
-//! The host adds the Configurator, the phase and the run's ID to each line. It drops lines beyond its limits: 1,000 lines and 64 KiB per
-//! call, and 4 KiB per line. In native builds, lines go to standard error.
+//! The host adds the Configurator, the phase and the run's ID to each line. By default, it drops the lines of a call beyond 1,000 lines or
+//! 64 KiB, and truncates each line to 4 KiB. In native builds, lines go to standard error.
 
 use crate::bindings::configurator::handler::log as host;
 

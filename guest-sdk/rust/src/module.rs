@@ -64,7 +64,7 @@ pub mod export {
 
     /// Implements the export `describe`.
     pub fn describe(registry: &Registry) -> ModuleDescription {
-        enter();
+        install_panic_hook();
         registry.describe()
     }
 
@@ -74,11 +74,11 @@ pub mod export {
         handler: &str,
         input: &Input,
     ) -> Result<Output, HandlerError> {
-        enter();
+        install_panic_hook();
         registry.call(handler, input)
     }
 
-    fn enter() {
+    fn install_panic_hook() {
         #[cfg(target_arch = "wasm32")]
         crate::panic_hook::install();
     }

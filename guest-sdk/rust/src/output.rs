@@ -163,8 +163,8 @@ impl Output {
         self
     }
 
-    /// Stores the handler's own notes, which its next entry receives in `last`. In a chain, only a pipeline step receives them, after its
-    /// reads.
+    /// Stores the handler's own notes, which the handler receives in `last` at its next [entry](crate#two-modes). In a chain, only a
+    /// pipeline step receives them, after its reads.
     #[must_use]
     pub fn data(mut self, data: impl Into<Json>) -> Output {
         self.data = Some(data.into().into_string());
@@ -228,7 +228,7 @@ impl Output {
     }
 
     /// Fails, but keeps statuses, events, data and progress. Drops requests and reads, because the contract allows none in a failed
-    /// output. In a chain, this is a handler error whose statuses and events the host still publishes.
+    /// output. In a chain, the host treats the output as a handler error, but still publishes its statuses and events.
     #[must_use]
     pub fn failed(mut self, error: HandlerError) -> Output {
         self.requests.resource_requests.clear();

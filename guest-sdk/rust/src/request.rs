@@ -118,8 +118,9 @@ impl Request {
         self
     }
 
-    /// Uses the partition of this namespace. Applies only to the config store and the secret store. A Configurator may name only its own
-    /// namespace. A ClusterConfigurator may name the namespaces that a rule lists. Default: the Configurator's own partition.
+    /// Uses the *partition* of this namespace, which is the namespace's part of the config store and the secret store. This option applies
+    /// only to those stores. A Configurator may name only its own namespace. A ClusterConfigurator may name the namespaces that a rule
+    /// lists. Default: the Configurator's own partition.
     #[must_use]
     pub fn partition(mut self, namespace: impl Into<String>) -> Request {
         self.partition = Some(namespace.into());

@@ -68,7 +68,7 @@ impl Display for Request {
         for name in &self.depends_on {
             write!(f, ", depends-on {name}")?;
         }
-        ready_when(f, self.ready_when.as_ref())?;
+        write_ready_when(f, self.ready_when.as_ref())?;
         if let Some(timeout) = self.timeout {
             write!(f, ", timeout {timeout} ms")?;
         }
@@ -79,7 +79,7 @@ impl Display for Request {
     }
 }
 
-pub(crate) fn ready_when(f: &mut Formatter<'_>, readiness: Option<&Readiness>) -> fmt::Result {
+pub(crate) fn write_ready_when(f: &mut Formatter<'_>, readiness: Option<&Readiness>) -> fmt::Result {
     let text = match readiness {
         None => return Ok(()),
         Some(Readiness::Exists) => "exists",

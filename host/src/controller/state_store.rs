@@ -1,16 +1,16 @@
 //! Stores the machine states of objects in the object's status, in a ConfigMap or in the config store.
 //!
-//! A stored state consists of the phase and the nodes, which people and programs read, and the *memento*, a text that only the host reads:
-//! `2.<revision>.<base>.<seal>.<engine>`. The revision counts the writes. The engine part is the private state of the machine's engine. The
-//! *seal* is a keyed checksum. It covers the base, the object's uid, the revision, the phase, the nodes and the engine part, so the host
-//! detects changes by other writers.
+//! A stored state consists of the phase, the nodes and the *memento*. People and programs read the phase and the nodes. Only the host reads
+//! the memento, which has the form `2.<revision>.<base>.<seal>.<engine>`. The revision counts the writes. The engine part is the private
+//! state of the machine's engine. The *seal* is a keyed checksum. It covers the base, the object's uid, the revision, the phase, the nodes
+//! and the engine part, so the host detects changes by other writers.
 //!
 //! A seal alone does not prevent restoring an old state, or copying a state to another Configurator. The config store therefore has an
 //! entry for each object and Configurator (`revisions/<name of the Configurator>/<uid>`). The entry holds the revision and the seal of one
 //! stored state, the *recorded* state. When the host stores a new state, it uses the recorded seal as the *base* of that state. The host
 //! accepts the recorded state, and later states whose base is the recorded seal. A new entry starts with a random value instead of a seal,
-//! so a state of another Configurator never has a matching base. Each update of the record invalidates all states that were stored earlier
-//! or concurrently.
+//! so a state of another Configurator never has a matching base. Each update of the record invalidates all states that a host stored
+//! earlier or concurrently.
 //!
 //! The host does not record the state at every step. If a step must not run twice, the host records the state before it executes the step.
 //!
@@ -114,7 +114,7 @@ pub(crate) enum LoadedState {
     Gone,
     /// The stored state, or the default state if nothing is stored yet.
     State(Box<StateHandle>, Box<State>),
-    /// No host wrote the stored state, or it is an older state. The string gives the reason.
+    /// The stored state is outdated, is incomplete, or comes from a writer other than a host. The string gives the reason.
     Untrusted(Box<StateHandle>, String),
 }
 
@@ -290,7 +290,7 @@ impl StateStore {
         let to_fault = |error| {
             Fault::new(
                 FaultKind::ResourceGeneric,
-                format!("the state cannot be stored: {error}"),
+                format!("cannot store the state: {error}"),
             )
         };
         self.trees_stored
@@ -394,7 +394,7 @@ impl StateStore {
     /// Records the stored state.
     ///
     /// # Errors
-    /// Fails if the config store cannot be written, or if another writer has recorded a state of the object.
+    /// Fails if the write to the config store fails, or if another writer has recorded a state of the object.
     pub(crate) async fn record_revision(
         &self,
         handle: &mut StateHandle,

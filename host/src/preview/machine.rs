@@ -57,11 +57,11 @@ pub(super) async fn preview(
     let state = match store
         .load(&owner.key(), owner.uid())
         .await
-        .map_err(StopReason::of)?
+        .map_err(StopReason::failed)?
     {
         LoadedState::Gone => State::default(),
         LoadedState::Untrusted(_, reason) => {
-            return Err(StopReason::of(format!(
+            return Err(StopReason::failed(format!(
                 "the stored state is not trusted: {reason}"
             )));
         }
@@ -70,7 +70,7 @@ pub(super) async fn preview(
             for member in &mut start.members {
                 member.object = store
                     .handler_view(&handle, &start.configurator)
-                    .map_err(StopReason::of)?;
+                    .map_err(StopReason::failed)?;
             }
             *state
         }
@@ -202,7 +202,7 @@ impl MachinePreview<'_> {
         results: Results,
     ) -> Result<(EntryResult, Results), StopReason> {
         if let Some(message) = missing_handler(&self.start, &entry.handler) {
-            return Err(StopReason::of(message));
+            return Err(StopReason::failed(message));
         }
         let (mut run, step) = Run::enter_leaf(
             self.start.clone(),
@@ -213,6 +213,6 @@ impl MachinePreview<'_> {
         );
         self.runner.drive(&mut run, step, self.owner).await?;
         run.take_entry_result()
-            .ok_or_else(|| StopReason::of("the handler has no outcome"))
+            .ok_or_else(|| StopReason::failed("the handler has no outcome"))
     }
 }

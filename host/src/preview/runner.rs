@@ -62,7 +62,7 @@ pub(super) enum StopReason {
 }
 
 impl StopReason {
-    pub(super) fn of(error: impl ToString) -> Self {
+    pub(super) fn failed(error: impl ToString) -> Self {
         Self::Failed(vec![error.to_string()])
     }
 }
@@ -228,10 +228,10 @@ impl<'a> Runner<'a> {
             ..
         } = self.loaded;
         let watched: LazyObject =
-            serde_json::from_str(&owner.object.to_string()).map_err(StopReason::of)?;
+            serde_json::from_str(&owner.object.to_string()).map_err(StopReason::failed)?;
         let observed = watched
             .observe(configurator, &finalizer_name(&configurator.key))
-            .map_err(StopReason::of)?;
+            .map_err(StopReason::failed)?;
         let (chain, event) =
             match observed.deleting_since.is_some() || owner.event == WatchEvent::Deleted {
                 true => (Chain::Deletion, WatchEvent::Deleted),
@@ -292,7 +292,7 @@ impl<'a> Runner<'a> {
             step = match step {
                 Step::Call(call) => run.on_call(self.call(run, &call).await?, clock.now()),
                 Step::Execute(plan) => {
-                    ReadyConditions::of(&plan).map_err(StopReason::of)?;
+                    ReadyConditions::of(&plan).map_err(StopReason::failed)?;
                     let sending = SendContext {
                         run,
                         keys: &IdempotencyKeys::new(),
@@ -355,7 +355,7 @@ impl<'a> Runner<'a> {
         let module = run
             .called_module()
             .get()
-            .ok_or_else(|| StopReason::of("the module is not loaded"))?;
+            .ok_or_else(|| StopReason::failed("the module is not loaded"))?;
         // Calls of real runs take priority.
         let (guest, limits) = (
             &self.host.guest,

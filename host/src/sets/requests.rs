@@ -98,8 +98,8 @@ impl<'a> MemberRequests<'a> {
         self.authorize(request, &field_manager::of_sets(self.configurator()))
     }
 
-    /// Builds the request that transfers the fields of adopted managers to the set's manager, if the object still has the version that the
-    /// host read. Returns `None` if those managers own no fields.
+    /// Builds the request that transfers fields to the set's field manager, from the managers that the Configurator adopts. The request
+    /// fails if the object has changed since the host read it. Returns `None` if those managers own no fields.
     pub(super) fn transfer_fields(
         self,
         (key, kind): (&MemberKey, &ServedKind),

@@ -8,7 +8,8 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::value::RawValue;
 use serde_json::{Map, Value};
 
-/// A large object that most calls never read, such as the spec of a Pod template. Any other JSON value counts as an empty object.
+/// A large object that most calls never read, such as the spec of a Pod template. A JSON value other than an object counts as an empty
+/// object.
 #[derive(Clone, Default)]
 pub struct LazyMap {
     /// The unparsed JSON. `None` if only `fields` holds the content.

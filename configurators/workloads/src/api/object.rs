@@ -7,7 +7,7 @@ use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
 use twox_hash::XxHash3_128;
 
-/// The characters of generated names. Without vowels, they form no words.
+/// The characters of generated names. The alphabet has no vowels, so that names contain no words.
 const ALPHABET: &[u8] = b"bcdfghjklmnpqrstvwxz2456789";
 
 /// Labels or annotations.

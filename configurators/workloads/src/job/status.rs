@@ -1,7 +1,7 @@
 //! The status of a Job.
 //!
-//! A finished Pod counts once, even if the host is killed or the Pod is deleted later. That takes three writes. The first lists the Pod as
-//! uncounted in the status. The second annotates the Pod. The third moves the Pod to a counter.
+//! A finished Pod counts once, even if the host crashes or a client deletes the Pod later. That takes three writes. The first lists the Pod
+//! as uncounted in the status. The second annotates the Pod. The third moves the Pod to a counter.
 
 use configurator_sdk::kubernetes::POD;
 use jiff::Timestamp;
@@ -70,7 +70,7 @@ impl Status {
         let uncounted = &mut self.uncounted_terminated_pods;
         // The counters already include the Pods that were active when the Job failed.
         let has_failed = self.conditions.is_true("FailureTarget");
-        self.failed += track(
+        self.failed += track_finished(
             reconcile,
             &mut uncounted.failed,
             in_phase("Failed").filter(|_| !has_failed),
@@ -82,7 +82,7 @@ impl Status {
             self.succeeded = count(&completed);
             self.completed_indexes = indexes::format(completed);
         } else {
-            self.succeeded += track(
+            self.succeeded += track_finished(
                 reconcile,
                 &mut uncounted.succeeded,
                 in_phase("Succeeded").filter(|_| !has_failed),
@@ -106,7 +106,7 @@ impl Status {
 }
 
 /// Adds newly finished Pods to `uncounted`, and annotates them. Returns the number of Pods removed from `uncounted`.
-fn track<'a>(
+fn track_finished<'a>(
     reconcile: &mut Reconcile,
     uncounted: &mut Vec<String>,
     finished: impl Iterator<Item = &'a Pod>,

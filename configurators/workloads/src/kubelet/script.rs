@@ -65,7 +65,7 @@ pub struct Script<'a> {
 }
 
 impl<'a> Script<'a> {
-    pub fn of(pod: &Metadata, spec: &'a PodSpec) -> Result<Self, HandlerError> {
+    pub fn parse(pod: &Metadata, spec: &'a PodSpec) -> Result<Self, HandlerError> {
         let is_owned_by_job = pod.controller().is_some_and(|owner| owner.kind == "Job");
         let default = if is_owned_by_job {
             Behavior::Succeed

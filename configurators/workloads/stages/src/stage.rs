@@ -17,7 +17,7 @@ use crate::template::Renderer;
 pub struct Stage {
     #[serde(rename = "resourceRef")]
     _resource_ref: IgnoredAny,
-    /// A field without effect, because the player always looks for the next Stage at once.
+    /// A field without effect, because the handler always looks for the next Stage at once.
     #[serde(rename = "immediateNextStage")]
     _immediate_next_stage: IgnoredAny,
     selector: Option<Selector>,

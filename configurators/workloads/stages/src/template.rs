@@ -58,12 +58,12 @@ const NODE_CONDITIONS: [[&str; 4]; 5] = [
     ],
 ];
 
-/// Calls a function by its name.
+/// A dispatcher that calls a template function by its name.
 pub type Functions = Arc<dyn Fn(&str, &[Value]) -> Value + Send + Sync>;
 
 pub struct Renderer<'a> {
     pub object: &'a Value,
-    /// Implements [`CLUSTER_FUNCTIONS`].
+    /// The implementation of [`CLUSTER_FUNCTIONS`].
     pub cluster_functions: Functions,
 }
 
