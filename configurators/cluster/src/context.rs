@@ -11,7 +11,7 @@ use crate::api::component::{Component, ComponentSpec};
 pub const DEFINITIONS: &str = "definitions";
 /// The [`ExistingComponents`], from `load-references`.
 pub const EXISTING: &str = "existing";
-/// The list of [`Group`]s, from `normalization`. Later steps add to it.
+/// The list of [`Group`]s, from `normalization`. Later steps add details to the groups.
 pub const GROUPS: &str = "groups";
 /// The [`GroupStatus`](crate::api::cluster::GroupStatus) of each group by name, from `component-status`.
 pub const STATUSES: &str = "statuses";

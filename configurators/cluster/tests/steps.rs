@@ -191,14 +191,14 @@ fn errors_name_the_unknown_reference() {
     check(
         "clusterDef: store, services: [{name: web, componentSelector: cache}]",
         &[],
-        expect![[r#"services: Invalid: the service web selects the unknown component "cache""#]],
+        expect![[r#"services: Invalid: the service web selects the unknown component "cache"; correct its componentSelector"#]],
     );
     let ordered = "{kind: ClusterDefinition, metadata: {name: bad}, spec: {topologies: [{default: true, components: [{name: a, definition: proxy}], orders: {update: ['a,b']}}]}}";
     check(
         "clusterDef: bad",
         &[ordered],
         expect![[
-            r#"components: Invalid: an order of the topology names the unknown component "b""#
+            r#"components: Invalid: an order of the topology names the unknown component "b"; correct the ClusterDefinition"#
         ]],
     );
 }

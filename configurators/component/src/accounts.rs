@@ -18,8 +18,8 @@ struct Password {
     value: String,
 }
 
-/// Plans a password and a Secret for each account. The host generates the password in the first run. The Secret stays unready until the
-/// next run copies the password into it.
+/// Plans a password and a Secret for each account that `accountSecrets` omits. The host generates the password in the first run. The Secret
+/// stays unready until the next run copies the password into it.
 pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     let component: Component = input.object()?;
     let mut accounts = input.arg::<Definition>(DEFINITION)?.system_accounts;

@@ -12,7 +12,7 @@ use crate::spec::Spec;
 
 /// The number of rounds that the status shows.
 const HISTORY: usize = 10;
-/// The shortest wait between two rounds. It keeps a test without a limit from spinning.
+/// The shortest wait between two rounds. It keeps a test without a limit from busy-looping.
 const MIN_DELAY: Millis = 100;
 
 #[derive(Default, Serialize, Deserialize)]

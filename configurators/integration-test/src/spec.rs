@@ -80,7 +80,7 @@ impl Spec {
         {
             if !names.insert(&step.name) {
                 return Err(Conclusion::invalid(format!(
-                    "two steps are named {:?}",
+                    "two steps are named {:?}; rename one",
                     step.name
                 )));
             }

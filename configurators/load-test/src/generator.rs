@@ -15,12 +15,12 @@ use testplane::{
 use crate::load_spec::LoadSpec;
 use crate::statistics::{Statistics, WINDOW};
 
-/// The scope of the requests.
+/// The prefix of the request names.
 const SCOPE: &str = "load";
 /// The label by which the host finds the objects, and the annotation by which it tells their writes apart.
 const LABEL: &str = "testplane.io/load";
 const REVISION: &str = "testplane.io/revision";
-/// The shortest wait between two batches of writes. Each batch stores the state of the test twice.
+/// The shortest wait between two batches of writes. The host stores the state of the test twice for each batch.
 const MIN_TICK: Millis = 20;
 /// The longest wait between two measurements.
 const MAX_TICK: Millis = 1_000;

@@ -29,7 +29,7 @@ pub struct LoadSpec {
     pub configurators: Vec<String>,
     #[serde(flatten)]
     pub schedule: Schedule,
-    /// The maximum number of objects at one time. Further writes update or replace them.
+    /// The maximum number of objects at one time. Further writes update or replace existing objects.
     pub objects: usize,
     pub churn_percent: u64,
     pub settle_seconds: u32,

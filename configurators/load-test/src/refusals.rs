@@ -9,9 +9,9 @@ const PERMISSION_TIMEOUT: Millis = 300_000;
 /// The refused checks of a test.
 #[derive(Default, Serialize, Deserialize)]
 pub struct Refusals {
-    /// The number of refusals in a row.
+    /// The number of consecutive refusals.
     count: u32,
-    /// The instant of the first refusal in a row.
+    /// The instant of the first of the consecutive refusals.
     since: Millis,
     next_attempt: Millis,
     /// The total time without checks. It does not count toward the duration of the test.

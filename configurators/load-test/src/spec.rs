@@ -17,8 +17,8 @@ pub struct Spec {
     pub workload: Workload,
     pub load: Option<LoadSpec>,
     pub expectations: CheckSpec,
-    /// The duration of the test. If zero, the test runs until its load is over. If it also has no load, it runs until it fails or is
-    /// canceled.
+    /// The duration of the test. If zero, the test runs until its load is over. If it also has no load, it runs until it fails or a user
+    /// cancels it.
     pub duration_seconds: u32,
     #[serde(flatten)]
     pub teardown: TeardownSpec,

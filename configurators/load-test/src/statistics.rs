@@ -71,7 +71,7 @@ impl Statistics {
         });
     }
 
-    /// Records measurements that were taken at `time`, measured from the start of the load.
+    /// Records measurements that the host took at `time`. The time counts from the start of the load.
     pub fn observe(&mut self, time: Millis, measurements: Vec<Measurement>) {
         let cpu = |all: &[Measurement]| all.first().map(|one| one.cpu_millis);
         let used = cpu(&measurements).zip(cpu(&self.latest));

@@ -32,10 +32,10 @@ pub struct Dependencies {
 }
 
 impl Dependencies {
-    /// Reads the dependencies among the objects.
+    /// Infers the dependencies among the objects.
     ///
     /// # Errors
-    /// Fails fatally if an address names a host that is neither among the objects nor external.
+    /// Fails fatally if an address names a Service that is neither among the objects nor in `addresses.external`.
     pub fn of(objects: &[Object], addresses: Option<&Addresses>) -> Result<Self, HandlerError> {
         let index = Index::of(objects);
         let mut dependencies = Self::default();

@@ -21,8 +21,8 @@ const GZIP: [u8; 2] = [0x1f, 0x8b];
 /// Reads the documents of a file, which may be compressed by gzip.
 ///
 /// # Errors
-/// Fails fatally if the file cannot be decompressed, has more than [`MAX_TEXT`] bytes, or is neither YAML nor JSON in UTF-8. The message
-/// starts with the location.
+/// Fails fatally if the file has invalid gzip data, decompresses to more than [`MAX_TEXT`] bytes, or is neither YAML nor JSON in UTF-8. The
+/// message starts with the location.
 pub fn read(bytes: Vec<u8>, location: &str) -> Result<Vec<Value>, HandlerError> {
     let bytes = match bytes.starts_with(&GZIP) {
         true => decompress(&bytes, location)?,
@@ -59,7 +59,7 @@ fn decompress(bytes: &[u8], location: &str) -> Result<Vec<u8>, HandlerError> {
         .map_err(|error| HandlerError::fatal(format!("{location}: invalid gzip: {error}")))?;
     if text.len() > MAX_TEXT {
         return Err(HandlerError::fatal(format!(
-            "{location}: the unpacked text has more than {MAX_TEXT} bytes"
+            "{location}: the decompressed text has more than {MAX_TEXT} bytes"
         )));
     }
     Ok(text)

@@ -6,7 +6,7 @@
 //! | [`apply`](root::apply) | returns the objects in those ConfigMaps as one set |
 //! | [`parameters`](root::parameters) | returns the objects in the parameter `manifests` as one set, for any owner |
 //!
-//! Manifests do not state dependencies. [`dependencies`] derives them from the objects.
+//! Manifests do not state dependencies. [`dependencies`] infers them from the objects.
 
 pub mod application;
 pub mod dependencies;

@@ -27,7 +27,7 @@ impl Object {
     /// `RoleList`, may omit their kind.
     ///
     /// # Errors
-    /// Fails fatally if the document is not an object, or has no kind or name.
+    /// Fails fatally if the document is not an object, or has no `apiVersion`, kind or name.
     pub fn read(
         document: Value,
         namespace: &str,

@@ -53,7 +53,7 @@ pub fn apply(input: &Input) -> Result<Output, HandlerError> {
     }
     if found.len() > expected {
         return Err(HandlerError::fatal(format!(
-            "revision {:?} has {} ConfigMaps, but spec.configMaps is {expected}; correct one of them",
+            "revision {:?} has {} ConfigMaps, but spec.configMaps is {expected}; correct spec.configMaps, or delete the extra ConfigMaps",
             application.spec.revision,
             found.len()
         )));
@@ -89,7 +89,7 @@ struct Owner {
 }
 
 /// Returns the objects in the parameter `manifests` as one set. That parameter is a list of objects or a YAML string. The parameters
-/// `addresses` and `rules` are as in the spec of an Application.
+/// `addresses` and `rules` have the same meaning as in the spec of an Application.
 ///
 /// # Errors
 /// Fails fatally if the parameters are malformed.

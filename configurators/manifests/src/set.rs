@@ -14,8 +14,8 @@ use crate::object::Object;
 /// Returns the set of these objects.
 ///
 /// # Errors
-/// Fails fatally if the list of objects is empty, two objects have the same name, a rule matches no object, or an address names a host that
-/// is neither among the objects nor external.
+/// Fails fatally if the list of objects is empty, two objects have the same name, a rule matches no object, or an address names a Service
+/// that is neither among the objects nor in `addresses.external`.
 pub fn of(objects: Vec<Object>, options: &ObjectOptions) -> Result<DesiredSet, HandlerError> {
     if objects.is_empty() {
         return Err(HandlerError::fatal("the manifests have no objects"));

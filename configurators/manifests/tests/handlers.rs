@@ -306,7 +306,7 @@ fn errors_include_their_location() {
         json!({"configMaps": 1}),
         &[config_map_with(manifest), config_map_with(manifest)],
         expect![[
-            r#"revision "1" has 2 ConfigMaps, but spec.configMaps is 1; correct one of them"#
+            r#"revision "1" has 2 ConfigMaps, but spec.configMaps is 1; correct spec.configMaps, or delete the extra ConfigMaps"#
         ]],
     );
     let broken = json!({"metadata": {"namespace": "apps", "name": "one"}, "binaryData": {"a.gz": STANDARD.encode([0x1f, 0x8b, 0])}});

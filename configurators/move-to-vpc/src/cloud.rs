@@ -16,7 +16,7 @@ const KEY: &str = "key";
 /// The default wait when the cloud is busy and sends no `Retry-After`.
 const DEFAULT_BUSY_WAIT: Duration = Duration::from_secs(1);
 
-/// A leaf's client for the cloud API.
+/// A handler's client for the cloud API.
 #[derive(Debug)]
 pub struct Cloud<'a> {
     /// The input of the current call.
@@ -108,15 +108,15 @@ impl<'a> Cloud<'a> {
         self.output().again_after(delay)
     }
 
-    /// Returns a signed GET request.
+    /// Returns an authenticated GET request.
     pub fn get(&self, name: impl Into<String>, path: &str) -> Request {
-        self.signed(name, Http::get(self.url(path)))
+        self.authenticated(name, Http::get(self.url(path)))
     }
 
-    /// Returns a signed POST request with an idempotency key, so that the cloud executes it only once even if it arrives twice.
+    /// Returns an authenticated POST request with an idempotency key, so that the cloud executes it only once even if it arrives twice.
     ///
     /// # Errors
-    /// Fails fatally if the body cannot be serialized as JSON.
+    /// Fails fatally if serializing the body as JSON fails.
     pub fn post<T: Serialize>(
         &self,
         name: impl Into<String>,
@@ -128,7 +128,7 @@ impl<'a> Cloud<'a> {
             .header("content-type", "application/json")
             .header("idempotency-key", idempotency_key)
             .body(serde_json::to_vec(body)?);
-        Ok(self.signed(name, post))
+        Ok(self.authenticated(name, post))
     }
 
     /// Sends queries. Returns their responses in a later entry, once all of them have arrived.
@@ -203,7 +203,7 @@ impl<'a> Cloud<'a> {
         [&self.parameters.endpoint, path].concat()
     }
 
-    fn signed(&self, name: impl Into<String>, http: Http) -> Request {
+    fn authenticated(&self, name: impl Into<String>, http: Http) -> Request {
         let key = self.key.as_deref().unwrap_or_default();
         let http = http
             .header("x-secret-id", self.spec.secret_id.as_str())

@@ -169,7 +169,7 @@ steps: [{name: a, resource: {manifest: {$Map, metadata: {name: a}}}}, {name: a, 
     check(
         spec,
         expect![[r#"
-            Failed Error InvalidSpec after 0 s: two steps are named "a"
+            Failed Error InvalidSpec after 0 s: two steps are named "a"; rename one
         "#]],
     )
     .await;

@@ -31,7 +31,7 @@ impl Cluster {
         Request::new(request_name, patch.uid(&self.metadata.uid))
     }
 
-    /// Returns the conditions of a Cluster that every step has accepted. The arguments describe `Ready`.
+    /// Returns the conditions of a Cluster that every step has accepted. The arguments describe the condition `Ready`.
     pub fn accepted_conditions(&self, is_ready: bool, reason: &str, message: &str) -> Vec<Value> {
         vec![
             self.condition(READY, is_ready, reason, message),

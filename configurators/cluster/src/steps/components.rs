@@ -67,7 +67,7 @@ fn entries_of(stage: &str, groups: &[Group]) -> Result<Vec<String>, HandlerError
     for name in stage.split(',').map(str::trim) {
         let Some(group) = groups.iter().find(|group| group.name == name) else {
             return Err(invalid(format!(
-                "an order of the topology names the unknown component {name:?}"
+                "an order of the topology names the unknown component {name:?}; correct the ClusterDefinition"
             )));
         };
         entries.extend(group.components.iter().map(PlannedComponent::entry));

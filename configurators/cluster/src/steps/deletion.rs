@@ -8,8 +8,8 @@ use crate::api::{BACKUP, CLUSTER_UID};
 use crate::context::{is_first_call, read_result};
 use crate::phase::Phase;
 
-/// Tells the host where the termination policy is. For a deleted Cluster, sets the phase and deletes the Backups, which are not members of
-/// the desired set.
+/// Tells the host where the termination policy is. For a deleted Cluster, sets the phase. With the policy `WipeOut`, also deletes the
+/// Backups, which are not members of the desired set.
 ///
 /// # Errors
 /// Fails if the input is malformed.

@@ -57,7 +57,7 @@ fn plan(input: &Input, cluster: &Cluster) -> Result<Output, HandlerError> {
     output.pass(GROUPS, &groups)
 }
 
-/// Chooses by rendezvous hashing. A retry makes the same choice, and different Clusters spread over the contexts.
+/// Chooses up to `count` contexts by rendezvous hashing. A retry makes the same choice, and different Clusters spread over the contexts.
 fn choose(contexts: BTreeSet<String>, count: u32, seed: &str) -> String {
     let mut contexts = Vec::from_iter(contexts);
     contexts

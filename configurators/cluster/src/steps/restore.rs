@@ -94,7 +94,7 @@ fn plan(input: &Input, cluster: &Cluster) -> Result<Output, HandlerError> {
         let backup = source.backup();
         let Some(group) = groups.iter_mut().find(|group| group.name == *name) else {
             return Err(invalid(format!(
-                "{RESTORE_FROM} names the unknown component {name:?}"
+                "{RESTORE_FROM} names the unknown component {name:?}; correct the annotation"
             )));
         };
         let has_new = group

@@ -24,7 +24,7 @@ fn plan(input: &Input, cluster: &Cluster) -> Result<Output, HandlerError> {
         let selected = &service.component_selector;
         if !groups.iter().any(|group| group.name == *selected) {
             return Err(invalid(format!(
-                "the service {} selects the unknown component {selected:?}",
+                "the service {} selects the unknown component {selected:?}; correct its componentSelector",
                 service.name
             )));
         }

@@ -14,12 +14,13 @@ use crate::api::cluster::Cluster;
 use crate::context::{GROUPS, Group, is_first_call, read_result};
 use crate::refusal::run_and_report;
 
-/// Plans a generated password in the secret store, and a Secret that holds it, for each shared account without a user-provided Secret.
+/// Plans the credentials of each shared account without a user-provided Secret. They consist of a generated password in the secret store,
+/// and a Secret that holds this password.
 ///
 /// The first run cannot read the password yet. The Secret stays unready and blocks the shards until the next run.
 ///
 /// # Errors
-/// Fails if the Cluster cannot be parsed. The outcome is `failed` when the secret store refuses a read.
+/// Fails if the Cluster is malformed. The outcome is `failed` when the secret store refuses a read.
 pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     run_and_report(input, plan)
 }

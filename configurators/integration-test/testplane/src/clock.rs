@@ -60,7 +60,7 @@ impl Clock {
         instant <= self.elapsed
     }
 
-    /// Allows the next call to come this much later, because endpoints may be slow.
+    /// Extends the tolerated delay of the next call by `timeouts`, because endpoints may be slow.
     pub(crate) const fn expect_requests(&mut self, timeouts: Millis) {
         self.requests = timeouts;
     }

@@ -10,9 +10,9 @@ const MAX_MESSAGE: usize = 256;
 pub enum Verdict {
     /// All expectations were met.
     Passed,
-    /// The spec skips the test.
+    /// The spec skips the test, or the test skipped the step because another step failed.
     Skipped,
-    /// There was too little data to decide, or the test was canceled.
+    /// There was too little data to decide, or a user canceled the test.
     Inconclusive,
     /// An error prevented the test from running.
     Error,

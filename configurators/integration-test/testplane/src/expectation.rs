@@ -55,7 +55,7 @@ pub struct ExpectationResult {
 }
 
 impl Expectations {
-    /// Checks the functions and their parameters. The test checks parameters with variables later, when it uses them.
+    /// Checks the functions and their parameters. If parameters contain variables, the test checks these parameters when it uses them.
     ///
     /// # Errors
     /// Describes the first error.

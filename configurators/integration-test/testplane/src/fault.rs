@@ -14,7 +14,7 @@ use crate::sequence::Failure;
 
 /// The wait between two renewals. A lease lasts three times as long.
 const RENEWAL_INTERVAL: Millis = 10_000;
-/// The scope of the requests that renew and clear faults.
+/// The name prefix of the requests that renew and clear faults.
 const SCOPE: &str = "faults";
 
 /// The spec of a fault.

@@ -150,7 +150,7 @@ impl Function {
         }
     }
 
-    /// Evaluates the function. `scope` is the scope of its step, and `name` names its request.
+    /// Evaluates the function. `scope` is the prefix of the step's request names, and `name` names the function's request.
     pub(crate) fn evaluate(
         &self,
         (scope, name): (&str, &str),
@@ -213,7 +213,7 @@ fn read<'s>(
     if matches.is_empty() {
         let kind_name = kind.unwrap_or("object");
         return Err(Stall::invalid(format!(
-            "the expectation has no {kind_name} to look at; set its `resource`"
+            "the expectation has no {kind_name} to check; set its `resource`"
         )));
     }
     Ok(matches.into())

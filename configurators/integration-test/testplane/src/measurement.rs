@@ -15,7 +15,7 @@ const EXTENSION: &str = "measurements";
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Measurement {
-    /// The ID of the session. It changes when the counters are reset.
+    /// The ID of the session. It changes when the host resets the counters.
     pub session: String,
     /// False if the host does not run the Configurator.
     pub is_running: bool,
@@ -55,7 +55,7 @@ pub struct RequestClass {
 /// The objects of a load that have become ready.
 #[derive(Debug, Deserialize)]
 pub struct ReadyEvents {
-    /// The ID of the session. It changes when events are lost.
+    /// The ID of the session. It changes when the host loses events.
     pub session: String,
     /// The events from the cursor on, oldest first.
     pub events: Vec<ReadyEvent>,
@@ -73,7 +73,8 @@ pub struct ReadyEvent {
 }
 
 impl Measurement {
-    /// Returns the requests since an earlier measurement. Returns `None` if the Configurator is not running, or the counters were reset.
+    /// Returns the requests since an earlier measurement. Returns `None` if the Configurator is not running, or the host has reset the
+    /// counters.
     #[must_use]
     pub fn requests_since(&self, earlier: &Self) -> Option<Vec<RequestCount>> {
         let added = self.requests.iter().map(|RequestCount { class, count }| {

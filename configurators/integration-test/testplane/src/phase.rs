@@ -45,7 +45,8 @@ struct Notes<P> {
     is_paused: bool,
     /// The digest of the status that the handler last returned.
     status: u64,
-    /// The status fields that earlier calls of this entry have set. The last call of the entry returns them.
+    /// The status fields that earlier calls of this entry (one invocation of the handler by a machine) have set. The last call of the entry
+    /// returns them.
     unwritten: Map<String, Value>,
 }
 
@@ -169,7 +170,7 @@ fn read<T: DeserializeOwned>(spec: &RawValue) -> serde_json::Result<T> {
     serde_json::from_str(spec.get()).or_else(|_| T::deserialize(Value::deserialize(spec)?))
 }
 
-/// Returns the spec with the current value of its live field, and reports any other change.
+/// Returns the spec with the current value of [`Phase::LIVE_FIELD`], and reports any other change.
 fn follow_spec<P: Phase>(
     spec: &RawValue,
     context: &mut Context<'_>,

@@ -49,7 +49,7 @@ impl Failure {
     }
 }
 
-/// The states of a list of steps. Each call stores the sequence. To stay small, the sequence omits steps that passed long ago and steps
+/// The states of a list of steps. Each call serializes the sequence. To stay small, the sequence omits steps that passed long ago and steps
 /// that have not started.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct Sequence {

@@ -47,7 +47,8 @@ pub struct Teardown {
 }
 
 impl Teardown {
-    /// Runs `finally`, and then deletes the created objects, newest first. When both are done, returns the first failure, if any.
+    /// Runs `finally`. Then deletes the created objects, newest first, if the cleanup policy requires it. When both are done, returns the
+    /// first failure, if any.
     pub fn advance(
         &mut self,
         spec: &TeardownSpec,

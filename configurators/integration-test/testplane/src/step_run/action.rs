@@ -168,7 +168,7 @@ fn check_response(
     }
 }
 
-/// Sends the HTTP request of a step. Its outputs come from `status` and `body` of the response.
+/// Sends the HTTP request of a step. The step's outputs come from `status` and `body` of the response.
 fn send(id: &str, step: &Step, call: &HttpCall, context: &mut Context<'_>) -> Result<(), Stall> {
     let mut http = Http::new(&call.method, &call.url);
     for (name, value) in &call.headers {
