@@ -237,7 +237,8 @@ impl Demo {
                 self.create_pod(name, node, &replica_set, json!({})).await?;
             }
             let orders = self.owner("apps/v1", "StatefulSet", "orders").await?;
-            self.create_pod("orders-0", "node-a", &orders, log_level).await?;
+            self.create_pod("orders-0", "node-a", &orders, log_level)
+                .await?;
             return Ok("web-7d4b9-2".to_owned());
         }
         let pods = self.api("v1", "Pod").await?;
@@ -321,7 +322,13 @@ impl Demo {
         )
     }
 
-    async fn create_pod(&self, name: &str, node: &str, owner: &Value, annotations: Value) -> Result<()> {
+    async fn create_pod(
+        &self,
+        name: &str,
+        node: &str,
+        owner: &Value,
+        annotations: Value,
+    ) -> Result<()> {
         self.apply(&json!({
             "apiVersion": "v1",
             "kind": "Pod",
@@ -450,7 +457,9 @@ impl Demo {
         )
         .await?;
 
-        title("The demo deletes the Application, and the host deletes its objects in reverse order");
+        title(
+            "The demo deletes the Application, and the host deletes its objects in reverse order",
+        );
         applications
             .delete("books", &DeleteParams::default())
             .await?;

@@ -146,7 +146,10 @@ impl Redactor {
                     clean => clean.into(),
                 }
             }
-            Value::Array(items) => items.into_iter().map(|item| self.redact_nested(item)).collect(),
+            Value::Array(items) => items
+                .into_iter()
+                .map(|item| self.redact_nested(item))
+                .collect(),
             Value::Object(fields) => fields
                 .into_iter()
                 .map(|(name, field)| (self.redact(&name), self.redact_nested(field)))
@@ -172,7 +175,9 @@ fn collect_needles(value: &Value, needles: &mut BTreeSet<String>) {
             needles.insert(number.to_string());
         }
         Value::Array(items) => items.iter().for_each(|item| collect_needles(item, needles)),
-        Value::Object(fields) => fields.values().for_each(|field| collect_needles(field, needles)),
+        Value::Object(fields) => fields
+            .values()
+            .for_each(|field| collect_needles(field, needles)),
         Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => {}
     }
 }

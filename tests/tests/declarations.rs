@@ -391,7 +391,10 @@ async fn reapplying_an_object_leaves_its_result_unchanged() -> Result<()> {
     );
     let namespaces: Api<DynamicObject> = world.objects("v1", "Namespace", "").await?;
     let found = namespaces
-        .create(&PostParams::default(), &serde_json::from_value(shop_namespace())?)
+        .create(
+            &PostParams::default(),
+            &serde_json::from_value(shop_namespace())?,
+        )
         .await;
     assert!(matches!(found, Err(kube::Error::Api(status)) if status.code == 409));
     world.stop().await

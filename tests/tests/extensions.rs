@@ -126,7 +126,9 @@ async fn second_phase_results(world: &World) -> Result<String> {
 async fn an_extension_executes_requests_and_the_next_phase_gets_its_responses() -> Result<()> {
     let zones = Zones::default();
     let world = zones.world().await?;
-    world.apply(&sender_configurator(&upsert("dns"), rule())).await?;
+    world
+        .apply(&sender_configurator(&upsert("dns"), rule()))
+        .await?;
     world.apply(&object()).await?;
     let results = second_phase_results(&world).await?;
     assert_eq!(zones.requests(), [r#"upsert example.org/www {"a":1}"#]);
@@ -139,7 +141,9 @@ async fn nothing_reaches_an_extension_without_a_rule() -> Result<()> {
     let zones = Zones::default();
     let world = zones.world().await?;
     let elsewhere = json!({"extensions": ["dns"], "targets": ["example.com/*"], "verbs": ["*"]});
-    world.apply(&sender_configurator(&upsert("dns"), elsewhere)).await?;
+    world
+        .apply(&sender_configurator(&upsert("dns"), elsewhere))
+        .await?;
     world.apply(&object()).await?;
     let results = second_phase_results(&world).await?;
     assert!(results.contains("ResourcePermission"), "{results}");
@@ -151,7 +155,9 @@ async fn nothing_reaches_an_extension_without_a_rule() -> Result<()> {
 async fn an_unknown_extension_is_not_supported() -> Result<()> {
     let zones = Zones::default();
     let world = zones.world().await?;
-    world.apply(&sender_configurator(&upsert("mail"), rule())).await?;
+    world
+        .apply(&sender_configurator(&upsert("mail"), rule()))
+        .await?;
     world.apply(&object()).await?;
     let results = second_phase_results(&world).await?;
     assert!(

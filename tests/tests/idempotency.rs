@@ -113,7 +113,9 @@ async fn a_request_takes_effect_again_when_the_module_changes() -> Result<()> {
         builder.http(options).modules(modules)
     })
     .await?;
-    world.apply(&sender_configurator(&endpoint, "the same")).await?;
+    world
+        .apply(&sender_configurator(&endpoint, "the same"))
+        .await?;
     apply_and_settle(&world, &object("web", "A"), 1, &endpoint).await?;
     module_source.put(Ok(another));
     endpoint.requests(2).await;
@@ -155,7 +157,9 @@ async fn reverted_content_takes_effect_again_after_another_host_takes_over() -> 
     let servers = StoreLocation::default().open().await?;
     for (effects, value) in ["A", "B", "A"].into_iter().enumerate() {
         let world = start(&endpoint, servers.clone()).await?;
-        world.apply(&sender_configurator(&endpoint, "the same")).await?;
+        world
+            .apply(&sender_configurator(&endpoint, "the same"))
+            .await?;
         apply_and_settle(&world, &object("web", value), effects + 1, &endpoint).await?;
         world.stop().await?;
     }
@@ -170,7 +174,10 @@ async fn a_request_without_a_response_is_sent_again_byte_for_byte_after_a_crash(
     endpoint.drop_responses(true);
     let world = start(&endpoint, servers.clone()).await?;
     world
-        .apply(&sender_configurator(&endpoint, "secret-at-{now}-{seed}-{calls}"))
+        .apply(&sender_configurator(
+            &endpoint,
+            "secret-at-{now}-{seed}-{calls}",
+        ))
         .await?;
     world.apply(&object("web", "A")).await?;
     endpoint.requests(1).await;
@@ -254,7 +261,9 @@ async fn kill_at_each_write(is_after_write: bool) -> Result<usize> {
             },
         )
         .await?;
-        world.apply(&sender_configurator(&endpoint, "the same")).await?;
+        world
+            .apply(&sender_configurator(&endpoint, "the same"))
+            .await?;
         world.apply(&object("web", "A")).await?;
         let mut crashed = has_crashed.subscribe();
         let has_settled = tokio::select! {

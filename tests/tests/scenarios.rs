@@ -254,7 +254,9 @@ fn an_unplayable_scenario_reports_the_reason() {
     );
     check(
         |text| text + "limit: 5s\nsteps: [{wait: 10s}]\n",
-        expect!["FOLDER/small.yaml: the scenario did not settle within 5s of virtual time; check for endless retries, or raise `limit`"],
+        expect![
+            "FOLDER/small.yaml: the scenario did not settle within 5s of virtual time; check for endless retries, or raise `limit`"
+        ],
     );
 }
 

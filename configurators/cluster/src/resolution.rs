@@ -121,7 +121,11 @@ pub fn check_available<S>(
     )))
 }
 
-fn ambiguity_error<S>(pattern: &str, first: &Definition<S>, second: &Definition<S>) -> HandlerError {
+fn ambiguity_error<S>(
+    pattern: &str,
+    first: &Definition<S>,
+    second: &Definition<S>,
+) -> HandlerError {
     let (first, second) = (&first.metadata.name, &second.metadata.name);
     invalid(format!(
         "{pattern:?} matches both {first} and {second}; name one of them"

@@ -191,7 +191,9 @@ fn errors_name_the_unknown_reference() {
     check(
         "clusterDef: store, services: [{name: web, componentSelector: cache}]",
         &[],
-        expect![[r#"services: Invalid: the service web selects the unknown component "cache"; correct its componentSelector"#]],
+        expect![[
+            r#"services: Invalid: the service web selects the unknown component "cache"; correct its componentSelector"#
+        ]],
     );
     let ordered = "{kind: ClusterDefinition, metadata: {name: bad}, spec: {topologies: [{default: true, components: [{name: a, definition: proxy}], orders: {update: ['a,b']}}]}}";
     check(

@@ -40,8 +40,12 @@ pub fn in_src_vpc(input: &Input) -> Result<Output, HandlerError> {
         let elsewhere = found
             .iter()
             .filter(|instance| instance.vpc_id != spec.src_vpc_id);
-        let elsewhere =
-            elsewhere.map(|instance| format!("the instance {} is in {}, outside the source network", instance.id, instance.vpc_id));
+        let elsewhere = elsewhere.map(|instance| {
+            format!(
+                "the instance {} is in {}, outside the source network",
+                instance.id, instance.vpc_id
+            )
+        });
         let elsewhere: Vec<String> = elsewhere.collect();
         (!elsewhere.is_empty()).then(|| elsewhere.join(", "))
     })

@@ -18,7 +18,8 @@ pub fn check_version(input: &Input) -> Result<Output, HandlerError> {
         .code("DOWNGRADE")
     };
     let desired = parse_version(&spec.version).ok_or_else(|| invalid_version(&spec.version))?;
-    let current = parse_version(&current_version).ok_or_else(|| invalid_version(&current_version))?;
+    let current =
+        parse_version(&current_version).ok_or_else(|| invalid_version(&current_version))?;
     if desired < current {
         let message = format!(
             "{} is older than the cluster's current version {current_version}",

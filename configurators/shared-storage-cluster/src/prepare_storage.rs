@@ -42,7 +42,10 @@ pub fn prepare_storage(input: &Input) -> Result<Output, HandlerError> {
 /// Fails with the code `STORAGE_LOST` if the claim has lost its volume.
 pub fn is_bound(claim: &Value) -> Result<bool, HandlerError> {
     match text(claim, "/status/phase") {
-        "Lost" => Err(HandlerError::fatal("the PersistentVolumeClaim has lost its volume; restore it from a backup").code("STORAGE_LOST")),
+        "Lost" => Err(HandlerError::fatal(
+            "the PersistentVolumeClaim has lost its volume; restore it from a backup",
+        )
+        .code("STORAGE_LOST")),
         phase => Ok(phase == "Bound"),
     }
 }

@@ -79,7 +79,10 @@ impl Display for Request {
     }
 }
 
-pub(crate) fn write_ready_when(f: &mut Formatter<'_>, readiness: Option<&Readiness>) -> fmt::Result {
+pub(crate) fn write_ready_when(
+    f: &mut Formatter<'_>,
+    readiness: Option<&Readiness>,
+) -> fmt::Result {
     let text = match readiness {
         None => return Ok(()),
         Some(Readiness::Exists) => "exists",

@@ -37,7 +37,10 @@ pub(crate) async fn run(server: Weak<Inner>, wake: Arc<Notify>) {
             return;
         };
         while let Err(status) = collect(&server).await {
-            tracing::warn!("garbage collection failed and will retry: {}", status.message);
+            tracing::warn!(
+                "garbage collection failed and will retry: {}",
+                status.message
+            );
             tokio::time::sleep(RETRY_DELAY).await;
         }
     }

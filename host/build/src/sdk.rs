@@ -49,7 +49,10 @@ pub(crate) fn version_from_manifests(manifests: impl IntoIterator<Item = PathBuf
 }
 
 /// Returns the quoted version from the first of these files that has a line starting with `prefix`.
-pub(crate) fn version_from_sources(files: impl IntoIterator<Item = PathBuf>, prefix: &str) -> String {
+pub(crate) fn version_from_sources(
+    files: impl IntoIterator<Item = PathBuf>,
+    prefix: &str,
+) -> String {
     let declared = files.into_iter().find_map(|path| {
         let text = fs::read_to_string(path).ok()?;
         let line = text.lines().find_map(|line| line.strip_prefix(prefix))?;
@@ -90,6 +93,9 @@ mod tests {
 
         let locked = "[[package]]\nname = \"configurator-sdk\"\nversion = \"0.3.0\"\n";
         file("Cargo.lock", locked);
-        assert_eq!(version_from_lock_file(&folder.path().join("crate")), "0.3.0");
+        assert_eq!(
+            version_from_lock_file(&folder.path().join("crate")),
+            "0.3.0"
+        );
     }
 }

@@ -77,7 +77,9 @@ impl PlanText<'_> {
 impl fmt::Display for PlanText<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let owners = &self.preview.owners;
-        owners.iter().try_for_each(|owner| self.write_owner(f, owner))?;
+        owners
+            .iter()
+            .try_for_each(|owner| self.write_owner(f, owner))?;
         let mut counts = BTreeMap::<ChangeAction, usize>::new();
         for change in self.preview.writes() {
             *counts.entry(change.action).or_default() += 1;
@@ -107,7 +109,12 @@ impl fmt::Display for PlanText<'_> {
     }
 }
 
-fn write_lines(f: &mut fmt::Formatter<'_>, style: Style, label: &str, texts: &[String]) -> fmt::Result {
+fn write_lines(
+    f: &mut fmt::Formatter<'_>,
+    style: Style,
+    label: &str,
+    texts: &[String],
+) -> fmt::Result {
     texts.iter().try_for_each(|text| {
         let lines: Vec<String> = text.lines().map(|line| Escaped(line).to_string()).collect();
         writeln!(f, "  {style}{label}:{style:#} {}", lines.join("\n    "))

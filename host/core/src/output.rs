@@ -98,7 +98,8 @@ pub fn check(output: &HandlerOutput, rules: OutputRules<'_>) -> Result<(), Fault
         .map(|status| ("a status", &status.of));
     let event_targets = output.events.iter().map(|event| ("an event", &event.of));
     for (subject, of) in status_targets.chain(event_targets) {
-        check_of_field(of.as_ref(), rules).map_err(|reason| invalid(format!("{subject} {reason}")))?;
+        check_of_field(of.as_ref(), rules)
+            .map_err(|reason| invalid(format!("{subject} {reason}")))?;
         if of.is_none() && rules.is_batch {
             return Err(invalid(format!(
                 "{subject} of a batch must name its object in `of`"

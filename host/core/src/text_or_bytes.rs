@@ -44,7 +44,10 @@ pub(crate) mod optional {
         bytes: &Option<Vec<u8>>,
         serializer: S,
     ) -> Result<S::Ok, S::Error> {
-        bytes.as_deref().map(Either::from_bytes).serialize(serializer)
+        bytes
+            .as_deref()
+            .map(Either::from_bytes)
+            .serialize(serializer)
     }
 
     pub(crate) fn deserialize<'de, D: Deserializer<'de>>(

@@ -186,7 +186,9 @@ const EXIT_REFUSED: i32 = 3;
 /// Fails if the arguments are wrong, the process cannot set a limit, or standard input or output fails.
 pub fn compile(arguments: &[u64]) -> std::io::Result<u8> {
     let [memory, seconds, guest_memory, stack] = arguments else {
-        return Err(std::io::Error::other("expected four numbers: compiler memory, CPU seconds, instance memory and stack size"));
+        return Err(std::io::Error::other(
+            "expected four numbers: compiler memory, CPU seconds, instance memory and stack size",
+        ));
     };
     let limit = |resource, current: u64, maximum: u64| {
         let limit = Rlimit {

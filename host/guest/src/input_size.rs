@@ -50,15 +50,19 @@ fn results_size(entries: &[(String, ResultEntry)]) -> usize {
 fn result_size(result: &RequestResult) -> usize {
     let documents: usize = result.query_objects.iter().map(Document::size).sum();
     let error = result.error.as_ref().map_or(0, |error| error.message.len());
-    let response = result
-        .http_response
-        .as_ref()
-        .map_or(0, |response| response.body.len() + pairs_size(&response.headers));
+    let response = result.http_response.as_ref().map_or(0, |response| {
+        response.body.len() + pairs_size(&response.headers)
+    });
     result.request_name.len() + documents + error + response
 }
 
 fn plan_size(plan: &PipelinePlan) -> usize {
-    let requests: usize = plan.requests.resource_requests.iter().map(request_size).sum();
+    let requests: usize = plan
+        .requests
+        .resource_requests
+        .iter()
+        .map(request_size)
+        .sum();
     let set = plan.desired.as_ref().map_or(0, |set| {
         let entries: usize = set.entries.iter().map(entry_size).sum();
         let pre_terminate: usize = set.pre_terminate.iter().map(request_size).sum();
@@ -87,7 +91,9 @@ fn request_size(request: &Request) -> usize {
             .sum(),
         Operation::Secret(request) => optional_size(request.value.as_ref()),
         Operation::Http(request) => {
-            request.url.len() + pairs_size(&request.headers) + request.body.as_ref().map_or(0, Vec::len)
+            request.url.len()
+                + pairs_size(&request.headers)
+                + request.body.as_ref().map_or(0, Vec::len)
         }
         Operation::Extension(request) => {
             request.extension.len()

@@ -106,7 +106,10 @@ impl ModuleSources {
         if let Some(copies) = self.copies.clone() {
             let store = move |copies: &ModuleCopies| {
                 copies.put(&bytes);
-                copies.put_record(&origin_record_name(kind, &bytes.digest().to_string()), &kind);
+                copies.put_record(
+                    &origin_record_name(kind, &bytes.digest().to_string()),
+                    &kind,
+                );
             };
             copies.on_thread(store).await;
         }

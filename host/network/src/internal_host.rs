@@ -319,9 +319,7 @@ mod tests {
         );
         check(
             "a = 2001::/32",
-            expect![[
-                r#""a = 2001::/32": 2001::/32 has tunnel addresses; list them one by one"#
-            ]],
+            expect![[r#""a = 2001::/32": 2001::/32 has tunnel addresses; list them one by one"#]],
         );
     }
 

@@ -103,7 +103,13 @@ fn widget(spec: Value) -> Value {
     json!({"apiVersion": "v1", "kind": "Widget", "metadata": {"name": "w"}, "spec": spec})
 }
 
-fn force_apply(schema: &Schema, live: Option<&Value>, spec: &Value, manager: &str, second: i64) -> Value {
+fn force_apply(
+    schema: &Schema,
+    live: Option<&Value>,
+    spec: &Value,
+    manager: &str,
+    second: i64,
+) -> Value {
     apply(ApplyRequest {
         schema,
         live,

@@ -42,8 +42,11 @@ impl Sink for ScriptedExtensions {
                 && glob::matches(&response.verb, &request.verb)
                 && glob::matches(&response.target, &request.target)
         };
-        let response = (self.responses.next(matches))
-            .ok_or_else(|| generic(format!("the scenario has no response for {operation}; add one under `extensions`")))?;
+        let response = (self.responses.next(matches)).ok_or_else(|| {
+            generic(format!(
+                "the scenario has no response for {operation}; add one under `extensions`"
+            ))
+        })?;
         let objects = response.objects.iter().map(Document::of);
         Ok(SinkResponse {
             query_objects: objects

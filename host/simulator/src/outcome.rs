@@ -107,7 +107,9 @@ impl Outcome {
         for notice in &self.notices {
             match notice {
                 Notice::Refused { reason, message } => {
-                    unmet.push(format!("the host refused the Configurator: {reason}: {message}"));
+                    unmet.push(format!(
+                        "the host refused the Configurator: {reason}: {message}"
+                    ));
                 }
                 Notice::Waiting { message } => waiting_message = Some(message),
                 Notice::Started { .. } => waiting_message = None,

@@ -75,7 +75,9 @@ pub(super) struct FinalState {
 /// The reason why a scenario did not settle.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum SettleError {
-    #[error("the scenario did not settle within {0:?} of virtual time; check for endless retries, or raise `limit`")]
+    #[error(
+        "the scenario did not settle within {0:?} of virtual time; check for endless retries, or raise `limit`"
+    )]
     TimeLimit(Duration),
     #[error("the scenario did not settle within {0} handler calls")]
     CallLimit(usize),

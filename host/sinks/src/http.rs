@@ -91,7 +91,9 @@ impl HttpSink {
             .map_err(|error| generic_fault(format!("the URL cannot be read: {error}")))?;
         // The connection must go to the same host that passed the capability check.
         let checked = host_of(&request.url).ok_or_else(|| {
-            generic_fault("the URL must be http or https, with a host and without credentials".into())
+            generic_fault(
+                "the URL must be http or https, with a host and without credentials".into(),
+            )
         })?;
         let target_host = authority(&url);
         if checked != target_host {

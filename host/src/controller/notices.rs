@@ -124,7 +124,9 @@ fn describe(notice: &MachineNotice) -> Option<(bool, &'static str, String)> {
             (true, "UnknownPhase", message)
         }
         MachineNotice::PhaseLoop { phase } => {
-            let message = format!("phases without work form a cycle, so the object stays in {phase}; correct their transitions");
+            let message = format!(
+                "phases without work form a cycle, so the object stays in {phase}; correct their transitions"
+            );
             (true, "PhaseLoop", message)
         }
     })

@@ -40,7 +40,10 @@ pub(super) fn diff_objects(
     after: &Value,
     is_secret: bool,
 ) -> Vec<FieldChange> {
-    let mut fields = diff(before.map(comparable_content).as_ref(), Some(&comparable_content(after)));
+    let mut fields = diff(
+        before.map(comparable_content).as_ref(),
+        Some(&comparable_content(after)),
+    );
     for field in &mut fields {
         if is_secret && !PUBLIC.iter().any(|public| field.path.starts_with(public)) {
             for value in field.before.iter_mut().chain(&mut field.after) {

@@ -285,7 +285,8 @@ impl DryRunKubernetes {
                     .then_some(Approximation::EarlierWrite);
             }
             403 if fault.message.contains("error looking up service account") => {
-                self.changes_object("serviceaccounts", &request.namespace).await
+                self.changes_object("serviceaccounts", &request.namespace)
+                    .await
             }
             404 if creates => {
                 self.changes_schema(request).await

@@ -72,9 +72,13 @@ impl Placeholders {
                 if is_secret(fields) {
                     self.collect_data(fields);
                 }
-                fields.values().for_each(|field| self.collect_kubernetes_secrets(field));
+                fields
+                    .values()
+                    .for_each(|field| self.collect_kubernetes_secrets(field));
             }
-            Value::Array(items) => items.iter().for_each(|item| self.collect_kubernetes_secrets(item)),
+            Value::Array(items) => items
+                .iter()
+                .for_each(|item| self.collect_kubernetes_secrets(item)),
             Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => {}
         }
     }
@@ -337,7 +341,8 @@ impl Replacer {
             Value::Number(number) => {
                 let text = number.to_string();
                 if self.has_secret(&text) {
-                    *value = serde_json::from_str(&self.replace_text(&text)).map_err(|_| ReplaceError)?;
+                    *value = serde_json::from_str(&self.replace_text(&text))
+                        .map_err(|_| ReplaceError)?;
                 }
             }
             Value::Array(items) => {
@@ -535,7 +540,10 @@ mod tests {
             let text = other.pointer(&format!("/data/{name}")).unwrap();
             STANDARD.decode(text.as_str().unwrap()).unwrap()
         };
-        assert_eq!(decoded("password"), replacer.replace_text("hunter22").into_bytes());
+        assert_eq!(
+            decoded("password"),
+            replacer.replace_text("hunter22").into_bytes()
+        );
         assert_eq!(decoded("key").len(), 6);
         assert_ne!(decoded("key"), [255, 0, 254, 1, 253, 2]);
         assert_ne!(

@@ -106,7 +106,11 @@ impl Replay {
             .await?;
         let applies = stream::iter(0..self.members).map(async |number| {
             let name = format!("{name}-{number}");
-            let request = config_map_request().patch(&name, &PatchParams::apply("replay"), &Patch::Apply(()))?;
+            let request = config_map_request().patch(
+                &name,
+                &PatchParams::apply("replay"),
+                &Patch::Apply(()),
+            )?;
             self.client
                 .request_text(request.map(|_| self.member.replace("NAME", &name).into()))
                 .await?;

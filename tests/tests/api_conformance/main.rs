@@ -87,7 +87,12 @@ fn the_page_lists_every_case_once() {
 }
 
 /// Runs the topics whose `controllers` flag matches, and returns the failures.
-async fn run_topics(servers: &Servers, topics: &[Topic], filter: &str, controllers: bool) -> Vec<String> {
+async fn run_topics(
+    servers: &Servers,
+    topics: &[Topic],
+    filter: &str,
+    controllers: bool,
+) -> Vec<String> {
     let mut cases = Vec::new();
     let mut failures = Vec::new();
     for topic in topics

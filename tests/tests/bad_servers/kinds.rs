@@ -25,7 +25,9 @@ async fn discovery_is_retried_for_a_kind_or_version_that_is_not_served() -> Resu
     let cluster = Cluster::new().await?;
     let servers = cluster.servers(cluster.client.clone()).await?;
     let world = World::start_on(servers, |builder| builder).await?;
-    cluster.apply(&idle_configurator("apps/v1beta9", "Deployment")).await?;
+    cluster
+        .apply(&idle_configurator("apps/v1beta9", "Deployment"))
+        .await?;
     let actual = cluster
         .until_condition("idle", "Ready", "False WatchedKindMissing")
         .await?;
@@ -33,7 +35,9 @@ async fn discovery_is_retried_for_a_kind_or_version_that_is_not_served() -> Resu
         "False WatchedKindMissing: the API has no kind Deployment in apps/v1beta9; the host retries"
     ]
     .assert_eq(&actual);
-    cluster.apply(&idle_configurator("kinds.example.com/v1", "Late")).await?;
+    cluster
+        .apply(&idle_configurator("kinds.example.com/v1", "Late"))
+        .await?;
     let actual = cluster
         .until_condition(
             "idle",

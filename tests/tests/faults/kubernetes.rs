@@ -9,7 +9,11 @@ use crate::scene::{Options, Scene};
 const MAX_IN_FLIGHT: usize = 4;
 
 /// Pauses or kills a server in the middle of the host's work, for longer than all backoffs combined.
-async fn check_outage(name: &str, server: &str, [disrupt, restore]: [ServerAction; 2]) -> Result<()> {
+async fn check_outage(
+    name: &str,
+    server: &str,
+    [disrupt, restore]: [ServerAction; 2],
+) -> Result<()> {
     let options = Options {
         is_api_proxied: false,
         ..Options::default()

@@ -397,7 +397,10 @@ async fn check_leftover_component(scene: Scene) -> Result<()> {
     );
     scene.world.stop().await
 }
-on_both!(a_component_of_an_earlier_cluster_adds_no_shards, check_leftover_component);
+on_both!(
+    a_component_of_an_earlier_cluster_adds_no_shards,
+    check_leftover_component
+);
 
 async fn check_post_ready_restore(scene: Scene) -> Result<()> {
     let pointer = |name: &str| format!("/metadata/annotations/clusters.configurator.dev~1{name}");
@@ -531,4 +534,7 @@ async fn check_validation(scene: Scene) -> Result<()> {
     post("Cluster", &"a".repeat(30), spec).await?;
     scene.world.stop().await
 }
-on_both!(the_api_refuses_invalid_clusters_and_definitions, check_validation);
+on_both!(
+    the_api_refuses_invalid_clusters_and_definitions,
+    check_validation
+);

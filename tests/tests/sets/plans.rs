@@ -118,7 +118,10 @@ async fn check_hidden_secrets(scene: Scene) -> Result<()> {
     );
     scene.world.stop().await
 }
-on_both!(a_plan_simulates_stores_and_hides_secrets, check_hidden_secrets);
+on_both!(
+    a_plan_simulates_stores_and_hides_secrets,
+    check_hidden_secrets
+);
 
 async fn check_secret_owner(scene: Scene) -> Result<()> {
     scene
@@ -221,7 +224,10 @@ async fn check_later_phases(scene: Scene) -> Result<()> {
     assert!(scene.config_map("d").await?.is_none());
     scene.world.stop().await
 }
-on_both!(later_phases_are_approximate_and_http_is_not_sent, check_later_phases);
+on_both!(
+    later_phases_are_approximate_and_http_is_not_sent,
+    check_later_phases
+);
 
 async fn check_repeated_writes(scene: Scene) -> Result<()> {
     let service = json!({"apiVersion": "v1", "kind": "Service", "metadata": {"name": "front"}, "spec": {"ports": [{"port": 80}]}});

@@ -112,7 +112,10 @@ async fn every_example_without_a_shell_or_a_proxy_passes_on_a_cluster() -> Resul
             .delete(node, &Default::default())
             .await?;
     }
-    check(cluster.target(examples(&Folder::new())), expected_verdicts());
+    check(
+        cluster.target(examples(&Folder::new())),
+        expected_verdicts(),
+    );
     Ok(())
 }
 

@@ -96,5 +96,8 @@ fn install_tools() -> Result<()> {
     if missing.is_empty() {
         return Ok(());
     }
-    debian::install(&missing, "Put these tools on the PATH, then run this task again.")
+    debian::install(
+        &missing,
+        "Put these tools on the PATH, then run this task again.",
+    )
 }

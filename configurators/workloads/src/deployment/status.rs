@@ -64,7 +64,11 @@ impl Status {
     }
 }
 
-pub(super) fn compute(reconcile: &mut Reconcile, deployment: &Deployment, rollout: &Rollout) -> Status {
+pub(super) fn compute(
+    reconcile: &mut Reconcile,
+    deployment: &Deployment,
+    rollout: &Rollout,
+) -> Status {
     let available_replicas = rollout.sum(|set| set.status.available_replicas);
     let mut status = Status {
         observed_generation: deployment.metadata.generation,

@@ -92,9 +92,11 @@ impl Target {
     /// Returns the Configurator with this name.
     pub(super) async fn named(client: &Client, name: &str) -> anyhow::Result<Self> {
         let all = Self::all(client, Some(name), "").await?;
-        all.into_iter()
-            .next()
-            .with_context(|| format!("there is no Configurator {name:?}; `configurator get -A` lists the Configurators"))
+        all.into_iter().next().with_context(|| {
+            format!(
+                "there is no Configurator {name:?}; `configurator get -A` lists the Configurators"
+            )
+        })
     }
 
     /// Parses an object reference of the form `NAMESPACE/NAME` or `NAME`. The namespace defaults to the Configurator's, then the client's.

@@ -59,7 +59,10 @@ pub fn unpack(input: impl Read, folder: &Path) -> Result<usize> {
         create_folder(path.parent().unwrap_or(folder)).with_context(failure)?;
         let mut file = NamedTempFile::new_in(folder).with_context(failure)?;
         let size = io::copy(&mut entry, &mut file).with_context(failure)?;
-        ensure!(size == entry.size(), "the archive is truncated inside {name:?}; fetch the recordings again");
+        ensure!(
+            size == entry.size(),
+            "the archive is truncated inside {name:?}; fetch the recordings again"
+        );
         file.persist(&path).with_context(failure)?;
         recordings += usize::from(
             name.extension()
@@ -67,7 +70,10 @@ pub fn unpack(input: impl Read, folder: &Path) -> Result<usize> {
         );
         has_index = name == Path::new(INDEX);
     }
-    ensure!(has_index, "the archive has no index; fetch the recordings again");
+    ensure!(
+        has_index,
+        "the archive has no index; fetch the recordings again"
+    );
     Ok(recordings)
 }
 

@@ -1,8 +1,8 @@
 //! Checks whether one set of rules allows everything that another set allows.
 
 use super::{
-    Capabilities, ConfigstoreRule, ExtensionRule, SecretstoreRule, covers_partition, matches_any,
-    format_partition,
+    Capabilities, ConfigstoreRule, ExtensionRule, SecretstoreRule, covers_partition,
+    format_partition, matches_any,
 };
 use crate::request::{ConfigVerb, KubernetesVerb, SecretVerb};
 

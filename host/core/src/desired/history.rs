@@ -139,7 +139,9 @@ impl History {
         if let Some(stale) = returned.undo.filter(|_| self.latest.number == 0) {
             self.latest.number = stale.from.min(u32::MAX.into());
         }
-        let next = returned.set.map(|set| Revision::new(set, returned, options));
+        let next = returned
+            .set
+            .map(|set| Revision::new(set, returned, options));
         let is_unchanged = match &self.hold {
             Some(hold) => hold.inputs == returned.inputs,
             None => next

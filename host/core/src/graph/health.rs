@@ -59,7 +59,8 @@ fn by_observed_generation(object: &Value) -> Option<Health> {
 /// Returns the health according to the generic `Stalled` and `Reconciling` conditions, which apply to every kind.
 fn by_generic_conditions(object: &Value) -> Option<Health> {
     let stalled = condition(object, "Stalled").filter(|condition| condition.has_status("True"));
-    let reconciling = condition(object, "Reconciling").filter(|condition| condition.has_status("True"));
+    let reconciling =
+        condition(object, "Reconciling").filter(|condition| condition.has_status("True"));
     match (stalled, reconciling) {
         (Some(stalled), _) => Some(Health::Failed(stalled.message())),
         (None, Some(reconciling)) => Some(Health::Waiting(reconciling.message())),
@@ -152,7 +153,9 @@ fn pod(object: &Value) -> Health {
             (Some(ready), None) => Health::Waiting(ready.message()),
             (None, None) => Health::Waiting("the Pod is running and not ready".to_owned()),
         },
-        _ => match condition(object, "PodScheduled").filter(|condition| condition.has_status("False")) {
+        _ => match condition(object, "PodScheduled")
+            .filter(|condition| condition.has_status("False"))
+        {
             Some(unscheduled) => Health::Waiting(unscheduled.message()),
             None => Health::Waiting("the Pod has not started".to_owned()),
         },
@@ -185,7 +188,8 @@ fn service(object: &Value) -> Health {
 
 fn replica_set(object: &Value) -> Health {
     let desired = number(object, "/spec/replicas").unwrap_or(1);
-    let failure = condition(object, "ReplicaFailure").filter(|condition| condition.has_status("True"));
+    let failure =
+        condition(object, "ReplicaFailure").filter(|condition| condition.has_status("True"));
     if let Some(failure) = failure {
         return Health::Waiting(failure.message());
     }

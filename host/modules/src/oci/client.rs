@@ -192,7 +192,9 @@ impl Registry {
     ) -> Result<Vec<u8>, RegistryError> {
         let url = self.transport.url(&manifest_path(reference))?;
         with_timeout(RESPONSE_TIMEOUT, async {
-            let request = self.transport.request(Method::GET, url, accept_header(types));
+            let request = self
+                .transport
+                .request(Method::GET, url, accept_header(types));
             read(request.await?, MAX_MANIFEST).await
         })
         .await

@@ -360,7 +360,11 @@ fn encrypted_body(pem: &str) -> Result<Option<Vec<u8>>, KeyError> {
 }
 
 fn decrypt(text: &[u8], password: &str) -> Result<Vec<u8>, KeyError> {
-    let unsupported = || KeyError::new("the encryption of the key is unsupported; use a key from `cosign generate-key-pair`");
+    let unsupported = || {
+        KeyError::new(
+            "the encryption of the key is unsupported; use a key from `cosign generate-key-pair`",
+        )
+    };
     let EncryptedKey {
         kdf,
         cipher,

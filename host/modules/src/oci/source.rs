@@ -324,7 +324,10 @@ impl ModuleSource for Registries {
         };
         match pulled {
             Ok((artifact, pulled, bytes)) => {
-                let names = vec![record_name, component_record_name(&repository, artifact.component())];
+                let names = vec![
+                    record_name,
+                    component_record_name(&repository, artifact.component()),
+                ];
                 self.store(names, pulled, bytes.clone()).await;
                 Ok(bytes.into())
             }

@@ -219,7 +219,9 @@ async fn next_event<E>(
         round_robin.poll(
             context,
             [
-                &mut |context| pending_if_ended(runs.poll_next_unpin(context)).map(WorkerEvent::Ended),
+                &mut |context| {
+                    pending_if_ended(runs.poll_next_unpin(context)).map(WorkerEvent::Ended)
+                },
                 &mut |context| {
                     pending_if_ended(streams.poll_next_unpin(context))
                         .map(|event| WorkerEvent::Object(Box::new(event)))
@@ -231,8 +233,10 @@ async fn next_event<E>(
                     None => Poll::Pending,
                 },
                 &mut |context| match command_events {
-                    Some(command_events) => pending_if_ended(command_events.poll_next_unpin(context))
-                        .map(|event| WorkerEvent::Command(Box::new(event))),
+                    Some(command_events) => {
+                        pending_if_ended(command_events.poll_next_unpin(context))
+                            .map(|event| WorkerEvent::Command(Box::new(event)))
+                    }
                     None => Poll::Pending,
                 },
                 &mut |context| match awaited {

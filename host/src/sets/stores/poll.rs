@@ -44,7 +44,11 @@ pub(crate) fn poll(
 }
 
 /// Reads members, and returns the owners of members that another client changed.
-async fn poll_members(sets: &Sets, clock: &SharedClock, members: Vec<PolledMember>) -> Vec<ObjectRef> {
+async fn poll_members(
+    sets: &Sets,
+    clock: &SharedClock,
+    members: Vec<PolledMember>,
+) -> Vec<ObjectRef> {
     let polls = members
         .into_iter()
         .map(|member| poll_member(sets, clock, member));

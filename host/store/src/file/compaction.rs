@@ -76,7 +76,11 @@ impl Shared {
         if let Some(database) = slot.as_mut() {
             let before = self.length.get();
             guarded(|| Ok(database.compact()?))?;
-            tracing::info!(before, after = self.length.get(), "the store compacted its file");
+            tracing::info!(
+                before,
+                after = self.length.get(),
+                "the store compacted its file"
+            );
         }
         Ok(true)
     }

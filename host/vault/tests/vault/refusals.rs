@@ -177,7 +177,9 @@ async fn invalid_options_are_refused_and_nothing_is_sent() -> Result<()> {
     );
     check(
         &|options| options.namespace = Some("\n".into()),
-        expect![[r#"vault: the namespace "\n" cannot be sent in a header; remove its control characters"#]],
+        expect![[
+            r#"vault: the namespace "\n" cannot be sent in a header; remove its control characters"#
+        ]],
     );
     check(
         &|options| options.timeout_seconds = 0,

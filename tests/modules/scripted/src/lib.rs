@@ -515,7 +515,11 @@ fn resource_of(kind: &str) -> Result<Resource, HandlerError> {
     use configurator_sdk::kubernetes::{CONFIG_MAP, NAMESPACE, POD};
     let known = [CONFIG_MAP, NAMESPACE, POD];
     let found = known.into_iter().find(|resource| resource.kind == kind);
-    found.ok_or_else(|| HandlerError::fatal(format!("a script cannot apply a {kind}; use `kubernetes` instead")))
+    found.ok_or_else(|| {
+        HandlerError::fatal(format!(
+            "a script cannot apply a {kind}; use `kubernetes` instead"
+        ))
+    })
 }
 
 fn keys(input: &Input) -> Result<Vec<ObjectRef>, HandlerError> {

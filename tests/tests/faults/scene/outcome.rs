@@ -176,7 +176,12 @@ impl Scene {
         let keys = found
             .kvs()
             .iter()
-            .map(|pair| (self.normalize_stored(pair.key()), self.normalize_stored(pair.value())))
+            .map(|pair| {
+                (
+                    self.normalize_stored(pair.key()),
+                    self.normalize_stored(pair.value()),
+                )
+            })
             .filter(|(key, _)| !is_internal_key(key))
             .collect();
         let mut secrets = Vec::new();

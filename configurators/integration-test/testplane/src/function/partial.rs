@@ -37,7 +37,9 @@ fn differences(path: &str, expected: &Value, actual: &Value) -> Vec<String> {
         (Value::Array(expected), Value::Null) if expected.is_empty() => Vec::new(),
         (Value::Array(expected), Value::Array(actual)) if !expected.is_empty() => {
             let items = expected.iter();
-            items.flat_map(|item| closest_item_differences(path, item, actual)).collect()
+            items
+                .flat_map(|item| closest_item_differences(path, item, actual))
+                .collect()
         }
         _ if expected == actual => Vec::new(),
         _ => vec![truncate_message(&format!(

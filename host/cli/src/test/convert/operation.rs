@@ -171,7 +171,9 @@ fn expected_error(action: &Value, object: &Value, scope: &Scope) -> anyhow::Resu
             ("($error!=null)", Value::Bool(fails)) => fails.then(|| json!({})),
             ("($error==null)", Value::Bool(passes)) => (!passes).then(|| json!({})),
             ("($error)", Value::Null) => None,
-            ("($error)", Value::String(message)) => Some(json!({"message": to_apply_message(message)})),
+            ("($error)", Value::String(message)) => {
+                Some(json!({"message": to_apply_message(message)}))
+            }
             _ => bail!("the check {key} is unsupported"),
         });
     }

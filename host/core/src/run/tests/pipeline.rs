@@ -272,7 +272,11 @@ fn a_stop_in_the_last_step_does_not_make_the_set_partial() {
 fn the_shortest_requeue_delay_wins_and_is_at_least_a_second() {
     // The pipeline ends after three seconds.
     for (shortest, due) in [(5, 8_000), (0, 4_000)] {
-        let mut harness = harness([output_with_requeue(30), output_with_requeue(shortest), output_with_requeue(60)]);
+        let mut harness = harness([
+            output_with_requeue(30),
+            output_with_requeue(shortest),
+            output_with_requeue(60),
+        ]);
         assert_eq!(harness.run_to_end(), Finish::Succeeded);
         assert_eq!(harness.run.requeue_at(), Some(at(due)));
     }
