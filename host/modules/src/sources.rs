@@ -101,35 +101,35 @@ impl ModuleSources {
         })
     }
 
-    /// Caches a module that came from this kind of source.
-    async fn store(&self, kind: &'static str, bytes: ModuleBytes) {
+    /// Caches a module that came from this origin.
+    async fn store(&self, origin: String, bytes: ModuleBytes) {
         if let Some(copies) = self.copies.clone() {
             let store = move |copies: &ModuleCopies| {
                 copies.put(&bytes);
                 copies.put_record(
-                    &origin_record_name(kind, &bytes.digest().to_string()),
-                    &kind,
+                    &origin_record_name(&origin, &bytes.digest().to_string()),
+                    &origin,
                 );
             };
             copies.on_thread(store).await;
         }
     }
 
-    /// Returns the cached module with this digest, if it came from this kind of source.
-    async fn cached_module(&self, kind: &'static str, digest: &str) -> Option<ModuleBytes> {
+    /// Returns the cached module with this digest, if it came from this origin.
+    async fn cached_module(&self, origin: String, digest: &str) -> Option<ModuleBytes> {
         let copies = self.copies.clone()?;
         let digest = digest.to_owned();
         let find = move |copies: &ModuleCopies| {
-            copies.record::<String>(&origin_record_name(kind, &digest))?;
+            copies.record::<String>(&origin_record_name(&origin, &digest))?;
             copies.get(&digest)
         };
         copies.on_thread(find).await.flatten()
     }
 }
 
-/// Returns the name of the record that links a module digest to a kind of source.
-fn origin_record_name(kind: &str, digest: &str) -> String {
-    format!("{kind} {digest}")
+/// Returns the name of the record that links a module digest to its origin: the kind of source, and the namespace of a ConfigMap.
+fn origin_record_name(origin: &str, digest: &str) -> String {
+    format!("{origin} {digest}")
 }
 
 #[async_trait]
@@ -146,6 +146,11 @@ impl ModuleSource for ModuleSources {
         }
         policies.and(&self.policy).check_unsigned(module)?;
         let fetched = source.fetch(module, policies).await;
+        // A tenant must not load the module of another tenant's ConfigMap from the cache.
+        let origin = match &module.config_map {
+            Some(config_map) => format!("{kind} {}", config_map.namespace),
+            None => kind.to_owned(),
+        };
         let has_digest = |fetched: &FetchedModule, digest: &String| {
             fetched.bytes.digest().to_string() == *digest
         };
@@ -156,11 +161,11 @@ impl ModuleSource for ModuleSources {
             (Ok(fetched), Some(digest)) if !has_digest(fetched, digest) => digest,
             (Err(_), Some(digest)) => digest,
             (Ok(found), _) => {
-                self.store(kind, found.bytes.clone()).await;
+                self.store(origin, found.bytes.clone()).await;
                 return fetched;
             }
         };
-        match self.cached_module(kind, digest).await {
+        match self.cached_module(origin, digest).await {
             Some(bytes) => Ok(bytes.into()),
             None => fetched,
         }

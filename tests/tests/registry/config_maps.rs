@@ -11,7 +11,7 @@ use crate::fixture::{
     HostSettings, configurator, until_module_condition, until_running, variant, world,
 };
 
-fn config_map(name: &str, data: Value) -> Value {
+pub fn config_map(name: &str, data: Value) -> Value {
     let mut object = json!({
         "apiVersion": "v1", "kind": "ConfigMap",
         "metadata": {"namespace": "shop", "name": name},

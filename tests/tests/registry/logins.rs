@@ -16,7 +16,7 @@ use crate::mock_registry::{
     registry, status,
 };
 
-fn secret(name: &str, registry: &str, password: &str) -> Value {
+pub fn secret(name: &str, registry: &str, password: &str) -> Value {
     let login = json!({"username": "me", "password": password});
     secret_with_auths(name, &json!({registry: login}))
 }

@@ -8,6 +8,7 @@
 )]
 
 mod config_maps;
+mod copies;
 mod fixture;
 mod guard;
 mod logins;

@@ -166,6 +166,7 @@ impl Registries {
     async fn pull(
         &self,
         registry: &Registry,
+        names: &RecordNames,
         policies: &ModulePolicies,
     ) -> Result<(Artifact, PullRecord, ModuleBytes), SourceError> {
         let artifact = registry.artifact().await?;
@@ -177,7 +178,12 @@ impl Registries {
         };
         // Verify first, so that the host never downloads a rejected module.
         self.check_signatures(policies, &artifact, &signatures)?;
-        let bytes = match self.cached_bytes(artifact.component()).await {
+        // A manifest can name any digest, so it does not prove access to the component.
+        let copy = match self.record(names.component(artifact.component())).await {
+            Some(_) => self.cached_bytes(artifact.component()).await,
+            None => None,
+        };
+        let bytes = match copy {
             Some(bytes) => bytes,
             None => registry.component(&artifact).await?,
         };
@@ -186,6 +192,12 @@ impl Registries {
             signatures,
         };
         Ok((artifact, pulled, bytes))
+    }
+
+    async fn record(&self, name: String) -> Option<PullRecord> {
+        let copies = self.copies.clone()?;
+        let record = copies.on_thread(move |copies| copies.record(&name));
+        record.await.flatten()
     }
 
     async fn cached_bytes(&self, digest: &str) -> Option<ModuleBytes> {
@@ -215,9 +227,7 @@ impl Registries {
         pinned: &PinnedDigests<'_>,
         policies: &ModulePolicies,
     ) -> Option<ModuleBytes> {
-        let copies = self.copies.clone()?;
-        let record = copies.on_thread(move |copies| copies.record(&name));
-        let pulled: PullRecord = record.await.flatten()?;
+        let pulled = self.record(name).await?;
         let artifact = Artifact::read(pulled.manifest.into_bytes()).ok()?;
         if !pinned.matches(&artifact) {
             return None;
@@ -256,14 +266,30 @@ impl<'m> PinnedDigests<'m> {
     }
 }
 
-/// Returns the cache record name for a reference.
-fn reference_record_name(reference: &Reference) -> String {
-    format!("oci {}", reference.whole())
+/// The names of the cache records that a Configurator may use. They include the namespace of its pull secret, so that a tenant cannot load
+/// the private module of another tenant from the cache.
+struct RecordNames {
+    /// The name of the record for the reference.
+    reference: String,
+    component_prefix: String,
 }
 
-/// Returns the cache record name for a component of a repository.
-fn component_record_name(repository: &str, digest: &str) -> String {
-    format!("oci {repository} {digest}")
+impl RecordNames {
+    fn new(oci: &OciSpec, reference: &Reference) -> Self {
+        let namespace = oci
+            .pull_secret
+            .as_ref()
+            .map_or("", |secret| &secret.namespace);
+        Self {
+            reference: format!("oci {namespace:?} {}", reference.whole()),
+            component_prefix: format!("oci {namespace:?} {}", repository(reference)),
+        }
+    }
+
+    /// Returns the name of the record for a component in the reference's repository.
+    fn component(&self, digest: &str) -> String {
+        format!("{} {digest}", self.component_prefix)
+    }
 }
 
 impl From<RegistryError> for SourceError {
@@ -307,33 +333,32 @@ impl ModuleSource for Registries {
         let policies = &policies.and(&self.policy);
         let reference = self.reference(oci, policies)?;
         let pinned = PinnedDigests::of(module, &reference);
-        let repository = repository(&reference);
-        let record_name = reference_record_name(&reference);
+        let names = RecordNames::new(oci, &reference);
         if pinned.is_pinned() {
             let name = match pinned.component {
-                Some(digest) => component_record_name(&repository, digest),
-                None => record_name.clone(),
+                Some(digest) => names.component(digest),
+                None => names.reference.clone(),
             };
             if let Some(bytes) = self.cached(name, &pinned, policies).await {
                 return Ok(bytes.into());
             }
         }
         let pulled = match self.registry(oci, reference.clone()).await {
-            Ok(registry) => self.pull(&registry, policies).await,
+            Ok(registry) => self.pull(&registry, &names, policies).await,
             Err(error) => Err(error),
         };
         match pulled {
             Ok((artifact, pulled, bytes)) => {
                 let names = vec![
-                    record_name,
-                    component_record_name(&repository, artifact.component()),
+                    names.reference.clone(),
+                    names.component(artifact.component()),
                 ];
                 self.store(names, pulled, bytes.clone()).await;
                 Ok(bytes.into())
             }
             Err(error @ SourceError::Unavailable(_)) => {
                 let error = with_reference(error);
-                match self.cached(record_name, &pinned, policies).await {
+                match self.cached(names.reference, &pinned, policies).await {
                     Some(bytes) => Ok(FetchedModule {
                         bytes,
                         stale_reason: Some(error.to_string()),
@@ -416,7 +441,9 @@ mod tests {
         let tag = "example.com/team/a:1".to_owned();
         let other = format!("example.com/team/a@sha256:{}", "0".repeat(64));
         // The source rejects a record that is stored under another manifest's name.
-        let names = [&tag, &other].map(|name| reference_record_name(&name.parse().unwrap()));
+        let names = [&tag, &other].map(|name| {
+            RecordNames::new(&module(name).oci.unwrap(), &name.parse().unwrap()).reference
+        });
         open.store(names.to_vec(), pulled, b"component".into())
             .await;
 
