@@ -31,11 +31,15 @@ pub(super) fn watch(spec: &WatchSpec) -> Result<Watch, DeclarationError> {
         return Err(invalid_field("spec.watch.kind", "must not be empty"));
     }
     let resync = check_duration("spec.watch.resyncPeriod", spec.resync_period)?;
+    // The queue tracks one listing per namespace, so a second watch would make the namespace appear empty.
+    let mut namespaces = spec.namespaces.clone();
+    namespaces.sort();
+    namespaces.dedup();
     Ok(Watch {
         group,
         version,
         kind,
-        namespaces: spec.namespaces.clone(),
+        namespaces,
         exclude_namespaces: spec.exclude_namespaces.clone(),
         namespace_selector: selector("spec.watch.namespaceSelector", &spec.namespace_selector)?
             .to_string(),

@@ -8,6 +8,7 @@ use bytes::Bytes;
 use configurator_host::call_mode::CallMode;
 use configurator_host::clock::VirtualClock;
 use configurator_host::resource::ClusterConfigurator;
+use configurator_host::shards::Sharding;
 use configurator_tests::world::{Servers, StoreLocation, World};
 use futures::{StreamExt as _, stream};
 use http::{Request, Response};
@@ -15,7 +16,7 @@ use http_body::Frame;
 use http_body_util::{BodyStream, Either, Full, StreamBody};
 use kube::client::Body;
 use kube::{Api, Client};
-use serde_json::json;
+use serde_json::{Value, json};
 use tokio::sync::watch;
 use tower::Service as _;
 
@@ -76,18 +77,22 @@ impl FaultyApi {
         })
     }
 
-    async fn start_host(&self) -> Result<World> {
+    async fn start_host(&self, sharding: Option<Sharding>) -> Result<World> {
         World::start_on(self.servers.clone(), |builder| {
-            builder
+            let builder = builder
                 .clock(VirtualClock::starting_at(Default::default()))
-                .call_mode(CallMode::Inline)
+                .call_mode(CallMode::Inline);
+            match sharding {
+                Some(sharding) => builder.sharding(sharding),
+                None => builder,
+            }
         })
         .await
     }
 
     /// Starts a host, and waits until it has handled one object in each namespace.
     async fn start_settled_host(&self) -> Result<World> {
-        let world = self.start_host().await?;
+        let world = self.start_host(None).await?;
         for name in ["one", "two"] {
             world
                 .apply(
@@ -96,15 +101,26 @@ impl FaultyApi {
                 .await?;
             create(&world, name, "web").await?;
         }
-        let mut both = scripted("both", json!({"requests": [put("put", "{namespace}")]}));
-        both["spec"]["watch"]["namespaces"] = json!(["one", "two"]);
-        both["spec"]["deletion"] = json!({"phases": [{"name": "clean", "handler": "root"}]});
-        both["spec"]["parameters"]["clean"] =
-            json!({"requests": [put("put", "{namespace}-deleted")]});
-        world.apply(&both).await?;
+        world.apply(&configurator(&["one", "two"])).await?;
         world.settled(&["both"]).await?;
         Ok(world)
     }
+}
+
+/// Returns a Configurator that writes the key `NAMESPACE` for each object, and the key `NAMESPACE-deleted` for each deletion.
+fn configurator(namespaces: &[&str]) -> Value {
+    let mut both = scripted("both", json!({"requests": [put("put", "{namespace}")]}));
+    both["spec"]["watch"]["namespaces"] = json!(namespaces);
+    both["spec"]["deletion"] = json!({"phases": [{"name": "clean", "handler": "root"}]});
+    both["spec"]["parameters"]["clean"] = json!({"requests": [put("put", "{namespace}-deleted")]});
+    both
+}
+
+async fn assert_no_deletion(world: &World) -> Result<()> {
+    tokio::time::sleep(LONG).await;
+    let keys = Vec::from_iter(world.keys().await?.into_iter().map(|(key, _)| key));
+    assert_eq!(keys, ["basic/one", "basic/two"]);
+    Ok(())
 }
 
 async fn create(world: &World, namespace: &str, name: &str) -> Result<()> {
@@ -125,13 +141,11 @@ async fn objects_of_an_unlisted_namespace_do_not_count_as_deleted() -> Result<()
     let api = FaultyApi::open().await?;
     api.start_settled_host().await?.stop().await?;
     api.refuses.send_replace(true);
-    let world = api.start_host().await?;
+    let world = api.start_host(None).await?;
     until_reason(&world, "both", "Ready", "WatchFailed").await?;
     // After 410 Gone, the host lists the namespace `one` a second time.
     api.interrupts.send_replace(410);
-    tokio::time::sleep(LONG).await;
-    let keys = Vec::from_iter(world.keys().await?.into_iter().map(|(key, _)| key));
-    assert_eq!(keys, ["basic/one", "basic/two"]);
+    assert_no_deletion(&world).await?;
     api.refuses.send_replace(false);
     until_reason(&world, "both", "Ready", "Running").await?;
     world.stop().await
@@ -153,4 +167,40 @@ async fn a_watch_is_reported_as_failed_until_it_resumes_even_without_an_event() 
     tokio::time::sleep(LONG).await;
     assert!(!reports_failed_watch(&world).await?);
     world.stop().await
+}
+
+#[tokio::test(start_paused = true)]
+async fn objects_of_a_repeated_namespace_do_not_count_as_deleted() -> Result<()> {
+    let api = FaultyApi::open().await?;
+    let world = api.start_settled_host().await?;
+    world.apply(&configurator(&["one", "two", "one"])).await?;
+    assert_no_deletion(&world).await?;
+    world.stop().await
+}
+
+#[tokio::test(start_paused = true)]
+async fn objects_of_a_shard_that_moves_during_a_listing_do_not_count_as_deleted() -> Result<()> {
+    let sharding = |name: &str| {
+        let mut sharding = Sharding::new("default", name);
+        sharding.shards = 2;
+        Some(sharding)
+    };
+    let api = FaultyApi::open().await?;
+    let world = api.start_settled_host().await?;
+    for number in 0..20 {
+        create(&world, "two", &format!("web-{number}")).await?;
+    }
+    assert_no_deletion(&world).await?;
+    world.stop().await?;
+
+    api.refuses.send_replace(true);
+    let first = api.start_host(sharding("first")).await?;
+    assert_no_deletion(&first).await?;
+    let second = api.start_host(sharding("second")).await?;
+    assert_no_deletion(&first).await?;
+    api.refuses.send_replace(false);
+    assert_no_deletion(&first).await?;
+    second.stop().await?;
+    assert_no_deletion(&first).await?;
+    first.stop().await
 }

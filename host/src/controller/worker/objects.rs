@@ -65,6 +65,7 @@ impl Worker {
             }
             self.failures.retain(|failed| !is_released(&failed.uid));
             self.pending.retain(|uid| !is_released(uid));
+            self.recorded.retain(|(_, uid)| !is_released(uid));
             let now = self.now();
             let actions = self.queue.release_objects(is_released, now);
             self.execute(actions).await;
