@@ -271,8 +271,10 @@ mod tests {
 
     #[tokio::test]
     async fn incompatible_queries_are_sent_separately() {
-        let server = Server::new(3);
-        let responses = join_all([0, 2, 3].map(|query| server.submit(query))).await;
+        let server = Server::new(0);
+        let queries = server.submit_all([0, 2, 3]).await;
+        server.semaphore.add_permits(3);
+        let responses = join_all(queries).await;
         assert_eq!(responses, [vec![0], vec![2], vec![3]]);
         assert!(server.is_idle());
     }
