@@ -10,6 +10,6 @@ runs:
     fault: "the handler returned an error: this will never work"
     phase: root
   ends:
-  - "failed permanently after 1: ResourceGeneric: phase \"root\": the handler returned an error: this will never work"
+  - "failed permanently at attempt 1: ResourceGeneric: phase \"root\": the handler returned an error: this will never work"
   objects:
   - Added default/web

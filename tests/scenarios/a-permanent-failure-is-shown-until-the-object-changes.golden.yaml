@@ -26,7 +26,7 @@ runs:
     fault: "the handler returned an error: the level is not to be had"
     phase: root
   ends:
-  - "failed permanently after 3: RetryExceedLimit: still failing after 3 attempts: ResourceGeneric: phase \"root\": the handler returned an error: the level is not to be had"
+  - "failed permanently at attempt 3: RetryExceedLimit: still failing after 3 attempts: ResourceGeneric: phase \"root\": the handler returned an error: the level is not to be had"
   objects:
   - Added default/web
 - calls:
@@ -50,6 +50,6 @@ runs:
     fault: "the handler returned an error: the level is not to be had"
     phase: root
   ends:
-  - "failed permanently after 3: RetryExceedLimit: still failing after 3 attempts: ResourceGeneric: phase \"root\": the handler returned an error: the level is not to be had"
+  - "failed permanently at attempt 3: RetryExceedLimit: still failing after 3 attempts: ResourceGeneric: phase \"root\": the handler returned an error: the level is not to be had"
   objects:
   - Modified default/web

@@ -16,6 +16,6 @@ runs:
         put basic never: "2"
       name: twice
   ends:
-  - "failed permanently after 1: ResourceGeneric: the output is invalid: two requests are named \"twice\""
+  - "failed permanently at attempt 1: ResourceGeneric: the output is invalid: two requests are named \"twice\""
   objects:
   - Added default/web

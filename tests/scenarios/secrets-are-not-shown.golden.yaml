@@ -16,6 +16,6 @@ runs:
     fault: "the handler returned an error: [{\"body\":null,\"error\":null,\"name\":\"password\",\"objects\":[\"{\\\"name\\\":\\\"web\\\",\\\"version\\\":1,\\\"value\\\":\\\"[redacted]\\\"}\"],\"status\":null}]"
     phase: next
   ends:
-  - "failed permanently after 1: ResourceGeneric: phase \"next\": the handler returned an error: [{\"body\":null,\"error\":null,\"name\":\"password\",\"objects\":[\"{\\\"name\\\":\\\"web\\\",\\\"version\\\":1,\\\"value\\\":\\\"[redacted]\\\"}\"],\"status\":null}]"
+  - "failed permanently at attempt 1: ResourceGeneric: phase \"next\": the handler returned an error: [{\"body\":null,\"error\":null,\"name\":\"password\",\"objects\":[\"{\\\"name\\\":\\\"web\\\",\\\"version\\\":1,\\\"value\\\":\\\"[redacted]\\\"}\"],\"status\":null}]"
   objects:
   - Added default/web

@@ -59,9 +59,9 @@ impl Demo {
             Some(_) => std::fs::remove_file(&data),
             None => std::fs::remove_dir_all(&data),
         };
-        removed.with_context(|| format!("cannot remove {}", data.display()))?;
         drop(servers);
         ensure!(status.success(), "the demo failed: see the output above");
+        removed.with_context(|| format!("cannot remove {}", data.display()))?;
         let program = cache::target()?.join("debug/configurator");
         println!("\nThe tests of examples/testing, in virtual time:");
         let status = Command::new(&program)

@@ -159,6 +159,6 @@ runs:
     phase: apply
     requests: []
   ends:
-  - "failed permanently after 1: ResourceGeneric: entry \"Deployment.apps basket\": Progressing: ProgressDeadlineExceeded: the ReplicaSet has timed out"
+  - "failed permanently at attempt 1: ResourceGeneric: entry \"Deployment.apps basket\": Progressing: ProgressDeadlineExceeded: the ReplicaSet has timed out"
   objects:
   - Added shop/shop

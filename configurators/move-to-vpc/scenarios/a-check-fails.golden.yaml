@@ -366,7 +366,7 @@ runs:
     - reasons:
         PreFlight: the access key AKID belongs to the account 1250000001, not to 7
   ends:
-  - "failed permanently after 1: ResourceGeneric: phase \"PreFlight/prechkAccount/prechkSecretAppId\": the handler returned an error: the access key AKID belongs to the account 1250000001, not to 7"
+  - "failed permanently at attempt 1: ResourceGeneric: phase \"PreFlight/prechkAccount/prechkSecretAppId\": the handler returned an error: the access key AKID belongs to the account 1250000001, not to 7"
   objects:
   - Added default/web
 - calls:

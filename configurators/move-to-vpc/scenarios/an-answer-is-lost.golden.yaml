@@ -1051,7 +1051,7 @@ runs:
       http: POST https://api.cloud.example.org/addresses/eip-1/bind
       name: eip-1
   ends:
-  - "failed permanently after 1: HttpUnavailable: the connection broke off"
+  - "failed permanently at attempt 1: HttpUnavailable: the connection broke off"
   objects:
   - Resync default/web
 - calls:

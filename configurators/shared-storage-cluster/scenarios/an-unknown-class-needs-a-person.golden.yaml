@@ -115,7 +115,7 @@ runs:
     node: Creating/InitMeta
     phase: Creating
   ends:
-  - "failed permanently after 1: ResourceGeneric: phase \"Creating/InitMeta\": the handler returned an error: unknown class \"tiny\"; use one of large, medium, small"
+  - "failed permanently at attempt 1: ResourceGeneric: phase \"Creating/InitMeta\": the handler returned an error: unknown class \"tiny\"; use one of large, medium, small"
   objects:
   - Added default/db
 - calls:

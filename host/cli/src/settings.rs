@@ -37,7 +37,7 @@ use crate::servers::{EtcdSettings, RegistrySettings, ShardingSettings};
 pub struct Settings {
     /// The folder for the files of the embedded API and stores. If unset, the host keeps their data in memory.
     pub data_dir: Option<PathBuf>,
-    /// The loopback address on which the host serves the embedded API for kubectl. Port 0 selects a free port. Cannot be combined with
+    /// The loopback address on which the host serves the embedded API for kubectl. Port 0 selects a free port. Conflicts with
     /// `kubeconfig`.
     pub listen: Option<SocketAddr>,
     /// Create the ServiceAccount `default` and the ConfigMap `kube-root-ca.crt` in each namespace of the embedded API. You cannot combine

@@ -443,7 +443,7 @@ impl Capabilities {
         let host = host_of(&request.url).ok_or_else(|| {
             Fault::new(
                 FaultKind::ResourceGeneric,
-                "the URL must use http or https and have a host",
+                "the URL must use http or https, have a valid host, and contain no credentials",
             )
         })?;
         let covers = |rule: &HttpRule| rule.covers(&host, &request.method);

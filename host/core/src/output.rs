@@ -337,7 +337,8 @@ fn apply_of(request: &Request) -> Option<(&Request, &KubernetesRequest)> {
     }
 }
 
-const NO_URL: &str = "the URL must use http or https and have a host";
+const NO_URL: &str =
+    "the URL must use http or https, have a valid host, and contain no credentials";
 
 fn check_request(request: &Request, rules: OutputRules<'_>) -> Result<(), Fault> {
     if request.once && !rules.is_once {

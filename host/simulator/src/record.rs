@@ -249,7 +249,10 @@ impl RunObserver for Recorder {
                 (format!("restarted: {}", failure.fault), true)
             }
             RunEnd::Finished(Finish::Failed { failure, failures }) => (
-                format!("failed permanently after {failures}: {}", failure.fault),
+                format!(
+                    "failed permanently at attempt {failures}: {}",
+                    failure.fault
+                ),
                 true,
             ),
             RunEnd::Finished(Finish::Split { failure }) => {

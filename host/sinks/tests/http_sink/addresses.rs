@@ -443,27 +443,27 @@ async fn a_url_must_have_an_unambiguous_host() {
     }
     expect![[r#"
 
-            ResourceGeneric: the URL must use http or https and have a host
+            ResourceGeneric: the URL must use http or https, have a valid host, and contain no credentials
         /path
-            ResourceGeneric: the URL must use http or https and have a host
+            ResourceGeneric: the URL must use http or https, have a valid host, and contain no credentials
         localhost
-            ResourceGeneric: the URL must use http or https and have a host
+            ResourceGeneric: the URL must use http or https, have a valid host, and contain no credentials
         http:
-            ResourceGeneric: the URL must use http or https and have a host
+            ResourceGeneric: the URL must use http or https, have a valid host, and contain no credentials
         http://
-            ResourceGeneric: the URL must use http or https and have a host
+            ResourceGeneric: the URL must use http or https, have a valid host, and contain no credentials
         http:///path
-            ResourceGeneric: the URL must use http or https and have a host
+            ResourceGeneric: the URL must use http or https, have a valid host, and contain no credentials
         http://:PORT/
-            ResourceGeneric: the URL must use http or https and have a host
+            ResourceGeneric: the URL must use http or https, have a valid host, and contain no credentials
         http:127.0.0.1:PORT/
-            ResourceGeneric: the URL must use http or https and have a host
+            ResourceGeneric: the URL must use http or https, have a valid host, and contain no credentials
         http:/127.0.0.1:PORT/
-            ResourceGeneric: the URL must use http or https and have a host
+            ResourceGeneric: the URL must use http or https, have a valid host, and contain no credentials
         http:\\127.0.0.1:PORT/
-            ResourceGeneric: the URL must use http or https and have a host
+            ResourceGeneric: the URL must use http or https, have a valid host, and contain no credentials
          http://127.0.0.1:PORT/
-            ResourceGeneric: the URL must use http or https and have a host
+            ResourceGeneric: the URL must use http or https, have a valid host, and contain no credentials
         http://127.0.0.1:PORT:1/
             ResourceGeneric: the URL cannot be read: invalid port number
         http://127.0.0.1:99999/
@@ -471,21 +471,21 @@ async fn a_url_must_have_an_unambiguous_host() {
         http://[::1/
             ResourceGeneric: the URL cannot be read: invalid IPv6 address
         file:///etc/passwd
-            ResourceGeneric: the URL must use http or https and have a host
+            ResourceGeneric: the URL must use http or https, have a valid host, and contain no credentials
         ftp://127.0.0.1:PORT/
-            ResourceGeneric: the URL must use http or https and have a host
+            ResourceGeneric: the URL must use http or https, have a valid host, and contain no credentials
         gopher://127.0.0.1:PORT/
-            ResourceGeneric: the URL must use http or https and have a host
+            ResourceGeneric: the URL must use http or https, have a valid host, and contain no credentials
         unix:///run/docker.sock
-            ResourceGeneric: the URL must use http or https and have a host
+            ResourceGeneric: the URL must use http or https, have a valid host, and contain no credentials
         data:text/plain,x
-            ResourceGeneric: the URL must use http or https and have a host
+            ResourceGeneric: the URL must use http or https, have a valid host, and contain no credentials
         mailto:s3cret@example.com
-            ResourceGeneric: the URL must use http or https and have a host
+            ResourceGeneric: the URL must use http or https, have a valid host, and contain no credentials
         http://user:s3cret@127.0.0.1:PORT/
-            ResourceGeneric: the URL must use http or https and have a host
+            ResourceGeneric: the URL must use http or https, have a valid host, and contain no credentials
         http://s3cret@127.0.0.1:PORT/
-            ResourceGeneric: the URL must use http or https and have a host
+            ResourceGeneric: the URL must use http or https, have a valid host, and contain no credentials
         http://10.0.0.1\@127.0.0.1:PORT/
             ResourcePermission: 10.0.0.1: not permitted by the operator (setting http_internal_hosts); the host's log has the reason
         http://127.0.0.1:0080/

@@ -198,13 +198,13 @@ fn an_http_request_has_a_method_and_a_url() {
              https://a.example: ResourceGeneric: request "r": the output is invalid: "" is not an uppercase HTTP method
             post https://a.example: ResourceGeneric: request "r": the output is invalid: "post" is not an uppercase HTTP method
             GET POST https://a.example: ResourceGeneric: request "r": the output is invalid: "GET POST" is not an uppercase HTTP method
-            GET : ResourceGeneric: request "r": the output is invalid: the URL must use http or https and have a host
-            GET a.example/x: ResourceGeneric: request "r": the output is invalid: the URL must use http or https and have a host
-            GET ftp://a.example: ResourceGeneric: request "r": the output is invalid: the URL must use http or https and have a host
-            GET https://: ResourceGeneric: request "r": the output is invalid: the URL must use http or https and have a host
-            GET https:///x: ResourceGeneric: request "r": the output is invalid: the URL must use http or https and have a host
-            GET https://:443/x: ResourceGeneric: request "r": the output is invalid: the URL must use http or https and have a host
-            GET https://:8080/x: ResourceGeneric: request "r": the output is invalid: the URL must use http or https and have a host
+            GET : ResourceGeneric: request "r": the output is invalid: the URL must use http or https, have a valid host, and contain no credentials
+            GET a.example/x: ResourceGeneric: request "r": the output is invalid: the URL must use http or https, have a valid host, and contain no credentials
+            GET ftp://a.example: ResourceGeneric: request "r": the output is invalid: the URL must use http or https, have a valid host, and contain no credentials
+            GET https://: ResourceGeneric: request "r": the output is invalid: the URL must use http or https, have a valid host, and contain no credentials
+            GET https:///x: ResourceGeneric: request "r": the output is invalid: the URL must use http or https, have a valid host, and contain no credentials
+            GET https://:443/x: ResourceGeneric: request "r": the output is invalid: the URL must use http or https, have a valid host, and contain no credentials
+            GET https://:8080/x: ResourceGeneric: request "r": the output is invalid: the URL must use http or https, have a valid host, and contain no credentials
             GET https://user:password@a.example: ResourceGeneric: request "r": the output is invalid: the URL contains credentials or has no host; send credentials in a header
         "#]],
     );
