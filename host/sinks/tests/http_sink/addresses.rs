@@ -144,7 +144,6 @@ async fn every_spelling_of_a_forbidden_address_is_refused_before_a_connection_is
             let reason = match fault.kind {
                 FaultKind::ResourcePermission => "not permitted",
                 FaultKind::ResourceGeneric if line.contains("is ambiguous") => "ambiguous",
-                FaultKind::ResourceGeneric if line.contains("credentials") => "credentials",
                 FaultKind::ResourceGeneric => "invalid URL",
                 _ => panic!("{host}: {line}"),
             };
