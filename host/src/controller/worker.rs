@@ -6,6 +6,7 @@
 mod commands;
 mod events;
 mod handle;
+mod listing;
 mod objects;
 mod report;
 mod runs;
@@ -292,6 +293,9 @@ impl Worker {
                 .is_some_and(|at| at <= now)
             {
                 self.watch_states.expire(now);
+                if self.watch_states.is_relist_due(now) {
+                    Box::pin(self.list()).await;
+                }
                 self.is_unreported = true;
             }
             if self.pending.take_relist_request() {

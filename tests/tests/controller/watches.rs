@@ -1,4 +1,4 @@
-//! A Configurator that watches two namespaces, of which one cannot be watched for a while. The tests run in virtual time.
+//! Failing and lagging watches of a Configurator with two namespaces. The tests run in virtual time.
 
 use std::convert::Infallible;
 use std::time::Duration;
@@ -20,16 +20,21 @@ use serde_json::{Value, json};
 use tokio::sync::watch;
 use tower::Service as _;
 
-use crate::fixture::{object, put, scripted, until_reason};
+use crate::fixture::{has_key, object, put, scripted, until_reason};
 
 /// A time that exceeds every backoff of a watch, and the time after which a watch counts as recovered.
 const LONG: Duration = Duration::from_secs(100);
 
 /// An embedded API whose watches of ConfigMaps fail on request.
+#[derive(Clone)]
 struct FaultyApi {
     servers: Servers,
     /// True while the API refuses new watches in the namespace `two`.
     refuses: watch::Sender<bool>,
+    /// True while new watches omit all objects, like a cache that lags behind.
+    lags: watch::Sender<bool>,
+    /// True while the API refuses lists that are not part of a watch.
+    refuses_lists: watch::Sender<bool>,
     /// Ends the open watches with an error event that has this status code.
     interrupts: watch::Sender<u16>,
 }
@@ -38,13 +43,26 @@ impl FaultyApi {
     async fn open() -> Result<Self> {
         let mut servers = StoreLocation::default().open().await?;
         let server = servers.server.clone().unwrap();
-        let (refuses, interrupts) = (watch::Sender::new(false), watch::Sender::new(0));
-        let (is_refusing, codes) = (refuses.clone(), interrupts.clone());
-        let front = tower::service_fn(move |request: Request<Body>| {
-            let (mut server, mut codes) = (server.clone(), codes.subscribe());
-            let path = request.uri().path();
-            let is_watch = path.ends_with("/configmaps");
-            let is_refused = *is_refusing.borrow() && path.ends_with("/two/configmaps");
+        let api = Self {
+            servers: servers.clone(),
+            refuses: Default::default(),
+            lags: Default::default(),
+            refuses_lists: Default::default(),
+            interrupts: Default::default(),
+        };
+        let faults = api.clone();
+        let front = tower::service_fn(move |mut request: Request<Body>| {
+            let (mut server, mut codes) = (server.clone(), faults.interrupts.subscribe());
+            let uri = request.uri().to_string();
+            let is_selection = uri.contains("labelSelector=handled");
+            let is_watch = is_selection && uri.contains("watch=true");
+            let is_refused = match is_watch {
+                true => *faults.refuses.borrow() && uri.contains("/two/"),
+                false => *faults.refuses_lists.borrow() && is_selection,
+            };
+            if is_watch && *faults.lags.borrow() {
+                *request.uri_mut() = uri.replace("=handled", "=absent").parse().unwrap();
+            }
             async move {
                 if is_refused {
                     let body = Either::Left(Full::new(Bytes::from("refused")));
@@ -70,11 +88,7 @@ impl FaultyApi {
             }
         });
         servers.cluster = Client::new(front, "default").into();
-        Ok(Self {
-            servers,
-            refuses,
-            interrupts,
-        })
+        Ok(Self { servers, ..api })
     }
 
     async fn start_host(&self, sharding: Option<Sharding>) -> Result<World> {
@@ -203,4 +217,34 @@ async fn objects_of_a_shard_that_moves_during_a_listing_do_not_count_as_deleted(
     second.stop().await?;
     assert_no_deletion(&first).await?;
     first.stop().await
+}
+
+#[tokio::test(start_paused = true)]
+async fn objects_that_a_lagging_watch_omits_do_not_count_as_deleted() -> Result<()> {
+    let api = FaultyApi::open().await?;
+    let world = api.start_settled_host().await?;
+    api.lags.send_replace(true);
+    api.interrupts.send_replace(410);
+    assert_no_deletion(&world).await?;
+    world.stop().await?;
+    let world = api.start_host(None).await?;
+    assert_no_deletion(&world).await?;
+    world.stop().await
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_missed_deletion_runs_once_a_list_confirms_it() -> Result<()> {
+    let api = FaultyApi::open().await?;
+    let world = api.start_settled_host().await?;
+    let config_maps = world.objects("v1", "ConfigMap", "two").await?;
+    world.stop().await?;
+    config_maps.delete("web", &Default::default()).await?;
+    api.refuses_lists.send_replace(true);
+    let world = api.start_host(None).await?;
+    assert_no_deletion(&world).await?;
+    until_reason(&world, "both", "Ready", "WatchFailed").await?;
+    api.refuses_lists.send_replace(false);
+    let has_run = || has_key(&world, "basic/two-deleted");
+    world.until("the deletion has run", has_run).await?;
+    world.stop().await
 }

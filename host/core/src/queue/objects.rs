@@ -37,6 +37,42 @@ impl<R> Queue<R> {
         self.listing.insert(namespace.to_owned(), BTreeSet::new());
     }
 
+    /// Returns the uids of the objects that [`listed`](Self::listed) would count as deleted.
+    #[must_use]
+    pub fn omitted(&self, namespace: &str, recorded: &[(ObjectRef, String)]) -> BTreeSet<String> {
+        let unknown = recorded.iter().filter(|(key, uid)| !self.tracks(key, uid));
+        let all = unknown.cloned().chain(self.unseen(namespace));
+        all.map(|(_, uid)| uid).collect()
+    }
+
+    /// Adds an object to the listings in progress, so that it does not count as deleted.
+    pub fn mark_listed(&mut self, key: &ObjectRef) {
+        for scope in ["", key.namespace.as_str()] {
+            if let Some(seen) = self.listing.get_mut(scope) {
+                seen.insert(key.clone());
+            }
+        }
+    }
+
+    /// Returns the key and the uid of each live object that the listing of a namespace has not shown.
+    fn unseen(&self, namespace: &str) -> Vec<(ObjectRef, String)> {
+        let seen = self.listing.get(namespace);
+        let in_scope = |key: &ObjectRef| namespace.is_empty() || key.namespace == namespace;
+        self.objects
+            .iter()
+            .filter(|(key, _)| in_scope(key) && seen.is_none_or(|seen| !seen.contains(*key)))
+            .filter_map(|(key, state)| Some((key.clone(), state.live.as_ref()?.uid.clone())))
+            .collect()
+    }
+
+    /// Returns whether the queue knows the object as live or as deleted.
+    fn tracks(&self, key: &ObjectRef, uid: &str) -> bool {
+        self.objects.get(key).is_some_and(|state| {
+            state.live.as_ref().is_some_and(|live| live.uid == uid)
+                || state.deleted.iter().any(|deleted| deleted.uid == uid)
+        })
+    }
+
     /// Completes the listing of a namespace. `recorded` holds objects of the namespace that the host handled earlier and that may no longer
     /// exist. `is_last` is true once the watch has listed every namespace.
     pub fn listed(
@@ -46,26 +82,17 @@ impl<R> Queue<R> {
         is_last: bool,
         now: Timestamp,
     ) -> Vec<Action<R>> {
-        let seen = self.listing.remove(namespace).unwrap_or_default();
-        let in_scope = |key: &ObjectRef| namespace.is_empty() || key.namespace == namespace;
-        let missing: Vec<(ObjectRef, String)> = self
-            .objects
-            .iter()
-            .filter(|(key, _)| in_scope(key) && !seen.contains(*key))
-            .filter_map(|(key, state)| Some((key.clone(), state.live.as_ref()?.uid.clone())))
-            .collect();
+        let missing = self.unseen(namespace);
+        self.listing.remove(namespace);
         for (key, uid) in missing {
             self.remove(&key, &uid, now);
             self.forget_empty(&key);
         }
         for (key, uid) in recorded {
-            let state = self
-                .objects
-                .entry(key.clone())
-                .or_insert_with(ObjectState::empty);
-            let is_known = state.live.as_ref().is_some_and(|live| live.uid == uid)
-                || state.deleted.iter().any(|deleted| deleted.uid == uid);
-            if !is_known {
+            if !self.tracks(&key, &uid) {
+                self.objects
+                    .entry(key.clone())
+                    .or_insert_with(ObjectState::empty);
                 self.record_deletion(&key, uid, None, now);
                 self.forget_empty(&key);
             }
@@ -84,11 +111,7 @@ impl<R> Queue<R> {
 
     /// Records an observed object.
     pub fn observe(&mut self, observed: ObjectObservation, now: Timestamp) -> Vec<Action<R>> {
-        for scope in ["", observed.key.namespace.as_str()] {
-            if let Some(seen) = self.listing.get_mut(scope) {
-                seen.insert(observed.key.clone());
-            }
-        }
+        self.mark_listed(&observed.key);
         let key = observed.key.clone();
         let known = self
             .objects

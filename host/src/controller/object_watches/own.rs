@@ -44,7 +44,7 @@ impl OwnWatch {
     }
 
     /// Lists the objects in pages. The list is at least as recent as this call.
-    pub(super) fn pages(
+    pub(crate) fn pages(
         &self,
     ) -> impl Stream<Item = Result<ObjectList<LazyObject>, kube::Error>> + Send + use<> {
         let params = ListParams {

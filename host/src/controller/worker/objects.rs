@@ -89,6 +89,13 @@ impl Worker {
         })
     }
 
+    /// Returns whether a Configurator that is being deleted has finished with the object. Without the finalizer, it has no desired set.
+    pub(super) fn is_torn_down(&self, object: &LazyObject) -> bool {
+        let configurator = &self.parts.configurator;
+        configurator.teardown().is_some()
+            && !object.has_finalizer(&finalizer_name(&configurator.key))
+    }
+
     /// Returns whether this host is responsible for the object with this uid.
     pub(super) fn is_responsible_for(&self, uid: &str) -> bool {
         let claim = self.parts.claim.as_ref();
@@ -132,7 +139,7 @@ impl Worker {
     }
 
     /// Returns the namespace of each watch that a kind needs. The empty namespace means all namespaces.
-    fn watched_namespaces(&self, is_namespaced: bool) -> Vec<String> {
+    pub(super) fn watched_namespaces(&self, is_namespaced: bool) -> Vec<String> {
         match &self.parts.configurator.watch.namespaces {
             namespaces if is_namespaced && !namespaces.is_empty() => namespaces.clone(),
             _ => vec![String::new()],
@@ -144,29 +151,11 @@ impl Worker {
         &self,
         resource: &ApiResource,
         is_namespaced: bool,
-        (labels, fields): (&str, &str),
+        selectors: (&str, &str),
     ) -> SelectAll<ObjectStream> {
         let mut streams = SelectAll::new();
         for namespace in self.watched_namespaces(is_namespaced) {
-            let client = self.parts.context.client.clone();
-            let api: Api<LazyObject> = if namespace.is_empty() {
-                Api::all_with(client, resource)
-            } else {
-                Api::namespaced_with(client, &namespace, resource)
-            };
-            let subject = Subject {
-                account: self.parts.configurator.service_account.clone(),
-                api_version: resource.api_version.clone(),
-                plural: resource.plural.clone(),
-                namespace: namespace.clone(),
-                label_selector: labels.to_owned(),
-                field_selector: fields.to_owned(),
-            };
-            let own_watch = OwnWatch {
-                subject: Arc::new(subject),
-                api,
-                seed: self.parts.seed,
-            };
+            let own_watch = self.own_watch(resource, &namespace, selectors);
             let events = self
                 .parts
                 .object_watches
@@ -174,6 +163,34 @@ impl Worker {
             streams.push(events.map(move |event| (namespace.clone(), event)).boxed());
         }
         streams
+    }
+
+    /// Describes the watch of a kind in one namespace.
+    pub(super) fn own_watch(
+        &self,
+        resource: &ApiResource,
+        namespace: &str,
+        (labels, fields): (&str, &str),
+    ) -> OwnWatch {
+        let client = self.parts.context.client.clone();
+        let api: Api<LazyObject> = if namespace.is_empty() {
+            Api::all_with(client, resource)
+        } else {
+            Api::namespaced_with(client, namespace, resource)
+        };
+        let subject = Subject {
+            account: self.parts.configurator.service_account.clone(),
+            api_version: resource.api_version.clone(),
+            plural: resource.plural.clone(),
+            namespace: namespace.to_owned(),
+            label_selector: labels.to_owned(),
+            field_selector: fields.to_owned(),
+        };
+        OwnWatch {
+            subject: Arc::new(subject),
+            api,
+            seed: self.parts.seed,
+        }
     }
 
     pub(super) async fn on_event(&mut self, scope: &str, event: ObjectEvent) {
@@ -223,21 +240,16 @@ impl Worker {
                 }
                 self.queue.gone(&object.key(), object.uid(), now)
             }
-            Event::InitDone => {
-                if self.watch_states.are_listed() {
-                    self.recorded = self.read_recorded().await;
+            Event::InitDone => match Box::pin(self.complete_listing(scope)).await {
+                Ok(actions) => {
+                    is_listing_complete = true;
+                    actions
                 }
-                self.watch_states.on_listed(scope);
-                is_listing_complete = self.watch_states.are_listed();
-                self.is_listed |= is_listing_complete;
-                // The last listing also covers the objects that the host handled in namespaces that it no longer watches.
-                let in_scope = |(key, _): &mut (ObjectRef, String)| {
-                    is_listing_complete || scope.is_empty() || key.namespace == scope
-                };
-                let expected = self.recorded.extract_if(.., in_scope).collect();
-                self.queue
-                    .listed(scope, expected, is_listing_complete, self.now())
-            }
+                Err(error) => {
+                    tracing::warn!(configurator = %self.parts.configurator.key, error, "cannot confirm deletions; the host retries");
+                    return self.watch_states.on_unconfirmed(scope, error, self.now());
+                }
+            },
         };
         self.execute(actions).await;
         if self.is_listed && self.watch_states.are_listed() {
@@ -299,16 +311,11 @@ impl Worker {
         object: LazyObject,
         appeared_at: Option<Timestamp>,
     ) -> Vec<Action<PausedWork>> {
-        if !self.is_responsible_for(object.uid()) {
+        if !self.is_responsible_for(object.uid()) || self.is_torn_down(&object) {
             let now = self.now();
             return self.queue.record_replaced(&object.key(), object.uid(), now);
         }
         let finalizer = finalizer_name(&self.parts.configurator.key);
-        if self.parts.configurator.teardown().is_some() && !object.has_finalizer(&finalizer) {
-            // Without the finalizer, the object has no desired set.
-            let now = self.now();
-            return self.queue.record_replaced(&object.key(), object.uid(), now);
-        }
         if let Some(tracker) = &self.parts.context.finalizer
             && object.has_finalizer(&finalizer)
         {

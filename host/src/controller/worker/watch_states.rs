@@ -8,12 +8,15 @@ use configurator_core::time::Timestamp;
 /// The time without a new error after which a watch counts as healthy. A watch resumes without an event, so only time shows that it has
 /// recovered. A watch that keeps failing reports its next error well within this time.
 const RECOVERY_TIME: Duration = Duration::from_secs(60);
+/// The delay before the worker repeats a listing whose deletions it could not confirm.
+const RELIST_DELAY: Duration = Duration::from_secs(10);
 
 /// Tracks which watches have listed their objects, and which are failing.
 #[derive(Default)]
 pub(super) struct WatchStates {
     unlisted: BTreeSet<String>,
     failures: BTreeMap<String, Failure>,
+    relist_at: Option<Timestamp>,
 }
 
 struct Failure {
@@ -27,7 +30,7 @@ impl WatchStates {
     pub(super) fn new(namespaces: Vec<String>) -> Self {
         Self {
             unlisted: BTreeSet::from_iter(namespaces),
-            failures: BTreeMap::new(),
+            ..Self::default()
         }
     }
 
@@ -55,10 +58,23 @@ impl WatchStates {
             .insert(namespace.to_owned(), Failure { error, expires_at });
     }
 
-    /// Returns the next time at which [`expire`](Self::expire) removes a failure.
+    /// Records that the worker could not confirm the deletions of a listing, and schedules a new listing.
+    pub(super) fn on_unconfirmed(&mut self, namespace: &str, error: String, now: Timestamp) {
+        self.on_error(namespace, error, now);
+        self.relist_at.get_or_insert(now.after(RELIST_DELAY));
+    }
+
+    pub(super) fn is_relist_due(&self, now: Timestamp) -> bool {
+        self.relist_at.is_some_and(|at| at <= now)
+    }
+
+    /// Returns the next time at which a failure expires or a new listing is due.
     pub(super) fn next_deadline(&self) -> Option<Timestamp> {
-        let failures = self.failures.values();
-        failures.filter_map(|failure| failure.expires_at).min()
+        let expiries = self
+            .failures
+            .values()
+            .filter_map(|failure| failure.expires_at);
+        expiries.chain(self.relist_at).min()
     }
 
     /// Removes the failures of watches that have recovered without an event.

@@ -1,0 +1,84 @@
+//! Completes the listing of a watch, and decides which objects count as deleted.
+//!
+//! The listing of a watch does not prove that an object is gone. It may come from a cache that lags behind, and the worker skips objects
+//! that it cannot read. Deletion phases destroy data, so the worker confirms each absence with a second, consistent list.
+
+use std::collections::BTreeSet;
+use std::pin::pin;
+use std::time::Duration;
+
+use configurator_core::queue::Action;
+use configurator_core::request::ObjectRef;
+use futures::TryStreamExt as _;
+
+use super::Worker;
+use crate::controller::driver::PausedWork;
+use crate::objects::describe_error;
+
+/// The time to wait for one page of the consistent list. The worker handles no events meanwhile.
+const PAGE_TIMEOUT: Duration = Duration::from_secs(15);
+
+impl Worker {
+    /// Completes the listing of one namespace, or of all namespaces if `scope` is empty.
+    ///
+    /// # Errors
+    /// Fails if the consistent list fails. No object counts as deleted in that case, and the caller must list again.
+    pub(super) async fn complete_listing(
+        &mut self,
+        scope: &str,
+    ) -> Result<Vec<Action<PausedWork>>, String> {
+        if self.watch_states.are_listed() {
+            self.recorded = self.read_recorded().await;
+        }
+        let in_scope =
+            |(key, _): &mut (ObjectRef, String)| scope.is_empty() || key.namespace == scope;
+        let mut recorded = Vec::from_iter(self.recorded.extract_if(.., in_scope));
+        let mut absent = self.queue.omitted(scope, &recorded);
+        self.confirm_absence(scope, &mut absent).await?;
+        recorded.retain(|(_, uid)| absent.contains(uid));
+
+        self.watch_states.on_listed(scope);
+        let is_last = self.watch_states.are_listed();
+        if is_last {
+            self.is_listed = true;
+            // The last listing also covers the objects that the host handled in namespaces that it no longer watches.
+            let watched = self.watched_namespaces(self.parts.is_namespaced);
+            let remaining = std::mem::take(&mut self.recorded).into_iter();
+            recorded.extend(remaining.filter(|(key, _)| !watched.contains(&key.namespace)));
+        }
+        Ok(self.queue.listed(scope, recorded, is_last, self.now()))
+    }
+
+    /// Removes the uids of objects that still exist and match the selection, and adds those objects to the queue's listing.
+    async fn confirm_absence(
+        &mut self,
+        scope: &str,
+        absent: &mut BTreeSet<String>,
+    ) -> Result<(), String> {
+        let watch = &self.parts.configurator.watch;
+        let selectors = (&*watch.label_selector, &*watch.field_selector);
+        let mut pages = pin!(
+            self.own_watch(&self.parts.context.resource, scope, selectors)
+                .pages()
+        );
+        while !absent.is_empty() {
+            let page = tokio::select! {
+                biased;
+                page = pages.try_next() => page.map_err(|error| describe_error(&error))?,
+                () = self.parts.context.clock.sleep(PAGE_TIMEOUT) => return Err(format!("the API did not list the objects within {PAGE_TIMEOUT:?}")),
+            };
+            let Some(page) = page else {
+                break;
+            };
+            for object in page.items {
+                if !self.excludes(&object)
+                    && !self.is_torn_down(&object)
+                    && absent.remove(object.uid())
+                {
+                    self.queue.mark_listed(&object.key());
+                }
+            }
+        }
+        Ok(())
+    }
+}
