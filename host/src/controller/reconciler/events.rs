@@ -89,6 +89,9 @@ impl Reconciler {
             () = leaving => return Err(StopReason::OutOfScope),
             changed = desired => match changed {
                 Ok(()) => ReconcilerEvent::Desired,
+                // The supervisor may cancel a token and drop the sender after this `select!` has polled the tokens.
+                Err(_) if self.tasks.drain_token().is_cancelled() => return Err(StopReason::Drained),
+                Err(_) if self.leaving.is_cancelled() => return Err(StopReason::OutOfScope),
                 Err(_) => return Err(StopReason::Deleted),
             },
             Ok(()) = flows => ReconcilerEvent::Flows,
