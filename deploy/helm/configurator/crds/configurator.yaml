@@ -57,8 +57,8 @@ spec:
               capabilities:
                 default: {}
                 description: |-
-                  Rules that grant permissions to the requests of handlers, within the limits of the host's policy. Requests that no rule grants are
-                  refused.
+                  Rules that grant permissions to the requests of handlers, within the limits of the host's policy. The host refuses requests that no
+                  rule allows.
                 properties:
                   configstore:
                     description: Rules for requests to the config store.
@@ -67,8 +67,9 @@ spec:
                       properties:
                         namespaces:
                           description: |-
-                            The namespaces whose partitions the rule applies to. Defaults to the Configurator's own partition. A ClusterConfigurator must use
-                            exact names. In a policy, `*` matches any number of characters. A namespaced Configurator can name only its own namespace.
+                            The namespaces whose partitions the rule applies to. A partition is the part of the store that belongs to one namespace. Defaults to
+                            the Configurator's own partition. A ClusterConfigurator must use exact names. In a policy, `*` matches any number of characters. A
+                            namespaced Configurator can name only its own namespace.
                           items:
                             type: string
                           type: array
@@ -97,8 +98,8 @@ spec:
                     description: Rules for requests to extensions of the host.
                     items:
                       description: |-
-                        Grants verbs on the targets of extensions. Extensions are added by the program that embeds the host. In each list, `*` matches any number
-                        of characters.
+                        Grants verbs on the targets of extensions. An extension sends requests to another kind of server. The program that embeds the host adds
+                        the extensions. In each list, `*` matches any number of characters.
                       properties:
                         extensions:
                           description: Names of extensions.
@@ -106,12 +107,12 @@ spec:
                             type: string
                           type: array
                         targets:
-                          description: "Targets: addresses within the extension."
+                          description: The allowed targets. A target is an address within the extension.
                           items:
                             type: string
                           type: array
                         verbs:
-                          description: Verbs of the extension.
+                          description: The allowed verbs of the extension.
                           items:
                             type: string
                           type: array
@@ -179,9 +180,9 @@ spec:
                             type: string
                           type: array
                         verbs:
-                          description: >-
-                            The allowed verbs. The verb `watch` is required for related kinds, members of
-                            sets, and objects that a machine waits for.
+                          description: |-
+                            The allowed verbs. You need `watch` for the kinds in `spec.watch.related`, for the objects of desired sets, and for objects that a
+                            machine waits for.
                           items:
                             description: A verb on Kubernetes resources.
                             enum:
@@ -213,8 +214,9 @@ spec:
                           type: array
                         namespaces:
                           description: |-
-                            The namespaces whose partitions the rule applies to. Defaults to the Configurator's own partition. A ClusterConfigurator must use
-                            exact names. In a policy, `*` matches any number of characters. A namespaced Configurator can name only its own namespace.
+                            The namespaces whose partitions the rule applies to. A partition is the part of the store that belongs to one namespace. Defaults to
+                            the Configurator's own partition. A ClusterConfigurator must use exact names. In a policy, `*` matches any number of characters. A
+                            namespaced Configurator can name only its own namespace.
                           items:
                             type: string
                           type: array
@@ -256,7 +258,9 @@ spec:
                         type: integer
                     type: object
                   phases:
-                    description: The phases, in order. The first phase is the root phase.
+                    description: >-
+                      The phases, in order. The first phase, called the root phase, receives the
+                      object, but no request results.
                     items:
                       description: A phase of a chain.
                       properties:
@@ -270,9 +274,9 @@ spec:
                           minLength: 1
                           type: string
                         pipeline:
-                          description: >-
-                            A sequence of handlers that edit one shared plan, as an alternative to
-                            `handler`. The host executes the plan after the last step.
+                          description: |-
+                            A sequence of handlers to use instead of `handler`. They edit one shared plan, which holds the requests and the desired objects. The
+                            host executes the plan after the last handler.
                           items:
                             description: A step of a pipeline.
                             properties:
@@ -340,8 +344,8 @@ spec:
                   phases:
                     default: []
                     description: >-
-                      The chain of phases to run for a deleted object. If empty, deletions are not
-                      handled.
+                      The chain of phases to run for a deleted object. If the list is empty, the host
+                      runs no deletion phases.
                     items:
                       description: A phase of a chain.
                       properties:
@@ -355,9 +359,9 @@ spec:
                           minLength: 1
                           type: string
                         pipeline:
-                          description: >-
-                            A sequence of handlers that edit one shared plan, as an alternative to
-                            `handler`. The host executes the plan after the last step.
+                          description: |-
+                            A sequence of handlers to use instead of `handler`. They edit one shared plan, which holds the requests and the desired objects. The
+                            host executes the plan after the last handler.
                           items:
                             description: A step of a pipeline.
                             properties:
@@ -392,7 +396,9 @@ spec:
                     type: array
                   sets:
                     default: Block
-                    description: The action to take on the sets when the Configurator itself is deleted.
+                    description: |-
+                      The action to take on the desired sets when you delete the Configurator itself. A desired set consists of the members (objects, keys
+                      and secrets) that the host maintains for one watched object, its owner.
                     enum:
                     - Block
                     - Delete
@@ -400,9 +406,9 @@ spec:
                     type: string
                   timeout:
                     default: 600s
-                    description: >-
-                      The maximum time that a finalizer delays the deletion of an object. Does not
-                      apply while the object's set has members.
+                    description: |-
+                      The maximum time that a finalizer delays the deletion of an object. The timeout does not apply while the object's desired set has
+                      members.
                     type: string
                 type: object
               instancePolicy:
@@ -435,7 +441,7 @@ spec:
                     type: string
                   instanceCalls:
                     default: 100
-                    description: "The number of calls that an instance serves before it is replaced. Applies only with `instancePolicy: Reuse`."
+                    description: "The number of calls that an instance serves before the host replaces it. Applies only with `instancePolicy: Reuse`."
                     format: int64
                     maximum: 1000000.0
                     minimum: 1.0
@@ -460,14 +466,14 @@ spec:
                 type: object
               machine:
                 description: >-
-                  A state machine. Each object is in one of its phases, and the object's progress
-                  is persisted. Set either this or `chain`.
+                  A state machine. Each object is in one of its phases, and the host stores the
+                  object's progress. Set either this or `chain`.
                 nullable: true
                 properties:
                   checkpointInterval:
                     description: |-
-                      The maximum time that the state may remain unsaved while handlers run back to back. After a crash, the host repeats the handler
-                      invocations whose results were not saved. Defaults to 0s.
+                      The maximum time that the host may delay storing the state while handlers run one after another. After a crash, the host repeats the
+                      handler invocations whose results it had not stored. Defaults to 0s.
                     nullable: true
                     type: string
                   errorCodes:
@@ -482,20 +488,22 @@ spec:
                           type: string
                         attempts:
                           description: |-
-                            For Remediate: the maximum number of times that the remediation handler runs for one failing handler or pipeline. After that, a
-                            person must intervene.
+                            The maximum number of times that the remediation handler runs for one failing handler or pipeline. After that, you
+                            must resolve the error yourself.
                           format: int64
                           maximum: 1000.0
                           minimum: 1.0
                           nullable: true
                           type: integer
                         guidance:
-                          description: >-
-                            Guidance on how to resolve the error, in Markdown. It is shown in the status,
-                            in Events and by the `configurator` CLI.
+                          description: |-
+                            Guidance on how to resolve the error, in Markdown. It appears in the status, in Events and in the output of the `configurator`
+                            program.
                           type: string
                         handler:
-                          description: "For Remediate: the handler that runs before the failed handler is retried."
+                          description: >-
+                            The remediation handler for the action Remediate. It runs before the host
+                            retries the failed handler.
                           nullable: true
                           type: string
                       type: object
@@ -512,14 +520,16 @@ spec:
                           nullable: true
                           type: string
                         recoverFrom:
-                          description: The step where a flow continues when it is resumed.
+                          description: The step at which an interrupted flow resumes.
                           enum:
                           - FailedStep
                           - FirstStep
                           nullable: true
                           type: string
                         recoverFromFirstStep:
-                          description: "True means `recoverFrom: FirstStep`, false means `recoverFrom: FailedStep`."
+                          description: >-
+                            An alternative to `recoverFrom`. True means `FirstStep`, and false means
+                            `FailedStep`.
                           nullable: true
                           type: boolean
                         serial:
@@ -535,7 +545,7 @@ spec:
                                 nullable: true
                                 type: string
                               handler:
-                                description: The handler.
+                                description: The name of the handler to call.
                                 nullable: true
                                 type: string
                               name:
@@ -546,8 +556,8 @@ spec:
                                 type: string
                               once:
                                 description: |-
-                                  If true, the requests of the handler or pipeline are never sent twice. If their outcome is unknown, a person must decide how to
-                                  continue.
+                                  If true, the host never sends the requests of the handler or pipeline twice. If their outcome is unknown, you must decide how
+                                  to continue.
                                 type: boolean
                               parallel:
                                 description: Nodes that run concurrently.
@@ -561,9 +571,9 @@ spec:
                                 type: object
                                 x-kubernetes-preserve-unknown-fields: true
                               pipeline:
-                                description: >-
-                                  A sequence of handlers that edit one shared plan, as an alternative to
-                                  `handler`. The host executes the plan after the last step.
+                                description: |-
+                                  A sequence of handlers to use instead of `handler`. They edit one shared plan, which holds the requests and the desired objects. The
+                                  host executes the plan after the last handler.
                                 items:
                                   description: A step of a pipeline.
                                   properties:
@@ -602,7 +612,7 @@ spec:
                                     type: string
                                   threshold:
                                     description: |-
-                                      After this number of consecutive failures, the failure is fatal. Defaults to the value of the parent node. If no node sets a
+                                      The number of consecutive failures after which the failure is fatal. Defaults to the value of the parent node. If no node sets a
                                       threshold, retries are unlimited.
                                     format: int64
                                     minimum: 1.0
@@ -649,7 +659,7 @@ spec:
                                 nullable: true
                                 type: string
                               handler:
-                                description: The handler.
+                                description: The name of the handler to call.
                                 nullable: true
                                 type: string
                               name:
@@ -660,8 +670,8 @@ spec:
                                 type: string
                               once:
                                 description: |-
-                                  If true, the requests of the handler or pipeline are never sent twice. If their outcome is unknown, a person must decide how to
-                                  continue.
+                                  If true, the host never sends the requests of the handler or pipeline twice. If their outcome is unknown, you must decide how
+                                  to continue.
                                 type: boolean
                               parallel:
                                 description: Nodes that run concurrently.
@@ -675,9 +685,9 @@ spec:
                                 type: object
                                 x-kubernetes-preserve-unknown-fields: true
                               pipeline:
-                                description: >-
-                                  A sequence of handlers that edit one shared plan, as an alternative to
-                                  `handler`. The host executes the plan after the last step.
+                                description: |-
+                                  A sequence of handlers to use instead of `handler`. They edit one shared plan, which holds the requests and the desired objects. The
+                                  host executes the plan after the last handler.
                                 items:
                                   description: A step of a pipeline.
                                   properties:
@@ -716,7 +726,7 @@ spec:
                                     type: string
                                   threshold:
                                     description: |-
-                                      After this number of consecutive failures, the failure is fatal. Defaults to the value of the parent node. If no node sets a
+                                      The number of consecutive failures after which the failure is fatal. Defaults to the value of the parent node. If no node sets a
                                       threshold, retries are unlimited.
                                     format: int64
                                     minimum: 1.0
@@ -765,7 +775,7 @@ spec:
                     nullable: true
                     type: string
                   moduleUpgrade:
-                    description: The module that continues a phase in progress when a new module is rolled out.
+                    description: The module that continues a phase in progress when you roll out a new module.
                     enum:
                     - NextEntry
                     - Pinned
@@ -780,7 +790,9 @@ spec:
                           description: A human-readable description.
                           type: string
                         events:
-                          description: "For a stable phase: the events that end the phase. The first matching event in the list determines the next phase."
+                          description: >-
+                            The events that end a stable phase. The first matching event in the list
+                            determines the next phase.
                           items:
                             description: An event that ends a stable phase. Set either `when` or `handler`.
                             properties:
@@ -805,7 +817,7 @@ spec:
                           nullable: true
                           type: string
                         handler:
-                          description: The handler.
+                          description: The name of the handler to call.
                           nullable: true
                           type: string
                         name:
@@ -814,9 +826,9 @@ spec:
                           minLength: 1
                           type: string
                         next:
-                          description: >-
-                            Phases that the handlers of this phase may choose as `next`. A phase that is
-                            not reachable in any other way must be listed here.
+                          description: |-
+                            Phases that the handlers of this phase may choose as `next`. You must list a phase here if an object cannot reach it in any other
+                            way.
                           items:
                             type: string
                           type: array
@@ -832,8 +844,8 @@ spec:
                           type: string
                         once:
                           description: |-
-                            If true, the requests of the handler or pipeline are never sent twice. If their outcome is unknown, a person must decide how to
-                            continue.
+                            If true, the host never sends the requests of the handler or pipeline twice. If their outcome is unknown, you must decide how
+                            to continue.
                           type: boolean
                         parallel:
                           description: Nodes that run concurrently.
@@ -848,7 +860,7 @@ spec:
                                 nullable: true
                                 type: string
                               handler:
-                                description: The handler.
+                                description: The name of the handler to call.
                                 nullable: true
                                 type: string
                               name:
@@ -859,8 +871,8 @@ spec:
                                 type: string
                               once:
                                 description: |-
-                                  If true, the requests of the handler or pipeline are never sent twice. If their outcome is unknown, a person must decide how to
-                                  continue.
+                                  If true, the host never sends the requests of the handler or pipeline twice. If their outcome is unknown, you must decide how
+                                  to continue.
                                 type: boolean
                               parallel:
                                 description: Nodes that run concurrently.
@@ -874,9 +886,9 @@ spec:
                                 type: object
                                 x-kubernetes-preserve-unknown-fields: true
                               pipeline:
-                                description: >-
-                                  A sequence of handlers that edit one shared plan, as an alternative to
-                                  `handler`. The host executes the plan after the last step.
+                                description: |-
+                                  A sequence of handlers to use instead of `handler`. They edit one shared plan, which holds the requests and the desired objects. The
+                                  host executes the plan after the last handler.
                                 items:
                                   description: A step of a pipeline.
                                   properties:
@@ -915,7 +927,7 @@ spec:
                                     type: string
                                   threshold:
                                     description: |-
-                                      After this number of consecutive failures, the failure is fatal. Defaults to the value of the parent node. If no node sets a
+                                      The number of consecutive failures after which the failure is fatal. Defaults to the value of the parent node. If no node sets a
                                       threshold, retries are unlimited.
                                     format: int64
                                     minimum: 1.0
@@ -948,9 +960,9 @@ spec:
                           type: object
                           x-kubernetes-preserve-unknown-fields: true
                         pipeline:
-                          description: >-
-                            A sequence of handlers that edit one shared plan, as an alternative to
-                            `handler`. The host executes the plan after the last step.
+                          description: |-
+                            A sequence of handlers to use instead of `handler`. They edit one shared plan, which holds the requests and the desired objects. The
+                            host executes the plan after the last handler.
                           items:
                             description: A step of a pipeline.
                             properties:
@@ -989,7 +1001,7 @@ spec:
                               type: string
                             threshold:
                               description: |-
-                                After this number of consecutive failures, the failure is fatal. Defaults to the value of the parent node. If no node sets a
+                                The number of consecutive failures after which the failure is fatal. Defaults to the value of the parent node. If no node sets a
                                 threshold, retries are unlimited.
                               format: int64
                               minimum: 1.0
@@ -1009,7 +1021,7 @@ spec:
                                 nullable: true
                                 type: string
                               handler:
-                                description: The handler.
+                                description: The name of the handler to call.
                                 nullable: true
                                 type: string
                               name:
@@ -1020,8 +1032,8 @@ spec:
                                 type: string
                               once:
                                 description: |-
-                                  If true, the requests of the handler or pipeline are never sent twice. If their outcome is unknown, a person must decide how to
-                                  continue.
+                                  If true, the host never sends the requests of the handler or pipeline twice. If their outcome is unknown, you must decide how
+                                  to continue.
                                 type: boolean
                               parallel:
                                 description: Nodes that run concurrently.
@@ -1035,9 +1047,9 @@ spec:
                                 type: object
                                 x-kubernetes-preserve-unknown-fields: true
                               pipeline:
-                                description: >-
-                                  A sequence of handlers that edit one shared plan, as an alternative to
-                                  `handler`. The host executes the plan after the last step.
+                                description: |-
+                                  A sequence of handlers to use instead of `handler`. They edit one shared plan, which holds the requests and the desired objects. The
+                                  host executes the plan after the last handler.
                                 items:
                                   description: A step of a pipeline.
                                   properties:
@@ -1076,7 +1088,7 @@ spec:
                                     type: string
                                   threshold:
                                     description: |-
-                                      After this number of consecutive failures, the failure is fatal. Defaults to the value of the parent node. If no node sets a
+                                      The number of consecutive failures after which the failure is fatal. Defaults to the value of the parent node. If no node sets a
                                       threshold, retries are unlimited.
                                     format: int64
                                     minimum: 1.0
@@ -1116,8 +1128,9 @@ spec:
                           type: string
                         upkeep:
                           description: |-
-                            For a stable or terminal phase: the handler that returns the object's desired set, which keeps the members in their desired state. If
-                            unset, changes by others are reported but not corrected. Requires `spec.sets`.
+                            The handler that returns the object's desired set (the objects that should exist for it) in a stable or terminal phase. The host
+                            keeps these objects in their desired state. If unset, the host reports changes by other clients, but does not repair them. Requires
+                            `spec.sets`.
                           nullable: true
                           type: string
                         upkeepPipeline:
@@ -1163,13 +1176,13 @@ spec:
                     minItems: 1
                     type: array
                   requeueAfter:
-                    description: The delay before a non-fatal failure is retried. Defaults to 1m.
+                    description: The delay before the host retries a non-fatal failure. Defaults to 1m.
                     nullable: true
                     type: string
                   state:
                     description: >-
-                      The storage settings for an object's state. By default, the state is stored in
-                      the object's status.
+                      The storage settings for an object's state. By default, the host stores the
+                      state in the object's status.
                     nullable: true
                     properties:
                       in:
@@ -1184,15 +1197,17 @@ spec:
                         type: string
                       mementoPath:
                         default: .status.memento
-                        description: "With `in: Status`, the field that holds the sealed state, which only the host reads."
+                        description: |-
+                          The field that holds the memento, which only the host reads. The memento is the stored state with a keyed checksum. Applies only
+                          with `in: Status`.
                         type: string
                       phasePath:
                         default: .status.phase
-                        description: "With `in: Status`, the field that holds the name of the phase."
+                        description: "The field that holds the name of the phase. Applies only with `in: Status`."
                         type: string
                       statePath:
                         default: .status.state
-                        description: "With `in: Status`, the field that holds the progress of the nodes."
+                        description: "The field that holds the progress of the nodes. Applies only with `in: Status`."
                         type: string
                     type: object
                 required:
@@ -1206,7 +1221,7 @@ spec:
                 description: The WebAssembly component with the handlers.
                 properties:
                   configMap:
-                    description: A key of a ConfigMap.
+                    description: A key of a ConfigMap that holds the module.
                     nullable: true
                     properties:
                       key:
@@ -1241,9 +1256,9 @@ spec:
                     properties:
                       interval:
                         default: 300s
-                        description: >-
-                          The interval at which the host checks whether the tag has moved. At least 1s. A
-                          pinned reference is not checked.
+                        description: |-
+                          The interval at which the host checks whether the tag has moved. The minimum is `1s`. The host does not check a reference that
+                          contains a digest.
                         type: string
                       pullSecret:
                         description: >-
@@ -1281,13 +1296,13 @@ spec:
                         properties:
                           duration:
                             default: 600s
-                            description: The minimum time before the canary is promoted.
+                            description: The minimum time before the host promotes the canary.
                             type: string
                           maxFaults:
                             default: 5
-                            description: >-
-                              The maximum percentage of faulty runs. The canary is rolled back if it exceeds
-                              this value.
+                            description: |-
+                              The maximum percentage of faulty runs, such as runs whose handler returns an error. The host rolls back a canary that exceeds this
+                              value.
                             format: int64
                             maximum: 100.0
                             minimum: 0.0
@@ -1295,16 +1310,16 @@ spec:
                           minRuns:
                             default: 20
                             description: |-
-                              The minimum number of finished runs before the canary is promoted. In a machine, handler invocations are counted instead. If the
-                              canary handles fewer objects than this, one run per object is enough.
+                              The minimum number of finished runs before the host promotes the canary. In a machine, the host counts entries (invocations of
+                              handlers) instead. If the canary handles fewer objects than this, one run per object is enough.
                             format: int64
                             minimum: 0.0
                             type: integer
                           percent:
                             default: 10
                             description: >-
-                              The percentage of objects that the canary handles. Objects are selected by a
-                              hash of their uids.
+                              The percentage of objects that the canary handles. The host selects the objects
+                              by a hash of their uids.
                             format: int64
                             maximum: 99.0
                             minimum: 1.0
@@ -1322,7 +1337,7 @@ spec:
                   description: The source of the module. Set exactly one of `file`, `configMap` and `oci`.
                   properties:
                     configMap:
-                      description: A key of a ConfigMap.
+                      description: A key of a ConfigMap that holds the module.
                       nullable: true
                       properties:
                         key:
@@ -1357,9 +1372,9 @@ spec:
                       properties:
                         interval:
                           default: 300s
-                          description: >-
-                            The interval at which the host checks whether the tag has moved. At least 1s. A
-                            pinned reference is not checked.
+                          description: |-
+                            The interval at which the host checks whether the tag has moved. The minimum is `1s`. The host does not check a reference that
+                            contains a digest.
                           type: string
                         pullSecret:
                           description: >-
@@ -1397,13 +1412,13 @@ spec:
                           properties:
                             duration:
                               default: 600s
-                              description: The minimum time before the canary is promoted.
+                              description: The minimum time before the host promotes the canary.
                               type: string
                             maxFaults:
                               default: 5
-                              description: >-
-                                The maximum percentage of faulty runs. The canary is rolled back if it exceeds
-                                this value.
+                              description: |-
+                                The maximum percentage of faulty runs, such as runs whose handler returns an error. The host rolls back a canary that exceeds this
+                                value.
                               format: int64
                               maximum: 100.0
                               minimum: 0.0
@@ -1411,16 +1426,16 @@ spec:
                             minRuns:
                               default: 20
                               description: |-
-                                The minimum number of finished runs before the canary is promoted. In a machine, handler invocations are counted instead. If the
-                                canary handles fewer objects than this, one run per object is enough.
+                                The minimum number of finished runs before the host promotes the canary. In a machine, the host counts entries (invocations of
+                                handlers) instead. If the canary handles fewer objects than this, one run per object is enough.
                               format: int64
                               minimum: 0.0
                               type: integer
                             percent:
                               default: 10
                               description: >-
-                                The percentage of objects that the canary handles. Objects are selected by a
-                                hash of their uids.
+                                The percentage of objects that the canary handles. The host selects the objects
+                                by a hash of their uids.
                               format: int64
                               maximum: 99.0
                               minimum: 1.0
@@ -1434,13 +1449,13 @@ spec:
                   - message: a module in a ConfigMap needs a digest
                     rule: "!has(self.configMap) || has(self.digest)"
                 description: |-
-                  Additional modules for pipeline steps, by name. At most 16. They share the Configurator's capabilities and limits, and cannot have a
-                  canary.
+                  Additional modules for pipeline steps, by name. You can name at most 16 modules. They share the Configurator's capabilities and
+                  limits, and cannot have a canary.
                 maxProperties: 16
                 type: object
               parameters:
                 default: {}
-                description: Parameters that are passed to each handler call.
+                description: Parameters that the host passes to each handler call.
                 type: object
                 x-kubernetes-preserve-unknown-fields: true
               parametersFrom:
@@ -1451,7 +1466,7 @@ spec:
                   description: A ConfigMap or a Secret with parameters. Set either `configMap` or `secret`.
                   properties:
                     configMap:
-                      description: A ConfigMap.
+                      description: A ConfigMap with parameters.
                       nullable: true
                       properties:
                         key:
@@ -1480,7 +1495,9 @@ spec:
                       - name
                       type: object
                     secret:
-                      description: A Secret. Its values are kept out of logs, Events, statuses and recordings.
+                      description: >-
+                        A Secret with parameters. The host keeps its values out of logs, Events,
+                        statuses and recordings.
                       nullable: true
                       properties:
                         key:
@@ -1515,7 +1532,9 @@ spec:
                 maxItems: 16
                 type: array
               record:
-                description: If true, runs are recorded for replay. Defaults to the host's setting.
+                description: >-
+                  If true, the host records runs for `configurator replay`. Defaults to the
+                  host's setting.
                 nullable: true
                 type: boolean
               retry:
@@ -1543,16 +1562,17 @@ spec:
                 type: object
               serviceAccountName:
                 description: |-
-                  The ServiceAccount, in the Configurator's namespace, that is used to read and write objects. Defaults to the ServiceAccount that a
-                  ConfiguratorPolicy names, or else to `default`. Not valid in a ClusterConfigurator, which acts as the host.
+                  The ServiceAccount that the host impersonates to read and write objects. It must be in the Configurator's namespace. Defaults to the
+                  ServiceAccount that a ConfiguratorPolicy names, or else to `default`. You cannot set this field in a ClusterConfigurator, which acts
+                  as the host.
                 maxLength: 253
                 minLength: 1
                 nullable: true
                 type: string
               sets:
                 description: |-
-                  Lets handlers return a desired set: the objects that should exist for the watched object. Not valid with batches. Requires a watched
-                  kind that may carry a finalizer.
+                  Lets handlers return a desired set: the objects that should exist for the watched object. You cannot use sets with batches. Pods,
+                  Nodes and Namespaces cannot own a set, because the host adds no finalizers to them.
                 nullable: true
                 properties:
                   adoptedManagers:
@@ -1565,9 +1585,9 @@ spec:
                     - cfgr/*/released
                     - ccfgr/*/released
                     description: |-
-                      The field managers whose fields are taken over when an object becomes a member through `on-existing: adopt`. `*` matches any number
-                      of characters. The host removes fields that these managers have set and that the entry does not mention. Other managers keep their
-                      fields. Defaults to the managers of kubectl, Helm, and sets that have released the object.
+                      The field managers whose fields the set takes over when an object becomes a member through `on-existing: adopt`. `*` matches any
+                      number of characters. The host removes fields that these managers have set and that the entry does not mention. Other managers keep
+                      their fields. Defaults to the managers of kubectl, Helm, and sets that have released the object.
                     items:
                       type: string
                     maxItems: 64
@@ -1575,12 +1595,13 @@ spec:
                   idleAfter:
                     default: 60s
                     description: |-
-                      The idle timeout of a complete set. After this time without events, the host keeps only a summary of the set in memory. A later
-                      change to a member costs one extra read of the inventory. At least `1s`.
+                      The idle timeout of a complete set, which has only ready entries and no members left to delete. After this time without events, the
+                      host keeps only a summary of the set in memory. A later change to a member costs one extra read of the set's ObjectSet. The minimum
+                      is `1s`.
                     type: string
                   maxEntries:
                     default: 1000
-                    description: The maximum number of entries in a set. A larger set is refused entirely.
+                    description: The maximum number of entries in a set. The host refuses a larger set entirely.
                     format: int64
                     maximum: 20000.0
                     minimum: 1.0
@@ -1588,8 +1609,8 @@ spec:
                   maxPrunePercent:
                     default: 50
                     description: >-
-                      The maximum percentage of members that one change to a set may delete. A change
-                      that deletes more is refused entirely.
+                      The maximum percentage of members that one change to a set may delete. If a
+                      change deletes more, the host refuses the whole change.
                     format: int64
                     maximum: 100.0
                     minimum: 0.0
@@ -1607,13 +1628,13 @@ spec:
                     default: 60s
                     description: |-
                       The poll interval for members that no watch covers: members in the config store or the secret store, and objects that the host does
-                      not watch. Store members that are not ready are polled every 5 seconds. At least `1s`.
+                      not watch. The minimum is `1s`. While a member in a store is not ready, the host polls it every 5 seconds.
                     type: string
                   pruneFrom:
                     default: 5
                     description: |-
-                      The minimum number of members that a change must delete before `maxPrunePercent` applies. A change that deletes fewer members is
-                      allowed regardless of the percentage.
+                      The minimum number of members that a change must delete before `maxPrunePercent` applies. The host allows a change that deletes
+                      fewer members, regardless of the percentage.
                     format: int64
                     minimum: 0.0
                     type: integer
@@ -1639,8 +1660,8 @@ spec:
                       maxBytes:
                         default: 262144
                         description: >-
-                          The maximum total size of all revisions of one set, in bytes. A revision larger
-                          than half this size cannot be restored.
+                          The maximum total size of all revisions of one set, in bytes. You cannot
+                          restore a revision that is larger than half this size.
                         format: int64
                         maximum: 524288.0
                         minimum: 1024.0
@@ -1686,8 +1707,8 @@ spec:
                   fields:
                     default: []
                     description: |-
-                      JSONPaths of the fields that the host keeps for each object. Empty keeps all fields except managedFields. Handlers do not receive
-                      other fields, and changes to other fields do not start runs.
+                      JSONPaths of the fields that the host keeps for each object. If the list is empty, the host keeps all fields except managedFields.
+                      Handlers do not receive other fields, and changes to other fields do not start runs.
                     items:
                       type: string
                     type: array
@@ -1697,7 +1718,7 @@ spec:
                     type: string
                   labelSelector:
                     default: {}
-                    description: Selects objects by their labels. Empty selects all objects.
+                    description: Selects objects by their labels. An empty selector selects all objects.
                     properties:
                       matchExpressions:
                         description: >-
@@ -1742,8 +1763,8 @@ spec:
                   namespaceSelector:
                     default: {}
                     description: >-
-                      Selects the namespaces of the objects by their labels. Empty selects all
-                      namespaces.
+                      Selects the namespaces of the objects by their labels. An empty selector
+                      selects all namespaces.
                     properties:
                       matchExpressions:
                         description: >-
@@ -1787,14 +1808,14 @@ spec:
                     type: object
                   namespaces:
                     default: []
-                    description: Namespaces of the objects. Empty selects all namespaces.
+                    description: The namespaces to watch. An empty list selects all namespaces.
                     items:
                       type: string
                     type: array
                   related:
                     description: |-
-                      Other kinds whose changes start runs, such as the Pods of a ReplicaSet. Only valid in a chain. Each kind requires a capability with
-                      the verb `watch`.
+                      Other kinds whose changes start runs, such as the Pods of a ReplicaSet. This field requires `spec.chain`. Each kind requires a
+                      capability with the verb `watch`.
                     items:
                       description: A kind whose changes start runs of the watched objects.
                       properties:
@@ -1804,9 +1825,9 @@ spec:
                           type: string
                         interval:
                           default: 250ms
-                          description: >-
-                            The debounce interval. The first change starts runs at once. The host then
-                            collects further changes for this long. At least `10ms`.
+                          description: |-
+                            The debounce interval. The first change starts runs at once. The host then collects further changes for this long. The minimum is
+                            `10ms`.
                           type: string
                         kind:
                           description: The kind, such as `Pod`.
@@ -1843,7 +1864,7 @@ spec:
             - message: must have either a chain or a machine
               rule: has(self.chain) != has(self.machine)
             - fieldPath: .deletion.by
-              message: "a finalizer is never placed on Pods, Nodes or Namespaces: use deletion.by: Ledger"
+              message: "the host never places a finalizer on Pods, Nodes or Namespaces: use deletion.by: Ledger"
               rule: >-
                 self.deletion.by != 'Finalizer' || !(self.watch.apiVersion == 'v1' &&
                 self.watch.kind in ['Pod', 'Node', 'Namespace'])
@@ -1864,7 +1885,7 @@ spec:
                 nullable: true
                 properties:
                   awaits:
-                    description: The condition that must be met before the canary is promoted.
+                    description: The condition that the canary must meet before the host promotes it.
                     type: string
                   digest:
                     description: The digest of the canary module.
@@ -1956,7 +1977,7 @@ spec:
                     default: 0
                     description: >-
                       The number of objects that are delayed because a server temporarily refused a
-                      request. They are retried without limit.
+                      request. The host retries these objects without limit.
                     format: int64
                     minimum: 0.0
                     type: integer
@@ -1975,9 +1996,9 @@ spec:
                 - objects
                 type: object
               delayed:
-                description: >-
-                  Objects that are delayed because a server temporarily refused a request, most
-                  recent refusal last. At most 50.
+                description: |-
+                  Objects that are delayed because a server temporarily refused a request. The list has at most 50 items, and ends with the newest
+                  refusal.
                 items:
                   description: |-
                     An object that is delayed because a server temporarily refused a request or did not respond. The host retries it with increasing backoff.
@@ -2001,7 +2022,7 @@ spec:
                       minimum: 0.0
                       type: integer
                     request:
-                      description: The request that was refused. Empty if the host made the request itself.
+                      description: The request that the server refused. Empty if the host made the request itself.
                       type: string
                     time:
                       description: The time of the last refusal.
@@ -2019,9 +2040,11 @@ spec:
                   type: object
                 type: array
               failures:
-                description: Objects that failed, newest last. At most 50.
+                description: >-
+                  Objects that failed. The list has at most 50 items, and ends with the newest
+                  failure.
                 items:
-                  description: An object that failed. It is processed again at its next change or resync.
+                  description: An object that failed. The host processes it again at its next change or resync.
                   properties:
                     attempts:
                       description: The number of failed attempts.
@@ -2032,7 +2055,7 @@ spec:
                       description: The kind of fault.
                       type: string
                     message:
-                      description: The message.
+                      description: A human-readable explanation.
                       type: string
                     name:
                       description: The name of the object.
@@ -2084,8 +2107,8 @@ spec:
                           type: integer
                         objects:
                           description: >-
-                            The number of objects that the canary handles on this host. Absent until all
-                            objects are known.
+                            The number of objects that the canary handles on this host. Absent until the
+                            host knows all its objects.
                           format: int64
                           minimum: 0.0
                           nullable: true
@@ -2108,7 +2131,7 @@ spec:
                           default: 0
                           description: >-
                             The number of objects that are delayed because a server temporarily refused a
-                            request. They are retried without limit.
+                            request. The host retries these objects without limit.
                           format: int64
                           minimum: 0.0
                           type: integer
@@ -2131,7 +2154,7 @@ spec:
                       nullable: true
                       properties:
                         message:
-                          description: The message.
+                          description: A human-readable explanation.
                           type: string
                         reason:
                           description: The reason, in CamelCase.
@@ -2141,9 +2164,9 @@ spec:
                       - reason
                       type: object
                     delayed:
-                      description: >-
-                        This host's objects that are delayed because a server temporarily refused a
-                        request, most recent refusal last. At most 50.
+                      description: |-
+                        This host's objects that are delayed because a server temporarily refused a request. The list has at most 50 items, and ends with
+                        the newest refusal.
                       items:
                         description: |-
                           An object that is delayed because a server temporarily refused a request or did not respond. The host retries it with increasing backoff.
@@ -2167,7 +2190,7 @@ spec:
                             minimum: 0.0
                             type: integer
                           request:
-                            description: The request that was refused. Empty if the host made the request itself.
+                            description: The request that the server refused. Empty if the host made the request itself.
                             type: string
                           time:
                             description: The time of the last refusal.
@@ -2185,9 +2208,11 @@ spec:
                         type: object
                       type: array
                     failures:
-                      description: This host's objects that failed, newest last. At most 50.
+                      description: >-
+                        This host's objects that failed. The list has at most 50 items, and ends with
+                        the newest failure.
                       items:
-                        description: An object that failed. It is processed again at its next change or resync.
+                        description: An object that failed. The host processes it again at its next change or resync.
                         properties:
                           attempts:
                             description: The number of failed attempts.
@@ -2198,7 +2223,7 @@ spec:
                             description: The kind of fault.
                             type: string
                           message:
-                            description: The message.
+                            description: A human-readable explanation.
                             type: string
                           name:
                             description: The name of the object.
@@ -2225,15 +2250,17 @@ spec:
                         type: object
                       type: array
                     isBootstrapped:
-                      description: True if all objects that existed when the host started have settled.
+                      description: >-
+                        True if all objects that existed when the host started have settled, which
+                        means that they no longer delay the host's readiness.
                       type: boolean
                     isListed:
                       description: True if the host has listed its objects.
                       type: boolean
                     moduleDigest:
                       description: |-
-                        The digest of the module that handles this host's objects. During a canary, the digest of the stable module. When one host promotes
-                        the canary, the others follow.
+                        The digest of the module that handles this host's objects. During a canary, this is the digest of the stable module. When one host
+                        promotes the canary, the others follow.
                       nullable: true
                       type: string
                     name:
@@ -2244,7 +2271,7 @@ spec:
                       format: int64
                       type: integer
                     rolledBack:
-                      description: The most recently rolled back canary. The other hosts roll it back as well.
+                      description: The last canary that the host rolled back. The other hosts roll it back as well.
                       nullable: true
                       properties:
                         digest:
@@ -2288,8 +2315,8 @@ spec:
                 type: string
               moduleDigest:
                 description: >-
-                  The digest of the running module. During a canary, the digest of the stable
-                  module.
+                  The digest of the running module. During a canary, this is the digest of the
+                  stable module.
                 nullable: true
                 type: string
               observedGeneration:
@@ -2302,7 +2329,9 @@ spec:
                 nullable: true
                 type: string
               rolledBack:
-                description: The most recently rolled back canary. Its module does not become a canary again.
+                description: >-
+                  The last canary that the host rolled back. Its module does not become a canary
+                  again.
                 nullable: true
                 properties:
                   digest:
@@ -2384,8 +2413,8 @@ spec:
               capabilities:
                 default: {}
                 description: |-
-                  Rules that grant permissions to the requests of handlers, within the limits of the host's policy. Requests that no rule grants are
-                  refused.
+                  Rules that grant permissions to the requests of handlers, within the limits of the host's policy. The host refuses requests that no
+                  rule allows.
                 properties:
                   configstore:
                     description: Rules for requests to the config store.
@@ -2394,8 +2423,9 @@ spec:
                       properties:
                         namespaces:
                           description: |-
-                            The namespaces whose partitions the rule applies to. Defaults to the Configurator's own partition. A ClusterConfigurator must use
-                            exact names. In a policy, `*` matches any number of characters. A namespaced Configurator can name only its own namespace.
+                            The namespaces whose partitions the rule applies to. A partition is the part of the store that belongs to one namespace. Defaults to
+                            the Configurator's own partition. A ClusterConfigurator must use exact names. In a policy, `*` matches any number of characters. A
+                            namespaced Configurator can name only its own namespace.
                           items:
                             type: string
                           type: array
@@ -2424,8 +2454,8 @@ spec:
                     description: Rules for requests to extensions of the host.
                     items:
                       description: |-
-                        Grants verbs on the targets of extensions. Extensions are added by the program that embeds the host. In each list, `*` matches any number
-                        of characters.
+                        Grants verbs on the targets of extensions. An extension sends requests to another kind of server. The program that embeds the host adds
+                        the extensions. In each list, `*` matches any number of characters.
                       properties:
                         extensions:
                           description: Names of extensions.
@@ -2433,12 +2463,12 @@ spec:
                             type: string
                           type: array
                         targets:
-                          description: "Targets: addresses within the extension."
+                          description: The allowed targets. A target is an address within the extension.
                           items:
                             type: string
                           type: array
                         verbs:
-                          description: Verbs of the extension.
+                          description: The allowed verbs of the extension.
                           items:
                             type: string
                           type: array
@@ -2506,9 +2536,9 @@ spec:
                             type: string
                           type: array
                         verbs:
-                          description: >-
-                            The allowed verbs. The verb `watch` is required for related kinds, members of
-                            sets, and objects that a machine waits for.
+                          description: |-
+                            The allowed verbs. You need `watch` for the kinds in `spec.watch.related`, for the objects of desired sets, and for objects that a
+                            machine waits for.
                           items:
                             description: A verb on Kubernetes resources.
                             enum:
@@ -2540,8 +2570,9 @@ spec:
                           type: array
                         namespaces:
                           description: |-
-                            The namespaces whose partitions the rule applies to. Defaults to the Configurator's own partition. A ClusterConfigurator must use
-                            exact names. In a policy, `*` matches any number of characters. A namespaced Configurator can name only its own namespace.
+                            The namespaces whose partitions the rule applies to. A partition is the part of the store that belongs to one namespace. Defaults to
+                            the Configurator's own partition. A ClusterConfigurator must use exact names. In a policy, `*` matches any number of characters. A
+                            namespaced Configurator can name only its own namespace.
                           items:
                             type: string
                           type: array
@@ -2583,7 +2614,9 @@ spec:
                         type: integer
                     type: object
                   phases:
-                    description: The phases, in order. The first phase is the root phase.
+                    description: >-
+                      The phases, in order. The first phase, called the root phase, receives the
+                      object, but no request results.
                     items:
                       description: A phase of a chain.
                       properties:
@@ -2597,9 +2630,9 @@ spec:
                           minLength: 1
                           type: string
                         pipeline:
-                          description: >-
-                            A sequence of handlers that edit one shared plan, as an alternative to
-                            `handler`. The host executes the plan after the last step.
+                          description: |-
+                            A sequence of handlers to use instead of `handler`. They edit one shared plan, which holds the requests and the desired objects. The
+                            host executes the plan after the last handler.
                           items:
                             description: A step of a pipeline.
                             properties:
@@ -2667,8 +2700,8 @@ spec:
                   phases:
                     default: []
                     description: >-
-                      The chain of phases to run for a deleted object. If empty, deletions are not
-                      handled.
+                      The chain of phases to run for a deleted object. If the list is empty, the host
+                      runs no deletion phases.
                     items:
                       description: A phase of a chain.
                       properties:
@@ -2682,9 +2715,9 @@ spec:
                           minLength: 1
                           type: string
                         pipeline:
-                          description: >-
-                            A sequence of handlers that edit one shared plan, as an alternative to
-                            `handler`. The host executes the plan after the last step.
+                          description: |-
+                            A sequence of handlers to use instead of `handler`. They edit one shared plan, which holds the requests and the desired objects. The
+                            host executes the plan after the last handler.
                           items:
                             description: A step of a pipeline.
                             properties:
@@ -2719,7 +2752,9 @@ spec:
                     type: array
                   sets:
                     default: Block
-                    description: The action to take on the sets when the Configurator itself is deleted.
+                    description: |-
+                      The action to take on the desired sets when you delete the Configurator itself. A desired set consists of the members (objects, keys
+                      and secrets) that the host maintains for one watched object, its owner.
                     enum:
                     - Block
                     - Delete
@@ -2727,9 +2762,9 @@ spec:
                     type: string
                   timeout:
                     default: 600s
-                    description: >-
-                      The maximum time that a finalizer delays the deletion of an object. Does not
-                      apply while the object's set has members.
+                    description: |-
+                      The maximum time that a finalizer delays the deletion of an object. The timeout does not apply while the object's desired set has
+                      members.
                     type: string
                 type: object
               instancePolicy:
@@ -2762,7 +2797,7 @@ spec:
                     type: string
                   instanceCalls:
                     default: 100
-                    description: "The number of calls that an instance serves before it is replaced. Applies only with `instancePolicy: Reuse`."
+                    description: "The number of calls that an instance serves before the host replaces it. Applies only with `instancePolicy: Reuse`."
                     format: int64
                     maximum: 1000000.0
                     minimum: 1.0
@@ -2787,14 +2822,14 @@ spec:
                 type: object
               machine:
                 description: >-
-                  A state machine. Each object is in one of its phases, and the object's progress
-                  is persisted. Set either this or `chain`.
+                  A state machine. Each object is in one of its phases, and the host stores the
+                  object's progress. Set either this or `chain`.
                 nullable: true
                 properties:
                   checkpointInterval:
                     description: |-
-                      The maximum time that the state may remain unsaved while handlers run back to back. After a crash, the host repeats the handler
-                      invocations whose results were not saved. Defaults to 0s.
+                      The maximum time that the host may delay storing the state while handlers run one after another. After a crash, the host repeats the
+                      handler invocations whose results it had not stored. Defaults to 0s.
                     nullable: true
                     type: string
                   errorCodes:
@@ -2809,20 +2844,22 @@ spec:
                           type: string
                         attempts:
                           description: |-
-                            For Remediate: the maximum number of times that the remediation handler runs for one failing handler or pipeline. After that, a
-                            person must intervene.
+                            The maximum number of times that the remediation handler runs for one failing handler or pipeline. After that, you
+                            must resolve the error yourself.
                           format: int64
                           maximum: 1000.0
                           minimum: 1.0
                           nullable: true
                           type: integer
                         guidance:
-                          description: >-
-                            Guidance on how to resolve the error, in Markdown. It is shown in the status,
-                            in Events and by the `configurator` CLI.
+                          description: |-
+                            Guidance on how to resolve the error, in Markdown. It appears in the status, in Events and in the output of the `configurator`
+                            program.
                           type: string
                         handler:
-                          description: "For Remediate: the handler that runs before the failed handler is retried."
+                          description: >-
+                            The remediation handler for the action Remediate. It runs before the host
+                            retries the failed handler.
                           nullable: true
                           type: string
                       type: object
@@ -2839,14 +2876,16 @@ spec:
                           nullable: true
                           type: string
                         recoverFrom:
-                          description: The step where a flow continues when it is resumed.
+                          description: The step at which an interrupted flow resumes.
                           enum:
                           - FailedStep
                           - FirstStep
                           nullable: true
                           type: string
                         recoverFromFirstStep:
-                          description: "True means `recoverFrom: FirstStep`, false means `recoverFrom: FailedStep`."
+                          description: >-
+                            An alternative to `recoverFrom`. True means `FirstStep`, and false means
+                            `FailedStep`.
                           nullable: true
                           type: boolean
                         serial:
@@ -2862,7 +2901,7 @@ spec:
                                 nullable: true
                                 type: string
                               handler:
-                                description: The handler.
+                                description: The name of the handler to call.
                                 nullable: true
                                 type: string
                               name:
@@ -2873,8 +2912,8 @@ spec:
                                 type: string
                               once:
                                 description: |-
-                                  If true, the requests of the handler or pipeline are never sent twice. If their outcome is unknown, a person must decide how to
-                                  continue.
+                                  If true, the host never sends the requests of the handler or pipeline twice. If their outcome is unknown, you must decide how
+                                  to continue.
                                 type: boolean
                               parallel:
                                 description: Nodes that run concurrently.
@@ -2888,9 +2927,9 @@ spec:
                                 type: object
                                 x-kubernetes-preserve-unknown-fields: true
                               pipeline:
-                                description: >-
-                                  A sequence of handlers that edit one shared plan, as an alternative to
-                                  `handler`. The host executes the plan after the last step.
+                                description: |-
+                                  A sequence of handlers to use instead of `handler`. They edit one shared plan, which holds the requests and the desired objects. The
+                                  host executes the plan after the last handler.
                                 items:
                                   description: A step of a pipeline.
                                   properties:
@@ -2929,7 +2968,7 @@ spec:
                                     type: string
                                   threshold:
                                     description: |-
-                                      After this number of consecutive failures, the failure is fatal. Defaults to the value of the parent node. If no node sets a
+                                      The number of consecutive failures after which the failure is fatal. Defaults to the value of the parent node. If no node sets a
                                       threshold, retries are unlimited.
                                     format: int64
                                     minimum: 1.0
@@ -2976,7 +3015,7 @@ spec:
                                 nullable: true
                                 type: string
                               handler:
-                                description: The handler.
+                                description: The name of the handler to call.
                                 nullable: true
                                 type: string
                               name:
@@ -2987,8 +3026,8 @@ spec:
                                 type: string
                               once:
                                 description: |-
-                                  If true, the requests of the handler or pipeline are never sent twice. If their outcome is unknown, a person must decide how to
-                                  continue.
+                                  If true, the host never sends the requests of the handler or pipeline twice. If their outcome is unknown, you must decide how
+                                  to continue.
                                 type: boolean
                               parallel:
                                 description: Nodes that run concurrently.
@@ -3002,9 +3041,9 @@ spec:
                                 type: object
                                 x-kubernetes-preserve-unknown-fields: true
                               pipeline:
-                                description: >-
-                                  A sequence of handlers that edit one shared plan, as an alternative to
-                                  `handler`. The host executes the plan after the last step.
+                                description: |-
+                                  A sequence of handlers to use instead of `handler`. They edit one shared plan, which holds the requests and the desired objects. The
+                                  host executes the plan after the last handler.
                                 items:
                                   description: A step of a pipeline.
                                   properties:
@@ -3043,7 +3082,7 @@ spec:
                                     type: string
                                   threshold:
                                     description: |-
-                                      After this number of consecutive failures, the failure is fatal. Defaults to the value of the parent node. If no node sets a
+                                      The number of consecutive failures after which the failure is fatal. Defaults to the value of the parent node. If no node sets a
                                       threshold, retries are unlimited.
                                     format: int64
                                     minimum: 1.0
@@ -3092,7 +3131,7 @@ spec:
                     nullable: true
                     type: string
                   moduleUpgrade:
-                    description: The module that continues a phase in progress when a new module is rolled out.
+                    description: The module that continues a phase in progress when you roll out a new module.
                     enum:
                     - NextEntry
                     - Pinned
@@ -3107,7 +3146,9 @@ spec:
                           description: A human-readable description.
                           type: string
                         events:
-                          description: "For a stable phase: the events that end the phase. The first matching event in the list determines the next phase."
+                          description: >-
+                            The events that end a stable phase. The first matching event in the list
+                            determines the next phase.
                           items:
                             description: An event that ends a stable phase. Set either `when` or `handler`.
                             properties:
@@ -3132,7 +3173,7 @@ spec:
                           nullable: true
                           type: string
                         handler:
-                          description: The handler.
+                          description: The name of the handler to call.
                           nullable: true
                           type: string
                         name:
@@ -3141,9 +3182,9 @@ spec:
                           minLength: 1
                           type: string
                         next:
-                          description: >-
-                            Phases that the handlers of this phase may choose as `next`. A phase that is
-                            not reachable in any other way must be listed here.
+                          description: |-
+                            Phases that the handlers of this phase may choose as `next`. You must list a phase here if an object cannot reach it in any other
+                            way.
                           items:
                             type: string
                           type: array
@@ -3159,8 +3200,8 @@ spec:
                           type: string
                         once:
                           description: |-
-                            If true, the requests of the handler or pipeline are never sent twice. If their outcome is unknown, a person must decide how to
-                            continue.
+                            If true, the host never sends the requests of the handler or pipeline twice. If their outcome is unknown, you must decide how
+                            to continue.
                           type: boolean
                         parallel:
                           description: Nodes that run concurrently.
@@ -3175,7 +3216,7 @@ spec:
                                 nullable: true
                                 type: string
                               handler:
-                                description: The handler.
+                                description: The name of the handler to call.
                                 nullable: true
                                 type: string
                               name:
@@ -3186,8 +3227,8 @@ spec:
                                 type: string
                               once:
                                 description: |-
-                                  If true, the requests of the handler or pipeline are never sent twice. If their outcome is unknown, a person must decide how to
-                                  continue.
+                                  If true, the host never sends the requests of the handler or pipeline twice. If their outcome is unknown, you must decide how
+                                  to continue.
                                 type: boolean
                               parallel:
                                 description: Nodes that run concurrently.
@@ -3201,9 +3242,9 @@ spec:
                                 type: object
                                 x-kubernetes-preserve-unknown-fields: true
                               pipeline:
-                                description: >-
-                                  A sequence of handlers that edit one shared plan, as an alternative to
-                                  `handler`. The host executes the plan after the last step.
+                                description: |-
+                                  A sequence of handlers to use instead of `handler`. They edit one shared plan, which holds the requests and the desired objects. The
+                                  host executes the plan after the last handler.
                                 items:
                                   description: A step of a pipeline.
                                   properties:
@@ -3242,7 +3283,7 @@ spec:
                                     type: string
                                   threshold:
                                     description: |-
-                                      After this number of consecutive failures, the failure is fatal. Defaults to the value of the parent node. If no node sets a
+                                      The number of consecutive failures after which the failure is fatal. Defaults to the value of the parent node. If no node sets a
                                       threshold, retries are unlimited.
                                     format: int64
                                     minimum: 1.0
@@ -3275,9 +3316,9 @@ spec:
                           type: object
                           x-kubernetes-preserve-unknown-fields: true
                         pipeline:
-                          description: >-
-                            A sequence of handlers that edit one shared plan, as an alternative to
-                            `handler`. The host executes the plan after the last step.
+                          description: |-
+                            A sequence of handlers to use instead of `handler`. They edit one shared plan, which holds the requests and the desired objects. The
+                            host executes the plan after the last handler.
                           items:
                             description: A step of a pipeline.
                             properties:
@@ -3316,7 +3357,7 @@ spec:
                               type: string
                             threshold:
                               description: |-
-                                After this number of consecutive failures, the failure is fatal. Defaults to the value of the parent node. If no node sets a
+                                The number of consecutive failures after which the failure is fatal. Defaults to the value of the parent node. If no node sets a
                                 threshold, retries are unlimited.
                               format: int64
                               minimum: 1.0
@@ -3336,7 +3377,7 @@ spec:
                                 nullable: true
                                 type: string
                               handler:
-                                description: The handler.
+                                description: The name of the handler to call.
                                 nullable: true
                                 type: string
                               name:
@@ -3347,8 +3388,8 @@ spec:
                                 type: string
                               once:
                                 description: |-
-                                  If true, the requests of the handler or pipeline are never sent twice. If their outcome is unknown, a person must decide how to
-                                  continue.
+                                  If true, the host never sends the requests of the handler or pipeline twice. If their outcome is unknown, you must decide how
+                                  to continue.
                                 type: boolean
                               parallel:
                                 description: Nodes that run concurrently.
@@ -3362,9 +3403,9 @@ spec:
                                 type: object
                                 x-kubernetes-preserve-unknown-fields: true
                               pipeline:
-                                description: >-
-                                  A sequence of handlers that edit one shared plan, as an alternative to
-                                  `handler`. The host executes the plan after the last step.
+                                description: |-
+                                  A sequence of handlers to use instead of `handler`. They edit one shared plan, which holds the requests and the desired objects. The
+                                  host executes the plan after the last handler.
                                 items:
                                   description: A step of a pipeline.
                                   properties:
@@ -3403,7 +3444,7 @@ spec:
                                     type: string
                                   threshold:
                                     description: |-
-                                      After this number of consecutive failures, the failure is fatal. Defaults to the value of the parent node. If no node sets a
+                                      The number of consecutive failures after which the failure is fatal. Defaults to the value of the parent node. If no node sets a
                                       threshold, retries are unlimited.
                                     format: int64
                                     minimum: 1.0
@@ -3443,8 +3484,9 @@ spec:
                           type: string
                         upkeep:
                           description: |-
-                            For a stable or terminal phase: the handler that returns the object's desired set, which keeps the members in their desired state. If
-                            unset, changes by others are reported but not corrected. Requires `spec.sets`.
+                            The handler that returns the object's desired set (the objects that should exist for it) in a stable or terminal phase. The host
+                            keeps these objects in their desired state. If unset, the host reports changes by other clients, but does not repair them. Requires
+                            `spec.sets`.
                           nullable: true
                           type: string
                         upkeepPipeline:
@@ -3490,13 +3532,13 @@ spec:
                     minItems: 1
                     type: array
                   requeueAfter:
-                    description: The delay before a non-fatal failure is retried. Defaults to 1m.
+                    description: The delay before the host retries a non-fatal failure. Defaults to 1m.
                     nullable: true
                     type: string
                   state:
                     description: >-
-                      The storage settings for an object's state. By default, the state is stored in
-                      the object's status.
+                      The storage settings for an object's state. By default, the host stores the
+                      state in the object's status.
                     nullable: true
                     properties:
                       in:
@@ -3511,15 +3553,17 @@ spec:
                         type: string
                       mementoPath:
                         default: .status.memento
-                        description: "With `in: Status`, the field that holds the sealed state, which only the host reads."
+                        description: |-
+                          The field that holds the memento, which only the host reads. The memento is the stored state with a keyed checksum. Applies only
+                          with `in: Status`.
                         type: string
                       phasePath:
                         default: .status.phase
-                        description: "With `in: Status`, the field that holds the name of the phase."
+                        description: "The field that holds the name of the phase. Applies only with `in: Status`."
                         type: string
                       statePath:
                         default: .status.state
-                        description: "With `in: Status`, the field that holds the progress of the nodes."
+                        description: "The field that holds the progress of the nodes. Applies only with `in: Status`."
                         type: string
                     type: object
                 required:
@@ -3533,7 +3577,7 @@ spec:
                 description: The WebAssembly component with the handlers.
                 properties:
                   configMap:
-                    description: A key of a ConfigMap.
+                    description: A key of a ConfigMap that holds the module.
                     nullable: true
                     properties:
                       key:
@@ -3568,9 +3612,9 @@ spec:
                     properties:
                       interval:
                         default: 300s
-                        description: >-
-                          The interval at which the host checks whether the tag has moved. At least 1s. A
-                          pinned reference is not checked.
+                        description: |-
+                          The interval at which the host checks whether the tag has moved. The minimum is `1s`. The host does not check a reference that
+                          contains a digest.
                         type: string
                       pullSecret:
                         description: >-
@@ -3608,13 +3652,13 @@ spec:
                         properties:
                           duration:
                             default: 600s
-                            description: The minimum time before the canary is promoted.
+                            description: The minimum time before the host promotes the canary.
                             type: string
                           maxFaults:
                             default: 5
-                            description: >-
-                              The maximum percentage of faulty runs. The canary is rolled back if it exceeds
-                              this value.
+                            description: |-
+                              The maximum percentage of faulty runs, such as runs whose handler returns an error. The host rolls back a canary that exceeds this
+                              value.
                             format: int64
                             maximum: 100.0
                             minimum: 0.0
@@ -3622,16 +3666,16 @@ spec:
                           minRuns:
                             default: 20
                             description: |-
-                              The minimum number of finished runs before the canary is promoted. In a machine, handler invocations are counted instead. If the
-                              canary handles fewer objects than this, one run per object is enough.
+                              The minimum number of finished runs before the host promotes the canary. In a machine, the host counts entries (invocations of
+                              handlers) instead. If the canary handles fewer objects than this, one run per object is enough.
                             format: int64
                             minimum: 0.0
                             type: integer
                           percent:
                             default: 10
                             description: >-
-                              The percentage of objects that the canary handles. Objects are selected by a
-                              hash of their uids.
+                              The percentage of objects that the canary handles. The host selects the objects
+                              by a hash of their uids.
                             format: int64
                             maximum: 99.0
                             minimum: 1.0
@@ -3649,7 +3693,7 @@ spec:
                   description: The source of the module. Set exactly one of `file`, `configMap` and `oci`.
                   properties:
                     configMap:
-                      description: A key of a ConfigMap.
+                      description: A key of a ConfigMap that holds the module.
                       nullable: true
                       properties:
                         key:
@@ -3684,9 +3728,9 @@ spec:
                       properties:
                         interval:
                           default: 300s
-                          description: >-
-                            The interval at which the host checks whether the tag has moved. At least 1s. A
-                            pinned reference is not checked.
+                          description: |-
+                            The interval at which the host checks whether the tag has moved. The minimum is `1s`. The host does not check a reference that
+                            contains a digest.
                           type: string
                         pullSecret:
                           description: >-
@@ -3724,13 +3768,13 @@ spec:
                           properties:
                             duration:
                               default: 600s
-                              description: The minimum time before the canary is promoted.
+                              description: The minimum time before the host promotes the canary.
                               type: string
                             maxFaults:
                               default: 5
-                              description: >-
-                                The maximum percentage of faulty runs. The canary is rolled back if it exceeds
-                                this value.
+                              description: |-
+                                The maximum percentage of faulty runs, such as runs whose handler returns an error. The host rolls back a canary that exceeds this
+                                value.
                               format: int64
                               maximum: 100.0
                               minimum: 0.0
@@ -3738,16 +3782,16 @@ spec:
                             minRuns:
                               default: 20
                               description: |-
-                                The minimum number of finished runs before the canary is promoted. In a machine, handler invocations are counted instead. If the
-                                canary handles fewer objects than this, one run per object is enough.
+                                The minimum number of finished runs before the host promotes the canary. In a machine, the host counts entries (invocations of
+                                handlers) instead. If the canary handles fewer objects than this, one run per object is enough.
                               format: int64
                               minimum: 0.0
                               type: integer
                             percent:
                               default: 10
                               description: >-
-                                The percentage of objects that the canary handles. Objects are selected by a
-                                hash of their uids.
+                                The percentage of objects that the canary handles. The host selects the objects
+                                by a hash of their uids.
                               format: int64
                               maximum: 99.0
                               minimum: 1.0
@@ -3761,13 +3805,13 @@ spec:
                   - message: a module in a ConfigMap needs a digest
                     rule: "!has(self.configMap) || has(self.digest)"
                 description: |-
-                  Additional modules for pipeline steps, by name. At most 16. They share the Configurator's capabilities and limits, and cannot have a
-                  canary.
+                  Additional modules for pipeline steps, by name. You can name at most 16 modules. They share the Configurator's capabilities and
+                  limits, and cannot have a canary.
                 maxProperties: 16
                 type: object
               parameters:
                 default: {}
-                description: Parameters that are passed to each handler call.
+                description: Parameters that the host passes to each handler call.
                 type: object
                 x-kubernetes-preserve-unknown-fields: true
               parametersFrom:
@@ -3778,7 +3822,7 @@ spec:
                   description: A ConfigMap or a Secret with parameters. Set either `configMap` or `secret`.
                   properties:
                     configMap:
-                      description: A ConfigMap.
+                      description: A ConfigMap with parameters.
                       nullable: true
                       properties:
                         key:
@@ -3807,7 +3851,9 @@ spec:
                       - name
                       type: object
                     secret:
-                      description: A Secret. Its values are kept out of logs, Events, statuses and recordings.
+                      description: >-
+                        A Secret with parameters. The host keeps its values out of logs, Events,
+                        statuses and recordings.
                       nullable: true
                       properties:
                         key:
@@ -3842,7 +3888,9 @@ spec:
                 maxItems: 16
                 type: array
               record:
-                description: If true, runs are recorded for replay. Defaults to the host's setting.
+                description: >-
+                  If true, the host records runs for `configurator replay`. Defaults to the
+                  host's setting.
                 nullable: true
                 type: boolean
               retry:
@@ -3870,16 +3918,17 @@ spec:
                 type: object
               serviceAccountName:
                 description: |-
-                  The ServiceAccount, in the Configurator's namespace, that is used to read and write objects. Defaults to the ServiceAccount that a
-                  ConfiguratorPolicy names, or else to `default`. Not valid in a ClusterConfigurator, which acts as the host.
+                  The ServiceAccount that the host impersonates to read and write objects. It must be in the Configurator's namespace. Defaults to the
+                  ServiceAccount that a ConfiguratorPolicy names, or else to `default`. You cannot set this field in a ClusterConfigurator, which acts
+                  as the host.
                 maxLength: 253
                 minLength: 1
                 nullable: true
                 type: string
               sets:
                 description: |-
-                  Lets handlers return a desired set: the objects that should exist for the watched object. Not valid with batches. Requires a watched
-                  kind that may carry a finalizer.
+                  Lets handlers return a desired set: the objects that should exist for the watched object. You cannot use sets with batches. Pods,
+                  Nodes and Namespaces cannot own a set, because the host adds no finalizers to them.
                 nullable: true
                 properties:
                   adoptedManagers:
@@ -3892,9 +3941,9 @@ spec:
                     - cfgr/*/released
                     - ccfgr/*/released
                     description: |-
-                      The field managers whose fields are taken over when an object becomes a member through `on-existing: adopt`. `*` matches any number
-                      of characters. The host removes fields that these managers have set and that the entry does not mention. Other managers keep their
-                      fields. Defaults to the managers of kubectl, Helm, and sets that have released the object.
+                      The field managers whose fields the set takes over when an object becomes a member through `on-existing: adopt`. `*` matches any
+                      number of characters. The host removes fields that these managers have set and that the entry does not mention. Other managers keep
+                      their fields. Defaults to the managers of kubectl, Helm, and sets that have released the object.
                     items:
                       type: string
                     maxItems: 64
@@ -3902,12 +3951,13 @@ spec:
                   idleAfter:
                     default: 60s
                     description: |-
-                      The idle timeout of a complete set. After this time without events, the host keeps only a summary of the set in memory. A later
-                      change to a member costs one extra read of the inventory. At least `1s`.
+                      The idle timeout of a complete set, which has only ready entries and no members left to delete. After this time without events, the
+                      host keeps only a summary of the set in memory. A later change to a member costs one extra read of the set's ObjectSet. The minimum
+                      is `1s`.
                     type: string
                   maxEntries:
                     default: 1000
-                    description: The maximum number of entries in a set. A larger set is refused entirely.
+                    description: The maximum number of entries in a set. The host refuses a larger set entirely.
                     format: int64
                     maximum: 20000.0
                     minimum: 1.0
@@ -3915,8 +3965,8 @@ spec:
                   maxPrunePercent:
                     default: 50
                     description: >-
-                      The maximum percentage of members that one change to a set may delete. A change
-                      that deletes more is refused entirely.
+                      The maximum percentage of members that one change to a set may delete. If a
+                      change deletes more, the host refuses the whole change.
                     format: int64
                     maximum: 100.0
                     minimum: 0.0
@@ -3934,13 +3984,13 @@ spec:
                     default: 60s
                     description: |-
                       The poll interval for members that no watch covers: members in the config store or the secret store, and objects that the host does
-                      not watch. Store members that are not ready are polled every 5 seconds. At least `1s`.
+                      not watch. The minimum is `1s`. While a member in a store is not ready, the host polls it every 5 seconds.
                     type: string
                   pruneFrom:
                     default: 5
                     description: |-
-                      The minimum number of members that a change must delete before `maxPrunePercent` applies. A change that deletes fewer members is
-                      allowed regardless of the percentage.
+                      The minimum number of members that a change must delete before `maxPrunePercent` applies. The host allows a change that deletes
+                      fewer members, regardless of the percentage.
                     format: int64
                     minimum: 0.0
                     type: integer
@@ -3966,8 +4016,8 @@ spec:
                       maxBytes:
                         default: 262144
                         description: >-
-                          The maximum total size of all revisions of one set, in bytes. A revision larger
-                          than half this size cannot be restored.
+                          The maximum total size of all revisions of one set, in bytes. You cannot
+                          restore a revision that is larger than half this size.
                         format: int64
                         maximum: 524288.0
                         minimum: 1024.0
@@ -4013,8 +4063,8 @@ spec:
                   fields:
                     default: []
                     description: |-
-                      JSONPaths of the fields that the host keeps for each object. Empty keeps all fields except managedFields. Handlers do not receive
-                      other fields, and changes to other fields do not start runs.
+                      JSONPaths of the fields that the host keeps for each object. If the list is empty, the host keeps all fields except managedFields.
+                      Handlers do not receive other fields, and changes to other fields do not start runs.
                     items:
                       type: string
                     type: array
@@ -4024,7 +4074,7 @@ spec:
                     type: string
                   labelSelector:
                     default: {}
-                    description: Selects objects by their labels. Empty selects all objects.
+                    description: Selects objects by their labels. An empty selector selects all objects.
                     properties:
                       matchExpressions:
                         description: >-
@@ -4069,8 +4119,8 @@ spec:
                   namespaceSelector:
                     default: {}
                     description: >-
-                      Selects the namespaces of the objects by their labels. Empty selects all
-                      namespaces.
+                      Selects the namespaces of the objects by their labels. An empty selector
+                      selects all namespaces.
                     properties:
                       matchExpressions:
                         description: >-
@@ -4114,14 +4164,14 @@ spec:
                     type: object
                   namespaces:
                     default: []
-                    description: Namespaces of the objects. Empty selects all namespaces.
+                    description: The namespaces to watch. An empty list selects all namespaces.
                     items:
                       type: string
                     type: array
                   related:
                     description: |-
-                      Other kinds whose changes start runs, such as the Pods of a ReplicaSet. Only valid in a chain. Each kind requires a capability with
-                      the verb `watch`.
+                      Other kinds whose changes start runs, such as the Pods of a ReplicaSet. This field requires `spec.chain`. Each kind requires a
+                      capability with the verb `watch`.
                     items:
                       description: A kind whose changes start runs of the watched objects.
                       properties:
@@ -4131,9 +4181,9 @@ spec:
                           type: string
                         interval:
                           default: 250ms
-                          description: >-
-                            The debounce interval. The first change starts runs at once. The host then
-                            collects further changes for this long. At least `10ms`.
+                          description: |-
+                            The debounce interval. The first change starts runs at once. The host then collects further changes for this long. The minimum is
+                            `10ms`.
                           type: string
                         kind:
                           description: The kind, such as `Pod`.
@@ -4170,7 +4220,7 @@ spec:
             - message: must have either a chain or a machine
               rule: has(self.chain) != has(self.machine)
             - fieldPath: .deletion.by
-              message: "a finalizer is never placed on Pods, Nodes or Namespaces: use deletion.by: Ledger"
+              message: "the host never places a finalizer on Pods, Nodes or Namespaces: use deletion.by: Ledger"
               rule: >-
                 self.deletion.by != 'Finalizer' || !(self.watch.apiVersion == 'v1' &&
                 self.watch.kind in ['Pod', 'Node', 'Namespace'])
@@ -4191,7 +4241,7 @@ spec:
                 nullable: true
                 properties:
                   awaits:
-                    description: The condition that must be met before the canary is promoted.
+                    description: The condition that the canary must meet before the host promotes it.
                     type: string
                   digest:
                     description: The digest of the canary module.
@@ -4283,7 +4333,7 @@ spec:
                     default: 0
                     description: >-
                       The number of objects that are delayed because a server temporarily refused a
-                      request. They are retried without limit.
+                      request. The host retries these objects without limit.
                     format: int64
                     minimum: 0.0
                     type: integer
@@ -4302,9 +4352,9 @@ spec:
                 - objects
                 type: object
               delayed:
-                description: >-
-                  Objects that are delayed because a server temporarily refused a request, most
-                  recent refusal last. At most 50.
+                description: |-
+                  Objects that are delayed because a server temporarily refused a request. The list has at most 50 items, and ends with the newest
+                  refusal.
                 items:
                   description: |-
                     An object that is delayed because a server temporarily refused a request or did not respond. The host retries it with increasing backoff.
@@ -4328,7 +4378,7 @@ spec:
                       minimum: 0.0
                       type: integer
                     request:
-                      description: The request that was refused. Empty if the host made the request itself.
+                      description: The request that the server refused. Empty if the host made the request itself.
                       type: string
                     time:
                       description: The time of the last refusal.
@@ -4346,9 +4396,11 @@ spec:
                   type: object
                 type: array
               failures:
-                description: Objects that failed, newest last. At most 50.
+                description: >-
+                  Objects that failed. The list has at most 50 items, and ends with the newest
+                  failure.
                 items:
-                  description: An object that failed. It is processed again at its next change or resync.
+                  description: An object that failed. The host processes it again at its next change or resync.
                   properties:
                     attempts:
                       description: The number of failed attempts.
@@ -4359,7 +4411,7 @@ spec:
                       description: The kind of fault.
                       type: string
                     message:
-                      description: The message.
+                      description: A human-readable explanation.
                       type: string
                     name:
                       description: The name of the object.
@@ -4411,8 +4463,8 @@ spec:
                           type: integer
                         objects:
                           description: >-
-                            The number of objects that the canary handles on this host. Absent until all
-                            objects are known.
+                            The number of objects that the canary handles on this host. Absent until the
+                            host knows all its objects.
                           format: int64
                           minimum: 0.0
                           nullable: true
@@ -4435,7 +4487,7 @@ spec:
                           default: 0
                           description: >-
                             The number of objects that are delayed because a server temporarily refused a
-                            request. They are retried without limit.
+                            request. The host retries these objects without limit.
                           format: int64
                           minimum: 0.0
                           type: integer
@@ -4458,7 +4510,7 @@ spec:
                       nullable: true
                       properties:
                         message:
-                          description: The message.
+                          description: A human-readable explanation.
                           type: string
                         reason:
                           description: The reason, in CamelCase.
@@ -4468,9 +4520,9 @@ spec:
                       - reason
                       type: object
                     delayed:
-                      description: >-
-                        This host's objects that are delayed because a server temporarily refused a
-                        request, most recent refusal last. At most 50.
+                      description: |-
+                        This host's objects that are delayed because a server temporarily refused a request. The list has at most 50 items, and ends with
+                        the newest refusal.
                       items:
                         description: |-
                           An object that is delayed because a server temporarily refused a request or did not respond. The host retries it with increasing backoff.
@@ -4494,7 +4546,7 @@ spec:
                             minimum: 0.0
                             type: integer
                           request:
-                            description: The request that was refused. Empty if the host made the request itself.
+                            description: The request that the server refused. Empty if the host made the request itself.
                             type: string
                           time:
                             description: The time of the last refusal.
@@ -4512,9 +4564,11 @@ spec:
                         type: object
                       type: array
                     failures:
-                      description: This host's objects that failed, newest last. At most 50.
+                      description: >-
+                        This host's objects that failed. The list has at most 50 items, and ends with
+                        the newest failure.
                       items:
-                        description: An object that failed. It is processed again at its next change or resync.
+                        description: An object that failed. The host processes it again at its next change or resync.
                         properties:
                           attempts:
                             description: The number of failed attempts.
@@ -4525,7 +4579,7 @@ spec:
                             description: The kind of fault.
                             type: string
                           message:
-                            description: The message.
+                            description: A human-readable explanation.
                             type: string
                           name:
                             description: The name of the object.
@@ -4552,15 +4606,17 @@ spec:
                         type: object
                       type: array
                     isBootstrapped:
-                      description: True if all objects that existed when the host started have settled.
+                      description: >-
+                        True if all objects that existed when the host started have settled, which
+                        means that they no longer delay the host's readiness.
                       type: boolean
                     isListed:
                       description: True if the host has listed its objects.
                       type: boolean
                     moduleDigest:
                       description: |-
-                        The digest of the module that handles this host's objects. During a canary, the digest of the stable module. When one host promotes
-                        the canary, the others follow.
+                        The digest of the module that handles this host's objects. During a canary, this is the digest of the stable module. When one host
+                        promotes the canary, the others follow.
                       nullable: true
                       type: string
                     name:
@@ -4571,7 +4627,7 @@ spec:
                       format: int64
                       type: integer
                     rolledBack:
-                      description: The most recently rolled back canary. The other hosts roll it back as well.
+                      description: The last canary that the host rolled back. The other hosts roll it back as well.
                       nullable: true
                       properties:
                         digest:
@@ -4615,8 +4671,8 @@ spec:
                 type: string
               moduleDigest:
                 description: >-
-                  The digest of the running module. During a canary, the digest of the stable
-                  module.
+                  The digest of the running module. During a canary, this is the digest of the
+                  stable module.
                 nullable: true
                 type: string
               observedGeneration:
@@ -4629,7 +4685,9 @@ spec:
                 nullable: true
                 type: string
               rolledBack:
-                description: The most recently rolled back canary. Its module does not become a canary again.
+                description: >-
+                  The last canary that the host rolled back. Its module does not become a canary
+                  again.
                 nullable: true
                 properties:
                   digest:
@@ -4690,14 +4748,16 @@ spec:
                 nullable: true
                 type: string
               recoverFrom:
-                description: The step where a flow continues when it is resumed.
+                description: The step at which an interrupted flow resumes.
                 enum:
                 - FailedStep
                 - FirstStep
                 nullable: true
                 type: string
               recoverFromFirstStep:
-                description: "True means `recoverFrom: FirstStep`, false means `recoverFrom: FailedStep`."
+                description: >-
+                  An alternative to `recoverFrom`. True means `FirstStep`, and false means
+                  `FailedStep`.
                 nullable: true
                 type: boolean
               serial:
@@ -4713,7 +4773,7 @@ spec:
                       nullable: true
                       type: string
                     handler:
-                      description: The handler.
+                      description: The name of the handler to call.
                       nullable: true
                       type: string
                     name:
@@ -4724,8 +4784,8 @@ spec:
                       type: string
                     once:
                       description: |-
-                        If true, the requests of the handler or pipeline are never sent twice. If their outcome is unknown, a person must decide how to
-                        continue.
+                        If true, the host never sends the requests of the handler or pipeline twice. If their outcome is unknown, you must decide how
+                        to continue.
                       type: boolean
                     parallel:
                       description: Nodes that run concurrently.
@@ -4739,9 +4799,9 @@ spec:
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                     pipeline:
-                      description: >-
-                        A sequence of handlers that edit one shared plan, as an alternative to
-                        `handler`. The host executes the plan after the last step.
+                      description: |-
+                        A sequence of handlers to use instead of `handler`. They edit one shared plan, which holds the requests and the desired objects. The
+                        host executes the plan after the last handler.
                       items:
                         description: A step of a pipeline.
                         properties:
@@ -4780,7 +4840,7 @@ spec:
                           type: string
                         threshold:
                           description: |-
-                            After this number of consecutive failures, the failure is fatal. Defaults to the value of the parent node. If no node sets a
+                            The number of consecutive failures after which the failure is fatal. Defaults to the value of the parent node. If no node sets a
                             threshold, retries are unlimited.
                           format: int64
                           minimum: 1.0
@@ -4827,7 +4887,7 @@ spec:
                       nullable: true
                       type: string
                     handler:
-                      description: The handler.
+                      description: The name of the handler to call.
                       nullable: true
                       type: string
                     name:
@@ -4838,8 +4898,8 @@ spec:
                       type: string
                     once:
                       description: |-
-                        If true, the requests of the handler or pipeline are never sent twice. If their outcome is unknown, a person must decide how to
-                        continue.
+                        If true, the host never sends the requests of the handler or pipeline twice. If their outcome is unknown, you must decide how
+                        to continue.
                       type: boolean
                     parallel:
                       description: Nodes that run concurrently.
@@ -4853,9 +4913,9 @@ spec:
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                     pipeline:
-                      description: >-
-                        A sequence of handlers that edit one shared plan, as an alternative to
-                        `handler`. The host executes the plan after the last step.
+                      description: |-
+                        A sequence of handlers to use instead of `handler`. They edit one shared plan, which holds the requests and the desired objects. The
+                        host executes the plan after the last handler.
                       items:
                         description: A step of a pipeline.
                         properties:
@@ -4894,7 +4954,7 @@ spec:
                           type: string
                         threshold:
                           description: |-
-                            After this number of consecutive failures, the failure is fatal. Defaults to the value of the parent node. If no node sets a
+                            The number of consecutive failures after which the failure is fatal. Defaults to the value of the parent node. If no node sets a
                             threshold, retries are unlimited.
                           format: int64
                           minimum: 1.0
@@ -4981,14 +5041,16 @@ spec:
                 nullable: true
                 type: string
               recoverFrom:
-                description: The step where a flow continues when it is resumed.
+                description: The step at which an interrupted flow resumes.
                 enum:
                 - FailedStep
                 - FirstStep
                 nullable: true
                 type: string
               recoverFromFirstStep:
-                description: "True means `recoverFrom: FirstStep`, false means `recoverFrom: FailedStep`."
+                description: >-
+                  An alternative to `recoverFrom`. True means `FirstStep`, and false means
+                  `FailedStep`.
                 nullable: true
                 type: boolean
               serial:
@@ -5004,7 +5066,7 @@ spec:
                       nullable: true
                       type: string
                     handler:
-                      description: The handler.
+                      description: The name of the handler to call.
                       nullable: true
                       type: string
                     name:
@@ -5015,8 +5077,8 @@ spec:
                       type: string
                     once:
                       description: |-
-                        If true, the requests of the handler or pipeline are never sent twice. If their outcome is unknown, a person must decide how to
-                        continue.
+                        If true, the host never sends the requests of the handler or pipeline twice. If their outcome is unknown, you must decide how
+                        to continue.
                       type: boolean
                     parallel:
                       description: Nodes that run concurrently.
@@ -5030,9 +5092,9 @@ spec:
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                     pipeline:
-                      description: >-
-                        A sequence of handlers that edit one shared plan, as an alternative to
-                        `handler`. The host executes the plan after the last step.
+                      description: |-
+                        A sequence of handlers to use instead of `handler`. They edit one shared plan, which holds the requests and the desired objects. The
+                        host executes the plan after the last handler.
                       items:
                         description: A step of a pipeline.
                         properties:
@@ -5071,7 +5133,7 @@ spec:
                           type: string
                         threshold:
                           description: |-
-                            After this number of consecutive failures, the failure is fatal. Defaults to the value of the parent node. If no node sets a
+                            The number of consecutive failures after which the failure is fatal. Defaults to the value of the parent node. If no node sets a
                             threshold, retries are unlimited.
                           format: int64
                           minimum: 1.0
@@ -5118,7 +5180,7 @@ spec:
                       nullable: true
                       type: string
                     handler:
-                      description: The handler.
+                      description: The name of the handler to call.
                       nullable: true
                       type: string
                     name:
@@ -5129,8 +5191,8 @@ spec:
                       type: string
                     once:
                       description: |-
-                        If true, the requests of the handler or pipeline are never sent twice. If their outcome is unknown, a person must decide how to
-                        continue.
+                        If true, the host never sends the requests of the handler or pipeline twice. If their outcome is unknown, you must decide how
+                        to continue.
                       type: boolean
                     parallel:
                       description: Nodes that run concurrently.
@@ -5144,9 +5206,9 @@ spec:
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                     pipeline:
-                      description: >-
-                        A sequence of handlers that edit one shared plan, as an alternative to
-                        `handler`. The host executes the plan after the last step.
+                      description: |-
+                        A sequence of handlers to use instead of `handler`. They edit one shared plan, which holds the requests and the desired objects. The
+                        host executes the plan after the last handler.
                       items:
                         description: A step of a pipeline.
                         properties:
@@ -5185,7 +5247,7 @@ spec:
                           type: string
                         threshold:
                           description: |-
-                            After this number of consecutive failures, the failure is fatal. Defaults to the value of the parent node. If no node sets a
+                            The number of consecutive failures after which the failure is fatal. Defaults to the value of the parent node. If no node sets a
                             threshold, retries are unlimited.
                           format: int64
                           minimum: 1.0
@@ -5276,12 +5338,14 @@ spec:
     name: v1alpha1
     schema:
       openAPIV3Schema:
-        description: Controls the machine of one object. A Command acts once and cannot be changed.
+        description: >-
+          Controls the state machine of one object. A Command is immutable, and takes
+          effect only once.
         properties:
           spec:
             description: |-
-              Controls the machine of one object. Create the Command in the object's namespace, or in `default` for a cluster-scoped object. A Command
-              acts once and cannot be changed.
+              Controls the state machine of one object. Create the Command in the object's namespace, or in `default` for a cluster-scoped object. A
+              Command is immutable, and takes effect only once.
             properties:
               configurator:
                 description: The Configurator that runs the object's machine.
@@ -5302,7 +5366,7 @@ spec:
                 - name
                 type: object
               from:
-                description: The step where a flow continues when it is resumed.
+                description: The step at which an interrupted flow resumes.
                 enum:
                 - FailedStep
                 - FirstStep
@@ -5311,7 +5375,7 @@ spec:
               requestedBy:
                 description: |-
                   The user who makes the request. The admission policy `configurator-commands` checks that this is the user who creates the Command,
-                  and that the user may use the verb. Without that policy, the user is shown as unverified.
+                  and that the user may use the verb. Without that policy, the host shows the user as unverified.
                 maxLength: 253
                 minLength: 1
                 type: string
@@ -5368,8 +5432,8 @@ spec:
                     type: string
                   uid:
                     description: |-
-                      The uid of the object. It ensures that a later object with the same name is not affected. If omitted, the host looks up the uid when
-                      it sees the Command and stores it in `status.targetUid`.
+                      The uid of the object. It ensures that the Command does not affect a later object with the same name. If omitted, the host looks up
+                      the uid when it sees the Command and stores it in `status.targetUid`.
                     minLength: 1
                     nullable: true
                     type: string
@@ -5379,8 +5443,8 @@ spec:
                 type: object
               ttlSecondsAfterFinished:
                 description: |-
-                  The number of seconds after which the finished Command is deleted. Defaults to the host setting `command_ttl_seconds`, which is also
-                  the maximum.
+                  The number of seconds after which the host deletes the finished Command. Defaults to the host setting `command_ttl_seconds`, which
+                  is also the maximum.
                 format: int64
                 minimum: 0.0
                 nullable: true
@@ -5415,10 +5479,12 @@ spec:
             nullable: true
             properties:
               message:
-                description: The reason why the Command was refused or is still pending.
+                description: >-
+                  The reason why the host refused the Command, or why the Command is still
+                  pending.
                 type: string
               phase:
-                description: The outcome of a Command.
+                description: The phase of a Command.
                 enum:
                 - Pending
                 - Done
@@ -5477,8 +5543,8 @@ spec:
         properties:
           spec:
             description: |-
-              Limits what the Configurators in the selected namespaces may do. If several policies select a namespace, an action is allowed only if all
-              of them allow it. A Configurator in a namespace that no policy selects does not run.
+              Limits what the Configurators in the selected namespaces may do. If several policies select a namespace, all of them must allow an
+              action. A Configurator in a namespace that no policy selects does not run.
             properties:
               capabilities:
                 default: {}
@@ -5493,8 +5559,9 @@ spec:
                       properties:
                         namespaces:
                           description: |-
-                            The namespaces whose partitions the rule applies to. Defaults to the Configurator's own partition. A ClusterConfigurator must use
-                            exact names. In a policy, `*` matches any number of characters. A namespaced Configurator can name only its own namespace.
+                            The namespaces whose partitions the rule applies to. A partition is the part of the store that belongs to one namespace. Defaults to
+                            the Configurator's own partition. A ClusterConfigurator must use exact names. In a policy, `*` matches any number of characters. A
+                            namespaced Configurator can name only its own namespace.
                           items:
                             type: string
                           type: array
@@ -5523,8 +5590,8 @@ spec:
                     description: Rules for requests to extensions of the host.
                     items:
                       description: |-
-                        Grants verbs on the targets of extensions. Extensions are added by the program that embeds the host. In each list, `*` matches any number
-                        of characters.
+                        Grants verbs on the targets of extensions. An extension sends requests to another kind of server. The program that embeds the host adds
+                        the extensions. In each list, `*` matches any number of characters.
                       properties:
                         extensions:
                           description: Names of extensions.
@@ -5532,12 +5599,12 @@ spec:
                             type: string
                           type: array
                         targets:
-                          description: "Targets: addresses within the extension."
+                          description: The allowed targets. A target is an address within the extension.
                           items:
                             type: string
                           type: array
                         verbs:
-                          description: Verbs of the extension.
+                          description: The allowed verbs of the extension.
                           items:
                             type: string
                           type: array
@@ -5605,9 +5672,9 @@ spec:
                             type: string
                           type: array
                         verbs:
-                          description: >-
-                            The allowed verbs. The verb `watch` is required for related kinds, members of
-                            sets, and objects that a machine waits for.
+                          description: |-
+                            The allowed verbs. You need `watch` for the kinds in `spec.watch.related`, for the objects of desired sets, and for objects that a
+                            machine waits for.
                           items:
                             description: A verb on Kubernetes resources.
                             enum:
@@ -5639,8 +5706,9 @@ spec:
                           type: array
                         namespaces:
                           description: |-
-                            The namespaces whose partitions the rule applies to. Defaults to the Configurator's own partition. A ClusterConfigurator must use
-                            exact names. In a policy, `*` matches any number of characters. A namespaced Configurator can name only its own namespace.
+                            The namespaces whose partitions the rule applies to. A partition is the part of the store that belongs to one namespace. Defaults to
+                            the Configurator's own partition. A ClusterConfigurator must use exact names. In a policy, `*` matches any number of characters. A
+                            namespaced Configurator can name only its own namespace.
                           items:
                             type: string
                           type: array
@@ -5691,7 +5759,7 @@ spec:
                 properties:
                   registries:
                     description: |-
-                      Repositories that modules may be pulled from, such as `ghcr.io/our-team/greeter`, or all repositories below a path, such as
+                      Repositories from which the host may pull modules, such as `ghcr.io/our-team/greeter`, or all repositories below a path, such as
                       `ghcr.io/our-team/*`. Defaults to all. An empty list allows none.
                     items:
                       type: string
@@ -5700,15 +5768,15 @@ spec:
                   signers:
                     default: []
                     description: |-
-                      Public keys in PEM. If set, a module must be signed by one of these keys. Modules in ConfigMaps have no signature, so the host then
-                      refuses them.
+                      Public keys in PEM. If set, a module needs a signature from one of these keys. Modules in ConfigMaps have no signature, so the host
+                      then refuses them. Module files need no signature.
                     items:
                       type: string
                     type: array
                 type: object
               namespaceSelector:
                 default: {}
-                description: Selects namespaces by their labels. Empty selects all namespaces.
+                description: Selects namespaces by their labels. An empty selector selects all namespaces.
                 properties:
                   matchExpressions:
                     description: >-
@@ -5799,8 +5867,8 @@ spec:
                 type: array
               weight:
                 description: |-
-                  The namespace's share of module CPU time, relative to other namespaces that are waiting for it. Defaults to 1. If several policies
-                  apply, the lowest weight wins.
+                  The namespace's share of module CPU time, relative to other namespaces that are waiting for CPU time. Defaults to 1. If several
+                  policies apply, the lowest weight wins.
                 format: int64
                 maximum: 1000.0
                 minimum: 1.0
@@ -5854,12 +5922,12 @@ spec:
     name: v1alpha1
     schema:
       openAPIV3Schema:
-        description: "The inventory of one desired set: the objects that a Configurator has created for one owner. The host writes it; do not edit it."
+        description: "The inventory of one desired set: the objects that a Configurator created for one owner. The host writes it. Do not edit it."
         properties:
           spec:
             description: |-
-              The inventory of one desired set: the members that a Configurator has created for one owner. The host writes it; do not edit it. It is
-              the parent of an ApplySet, so `kubectl apply --prune` does not delete its members.
+              The inventory of one desired set: the members that a Configurator has created for one owner. Only the host may edit the inventory. The
+              inventory is the parent of an ApplySet, so `kubectl apply --prune` does not delete its members.
             properties:
               configurator:
                 description: The Configurator whose handler returned the set.
@@ -5900,8 +5968,8 @@ spec:
                       type: string
                     namespace:
                       description: |-
-                        The namespace. Empty for a cluster-scoped object. For a member of a store, this is the namespace of its partition, or empty for the
-                        partition of the ClusterConfigurators.
+                        The namespace. Empty for a cluster-scoped object. For a member of a store, this is the namespace that owns the member's partition
+                        (its part of the store). The partition of the ClusterConfigurators has no namespace.
                       type: string
                     nonce:
                       description: |-
@@ -5910,15 +5978,15 @@ spec:
                       type: string
                     onDelete:
                       description: >-
-                        The action to take on the member when its owner is deleted or its entry is
-                        removed.
+                        The action to take on the member when you delete its owner, or when the set no
+                        longer has its entry.
                       enum:
                       - WithOwner
                       - Retain
                       - OnlyUnderWipeOut
                       type: string
                     removedIn:
-                      description: The version of the set in which the member's entry was removed.
+                      description: The first version of the set that no longer had the member's entry.
                       format: int64
                       minimum: 0.0
                       nullable: true
@@ -5939,7 +6007,7 @@ spec:
                     wave:
                       description: >-
                         The member's deletion wave. The host deletes one wave at a time, starting at 0.
-                        Members without a wave are deleted last.
+                        It deletes members without a wave last.
                       format: int64
                       minimum: 0.0
                       nullable: true
@@ -5978,15 +6046,15 @@ spec:
               pages:
                 default: 0
                 description: |-
-                  The number of pages in the inventory. A large inventory is split across several ObjectSets, called pages, which are named `<name>`,
-                  `<name>-1`, and so on. Only the first page records the number. On the other pages, this field is 0.
+                  The number of pages in the inventory. The host splits a large inventory across several ObjectSets, called pages. Their names are
+                  `<name>`, `<name>-1`, and so on. Only the first page records the number. On the other pages, this field is 0.
                 format: int64
                 minimum: 0.0
                 type: integer
               preTerminate:
-                description: >-
-                  The encrypted requests to send when the owner is being deleted, before any
-                  member is deleted. Empty if the set has no such requests.
+                description: |-
+                  The encrypted requests that the host sends during the deletion of the owner, before it deletes any member. Empty if the set has no
+                  such requests.
                 type: string
               seal:
                 description: A keyed checksum that proves that a host wrote the inventory.
@@ -5994,7 +6062,7 @@ spec:
               sent:
                 description: The `preTerminate` requests that have succeeded.
                 items:
-                  description: A request that was sent because the owner is being deleted, and that succeeded.
+                  description: A successful request that the host sent during the deletion of the owner.
                   properties:
                     name:
                       description: The name of the request.
@@ -6020,7 +6088,9 @@ spec:
                 minimum: 0.0
                 type: integer
               terminationPolicy:
-                description: "The policy for the members when the owner is deleted: a policy name, or a JSONPath into the owner that starts with `$` or `.`."
+                description: |-
+                  The policy that determines what the deletion of the owner does to the members. The value is a policy name, or a JSONPath into the
+                  owner that starts with `$` or `.`.
                 type: string
               version:
                 description: The version of the set. It increases when the entries change.
@@ -6052,16 +6122,18 @@ spec:
                       type: string
                     message:
                       default: ""
-                      description: The message.
+                      description: A human-readable explanation.
                       type: string
                     reason:
-                      description: For `Ready`, the state of the set. For `Held`, the value `Undone`.
+                      description: >-
+                        The reason for the status. For `Ready`, it is the state of the set. For `Held`,
+                        it is `Undone`.
                       type: string
                     status:
-                      description: "`True` or `False`."
+                      description: "The status of the condition: `True` or `False`."
                       type: string
                     type:
-                      description: "`Ready` or `Held`."
+                      description: "The type of the condition: `Ready` or `Held`."
                       type: string
                   required:
                   - lastTransitionTime
@@ -6073,8 +6145,8 @@ spec:
               members:
                 default: []
                 description: >-
-                  Entries that are not ready, and members that are pending deletion. At most 100
-                  are listed, with failures first.
+                  Entries that are not ready, and members that are pending deletion. The host
+                  lists at most 100, with failures first.
                 items:
                   description: The state of one member.
                   properties:
@@ -6096,8 +6168,8 @@ spec:
                       type: string
                     waitsFor:
                       description: >-
-                        The entry that must be ready first, or the member that must be deleted first.
-                        Empty if this member waits for neither.
+                        The entry that must be ready first, or the member that the host must delete
+                        first. Empty if this member waits for neither.
                       type: string
                   required:
                   - entry
@@ -6117,7 +6189,7 @@ spec:
                 type: string
               ownerGeneration:
                 default: 0
-                description: The generation of the owner that the set was computed for.
+                description: The generation of the owner for which the handlers computed the set.
                 format: int64
                 type: integer
               ready:
@@ -6127,7 +6199,9 @@ spec:
                 minimum: 0.0
                 type: integer
               revision:
-                description: The latest revision of the set. Only set with `spec.sets.undo`.
+                description: >-
+                  The latest revision of the set. Absent unless the Configurator has
+                  `spec.sets.undo`.
                 format: int64
                 minimum: 0.0
                 nullable: true
