@@ -21,6 +21,7 @@ use crate::controller::worker::{self, WorkerParts, WorkerReport, needs_ledger};
 use crate::idempotency::Effects;
 use crate::ledger::Ledger;
 use crate::observer::Notice;
+use crate::resource;
 use crate::sets::{InventoryStore, ServedKinds, Sets};
 use crate::suspect_requests::SuspectRequests;
 
@@ -40,7 +41,13 @@ impl Reconciler {
     }
 
     /// Replaces the worker. The old worker ends before the new one starts, so that an object is never in two runs at once.
-    pub(super) async fn replace(&mut self, loaded: LoadedConfigurator) {
+    ///
+    /// `declared` is the resource that `loaded` came from. A newer resource has not passed the checks, and may name a foreign module.
+    pub(super) async fn replace(
+        &mut self,
+        declared: &resource::Configurator,
+        loaded: LoadedConfigurator,
+    ) {
         let LoadedConfigurator {
             configurator,
             module,
@@ -97,7 +104,7 @@ impl Reconciler {
             host.state_key.clone(),
         );
         let recorder = recorder(host, &configurator);
-        let pinned_modules = PinnedModules::new(host, &self.desired.borrow(), recorder.clone());
+        let pinned_modules = PinnedModules::new(host, declared, recorder.clone());
         let rolled_back = self.observed.rolled_back.as_ref();
         let rolled_back = rolled_back.map(|rolled_back| rolled_back.digest.clone());
         let context = Arc::new(RunContext {

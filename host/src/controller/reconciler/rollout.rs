@@ -78,7 +78,7 @@ impl Reconciler {
             self.end_canary(None);
             return match is_same {
                 true => self.swap(loaded.configurator.generation, candidate),
-                false => self.replace(loaded).await,
+                false => self.replace(resource, loaded).await,
             };
         };
         if is_same {
@@ -87,7 +87,7 @@ impl Reconciler {
         } else {
             self.canary = None;
             loaded.module = stable;
-            self.replace(loaded).await;
+            self.replace(resource, loaded).await;
         }
         let digest = candidate.digest().to_string();
         let is_candidate = |rolled_back: &RolledBackStatus| rolled_back.digest == digest;
