@@ -17,7 +17,7 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use crate::config_maps::config_map;
-use crate::fixture::{client_for, oci, options, variant};
+use crate::fixture::{client_for, oci, options, push, variant};
 use crate::logins::secret;
 use crate::mock_registry::{
     MockResponse, manifest, module, ok, plain_http_options, registry, status,
@@ -99,5 +99,19 @@ async fn a_manifest_does_not_unlock_the_copy_of_the_component_that_it_names() ->
     copies.put(&b"private".into());
     let source = Registries::new(&plain_http_options(&[&address]), Arc::default()).copies(copies);
     assert!(!loads(&source, module(&address)).await);
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_copy_of_an_anonymous_pull_is_also_available_with_a_pull_secret() -> Result<()> {
+    let server = RegistryServer::start().await?;
+    push(&server, "public:1", variant(1)).await?;
+    let (_folder, copies) = copies()?;
+    let source = Registries::new(&options(&server), Arc::default()).copies(copies);
+    let mut module = oci(&server, "public:1");
+    module["digest"] = digest(&variant(1)).into();
+    assert!(loads(&source, module.clone()).await);
+    module["oci"]["pullSecret"] = json!({"namespace": "shop", "name": "missing"});
+    assert!(loads(&source, module).await);
     Ok(())
 }

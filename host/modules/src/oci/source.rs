@@ -275,11 +275,8 @@ struct RecordNames {
 }
 
 impl RecordNames {
-    fn new(oci: &OciSpec, reference: &Reference) -> Self {
-        let namespace = oci
-            .pull_secret
-            .as_ref()
-            .map_or("", |secret| &secret.namespace);
+    fn new(pull_secret: Option<&SecretReference>, reference: &Reference) -> Self {
+        let namespace = pull_secret.map_or("", |secret| &secret.namespace);
         Self {
             reference: format!("oci {namespace:?} {}", reference.whole()),
             component_prefix: format!("oci {namespace:?} {}", repository(reference)),
@@ -333,14 +330,17 @@ impl ModuleSource for Registries {
         let policies = &policies.and(&self.policy);
         let reference = self.reference(oci, policies)?;
         let pinned = PinnedDigests::of(module, &reference);
-        let names = RecordNames::new(oci, &reference);
+        let names = RecordNames::new(oci.pull_secret.as_ref(), &reference);
         if pinned.is_pinned() {
-            let name = match pinned.component {
-                Some(digest) => names.component(digest),
-                None => names.reference.clone(),
-            };
-            if let Some(bytes) = self.cached(name, &pinned, policies).await {
-                return Ok(bytes.into());
+            // An anonymous pull is public, so its copy stays usable after the user adds a pull secret.
+            for names in [&names, &RecordNames::new(None, &reference)] {
+                let name = match pinned.component {
+                    Some(digest) => names.component(digest),
+                    None => names.reference.clone(),
+                };
+                if let Some(bytes) = self.cached(name, &pinned, policies).await {
+                    return Ok(bytes.into());
+                }
             }
         }
         let pulled = match self.registry(oci, reference.clone()).await {
@@ -442,7 +442,11 @@ mod tests {
         let other = format!("example.com/team/a@sha256:{}", "0".repeat(64));
         // The source rejects a record that is stored under another manifest's name.
         let names = [&tag, &other].map(|name| {
-            RecordNames::new(&module(name).oci.unwrap(), &name.parse().unwrap()).reference
+            RecordNames::new(
+                module(name).oci.unwrap().pull_secret.as_ref(),
+                &name.parse().unwrap(),
+            )
+            .reference
         });
         open.store(names.to_vec(), pulled, b"component".into())
             .await;
