@@ -147,6 +147,14 @@ impl LazyObject {
             .is_some_and(|finalizers| finalizers.iter().any(|found| found == finalizer))
     }
 
+    /// Returns whether the object has a `deletionTimestamp`.
+    #[must_use]
+    pub fn is_deleting(&self) -> bool {
+        self.metadata()
+            .get("deletionTimestamp")
+            .is_some_and(Value::is_string)
+    }
+
     /// Returns whether the object is marked as canceled.
     #[must_use]
     pub fn is_cancelled(&self) -> bool {

@@ -229,6 +229,15 @@ async fn objects_that_a_lagging_watch_omits_do_not_count_as_deleted() -> Result<
     world.stop().await?;
     let world = api.start_host(None).await?;
     assert_no_deletion(&world).await?;
+
+    // The watches resume without a new listing, so the deletion is the first event of the object.
+    api.lags.send_replace(false);
+    api.interrupts.send_replace(500);
+    assert_no_deletion(&world).await?;
+    let config_maps = world.objects("v1", "ConfigMap", "two").await?;
+    config_maps.delete("web", &Default::default()).await?;
+    let has_run = || has_key(&world, "basic/two-deleted");
+    world.until("the deletion has run", has_run).await?;
     world.stop().await
 }
 

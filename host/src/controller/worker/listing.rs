@@ -13,7 +13,9 @@ use futures::TryStreamExt as _;
 
 use super::Worker;
 use crate::controller::driver::PausedWork;
+use crate::controller::finalizer::finalizer_name;
 use crate::objects::describe_error;
+use crate::watched::LazyObject;
 
 /// The time to wait for one page of the consistent list. The worker handles no events meanwhile.
 const PAGE_TIMEOUT: Duration = Duration::from_secs(15);
@@ -64,6 +66,7 @@ impl Worker {
         while !absent.is_empty() {
             let page = tokio::select! {
                 biased;
+                () = self.stop.cancelled() => return Err("the Configurator is stopping".to_owned()),
                 page = pages.try_next() => page.map_err(|error| describe_error(&error))?,
                 () = self.parts.context.clock.sleep(PAGE_TIMEOUT) => return Err(format!("the API did not list the objects within {PAGE_TIMEOUT:?}")),
             };
@@ -71,14 +74,21 @@ impl Worker {
                 break;
             };
             for object in page.items {
-                if !self.excludes(&object)
-                    && !self.is_torn_down(&object)
-                    && absent.remove(object.uid())
-                {
+                if absent.contains(object.uid()) && !self.is_leaving(&object) {
+                    absent.remove(object.uid());
+                    self.watch_states.on_omitted(object.uid());
                     self.queue.mark_listed(&object.key());
                 }
             }
         }
         Ok(())
+    }
+
+    /// Returns whether the deletion phases are due although the object still exists.
+    fn is_leaving(&self, object: &LazyObject) -> bool {
+        let configurator = &self.parts.configurator;
+        let awaits_finalizer =
+            object.is_deleting() && object.has_finalizer(&finalizer_name(&configurator.key));
+        awaits_finalizer || self.excludes(object) || configurator.teardown().is_some()
     }
 }

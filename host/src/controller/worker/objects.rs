@@ -90,7 +90,7 @@ impl Worker {
     }
 
     /// Returns whether a Configurator that is being deleted has finished with the object. Without the finalizer, it has no desired set.
-    pub(super) fn is_torn_down(&self, object: &LazyObject) -> bool {
+    fn is_torn_down(&self, object: &LazyObject) -> bool {
         let configurator = &self.parts.configurator;
         configurator.teardown().is_some()
             && !object.has_finalizer(&finalizer_name(&configurator.key))
@@ -217,6 +217,13 @@ impl Worker {
             return;
         }
         let now = self.now();
+        if let Event::Apply(object) | Event::Delete(object) = &event
+            && self.watch_states.was_omitted(object.uid())
+            && (matches!(event, Event::Delete(_)) || object.is_deleting())
+        {
+            // The queue may not know the object, and then ignores this event.
+            self.watch_states.schedule_relist(now);
+        }
         let mut observed_key = None;
         let mut is_listing_complete = false;
         let actions = match event {

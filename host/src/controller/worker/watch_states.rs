@@ -8,7 +8,7 @@ use configurator_core::time::Timestamp;
 /// The time without a new error after which a watch counts as healthy. A watch resumes without an event, so only time shows that it has
 /// recovered. A watch that keeps failing reports its next error well within this time.
 const RECOVERY_TIME: Duration = Duration::from_secs(60);
-/// The delay before the worker repeats a listing whose deletions it could not confirm.
+/// The delay before the worker lists again to find deletions.
 const RELIST_DELAY: Duration = Duration::from_secs(10);
 
 /// Tracks which watches have listed their objects, and which are failing.
@@ -16,6 +16,8 @@ const RELIST_DELAY: Duration = Duration::from_secs(10);
 pub(super) struct WatchStates {
     unlisted: BTreeSet<String>,
     failures: BTreeMap<String, Failure>,
+    /// The uids of existing objects that a listing omitted.
+    omitted: BTreeSet<String>,
     relist_at: Option<Timestamp>,
 }
 
@@ -61,6 +63,18 @@ impl WatchStates {
     /// Records that the worker could not confirm the deletions of a listing, and schedules a new listing.
     pub(super) fn on_unconfirmed(&mut self, namespace: &str, error: String, now: Timestamp) {
         self.on_error(namespace, error, now);
+        self.schedule_relist(now);
+    }
+
+    pub(super) fn on_omitted(&mut self, uid: &str) {
+        self.omitted.insert(uid.to_owned());
+    }
+
+    pub(super) fn was_omitted(&self, uid: &str) -> bool {
+        self.omitted.contains(uid)
+    }
+
+    pub(super) fn schedule_relist(&mut self, now: Timestamp) {
         self.relist_at.get_or_insert(now.after(RELIST_DELAY));
     }
 
