@@ -33,7 +33,8 @@ pub const SECRET_KEY: &str = "the-key-that-nobody-may-see";
 pub struct CloudOptions {
     /// The duration of an operation.
     pub latency: Duration,
-    /// The cloud refuses every nth request with status 429. Set this to 0 to disable throttling.
+    /// The throttling interval, in requests. With a value of n, the cloud refuses every nth request with status 429. Set this to 0 to
+    /// disable throttling.
     pub throttle_every: usize,
     /// The number of times that attaching several interfaces stops halfway.
     pub partial_attachments: usize,
@@ -104,8 +105,8 @@ impl Cloud {
         Self::start_with_hook(instances, options, |_, _| true).await
     }
 
-    /// Like [`start`](Self::start), but calls `hook` twice per request: with `true` before the request takes effect, and with `false`
-    /// afterward. If `hook` returns false, the cloud aborts the connection.
+    /// Starts a cloud like [`start`](Self::start), but calls `hook` twice per request: with `true` before the request takes effect, and
+    /// with `false` afterward. If `hook` returns false, the cloud aborts the connection.
     ///
     /// # Errors
     /// Fails in the same cases as [`start`](Self::start).

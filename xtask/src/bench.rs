@@ -62,7 +62,7 @@ enum Benchmark {
     Objects,
     /// Measure 5,000 simulated Pods on 500 Nodes, compared with the real kube-controller-manager and KWOK (Kubernetes WithOut Kubelet).
     Workloads,
-    /// Measure 1,000 IntegrationTests in virtual time, compared with the same suite in chainsaw on a real control plane.
+    /// Measure 1,000 IntegrationTests in virtual time, compared with the same suite in Chainsaw on a real control plane.
     Tests,
 }
 

@@ -18,7 +18,7 @@ const MDBOOK: Package = Package {
 /// Builds the documentation site, which works offline. The test `tidy` checks its links.
 #[derive(clap::Args, Default)]
 pub struct Book {
-    /// Folder for the site. The build deletes its previous content. Default: `book` in the build folder.
+    /// Folder for the site. The build deletes its previous content. Default: `book` in cargo's target folder.
     #[arg(short, long, value_name = "DIR")]
     output: Option<PathBuf>,
 }

@@ -35,7 +35,7 @@ pub fn command() -> Command {
 }
 
 /// Returns the workspace root of the checkout in which you ran cargo. Resolves the path at run time, because several checkouts may share
-/// one build folder.
+/// one target folder.
 pub fn workspace() -> PathBuf {
     let xtask =
         env::var_os("CARGO_MANIFEST_DIR").unwrap_or_else(|| env!("CARGO_MANIFEST_DIR").into());
@@ -55,7 +55,7 @@ pub fn build_program() -> Result<()> {
     ])
 }
 
-/// Runs cargo in the workspace, with its builds in the cache folder, and shows its output.
+/// Runs cargo in the workspace, and shows its output. Cargo builds in the cache folder, unless you set `CARGO_TARGET_DIR`.
 pub fn run(arguments: &[&str]) -> Result<()> {
     run_with(arguments, &[])
 }

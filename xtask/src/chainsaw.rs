@@ -45,7 +45,7 @@ pub fn source() -> Result<PathBuf> {
     let Download { dir, sum } = serde_json::from_slice(&output.stdout)?;
     ensure!(
         sum == SUM,
-        "{MODULE} has the checksum {sum}, expected {SUM}"
+        "{MODULE} has the checksum {sum} instead of {SUM}; check GOPROXY and the Go module cache"
     );
     let link = folder.join("source");
     // The link does not exist on the first run.

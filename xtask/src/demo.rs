@@ -35,7 +35,7 @@ impl Demo {
         let folder = modules
             .first()
             .and_then(|module| module.parent())
-            .context("there are no modules")?;
+            .context("the build produced no modules")?;
         eprintln!("demo: building the host; the first build takes a few minutes");
         cargo::build_program()?;
         let workspace = cargo::workspace();

@@ -125,7 +125,7 @@ fn run_with_progress(go: &mut Command, name: &str) -> Result<()> {
     let mut compiled = 0;
     for line in output.lines() {
         let line = line?;
-        // Package names only count as progress. Show all other lines to the user.
+        // Count the lines with package names as progress. Show all other lines to the user.
         if line.contains(' ') {
             eprintln!("controlplane: {line}");
             continue;

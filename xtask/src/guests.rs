@@ -21,7 +21,7 @@ use crate::{cache, cargo, languages, toolchain};
 
 /// The folders that contain guests, relative to the workspace.
 const FOLDERS: [&str; 3] = ["configurators", "examples", "tests/modules"];
-/// The folder with the modules for released versions of the contract. Each module is its own workspace.
+/// The folder with the modules for released versions of the module contract (`wit/`). Each module is its own workspace.
 const COMPAT: &str = "tests/compat";
 /// The name that selects all modules for released versions.
 const RELEASED: &str = "compat";

@@ -38,7 +38,7 @@ pub fn tools() -> Result<Tools> {
     let reason = "it builds Go modules";
     debian::ensure_installed("go", &["version"], &["golang"], reason)?;
     Ok(Tools {
-        node_modules: packages("npm", SOURCES)?,
+        node_modules: install_npm_packages("npm", SOURCES)?,
         python_venv: python_venv()?,
     })
 }
@@ -49,7 +49,7 @@ pub fn tools() -> Result<Tools> {
 /// Fails if installing the packages or building the module fails.
 pub fn starlingmonkey() -> Result<PathBuf> {
     let sources = "tests/benches/starlingmonkey";
-    let modules = packages("starlingmonkey", sources)?;
+    let modules = install_npm_packages("starlingmonkey", sources)?;
     let workspace = cargo::workspace();
     // Node.js resolves packages next to the script.
     let script = modules.with_file_name("componentize.mjs");
@@ -68,7 +68,7 @@ pub fn starlingmonkey() -> Result<PathBuf> {
 
 /// Installs the npm packages that the manifest in `sources` lists, and returns their `node_modules`. `sources` is relative to the
 /// workspace.
-fn packages(name: &str, sources: &str) -> Result<PathBuf> {
+fn install_npm_packages(name: &str, sources: &str) -> Result<PathBuf> {
     let manifest = cargo::workspace().join(sources).join("package.json");
     let files = [manifest.clone()];
     let name = format!("languages/{name}");
@@ -130,10 +130,10 @@ pub fn test(tools: &Tools) -> Result<()> {
             let commands = match language {
                 // The Rust crates are workspace members, so cargo tests them.
                 Language::Rust => continue,
-                Language::Go => vec![go()],
-                Language::JavaScript => javascript(&workspace, &path, tools)?,
-                Language::Python => python(&workspace, tools),
-                Language::C => vec![c(&workspace, &path, tools)],
+                Language::Go => vec![go_tests()],
+                Language::JavaScript => javascript_tests(&workspace, &path, tools)?,
+                Language::Python => python_tests(&workspace, tools),
+                Language::C => vec![c_tests(&workspace, &path, tools)],
             };
             eprintln!("xtask: testing {folder}");
             for mut command in commands {
@@ -145,7 +145,7 @@ pub fn test(tools: &Tools) -> Result<()> {
     Ok(())
 }
 
-fn go() -> Command {
+fn go_tests() -> Command {
     let mut command = Command::new("go");
     command
         .args(["test", "./..."])
@@ -154,9 +154,9 @@ fn go() -> Command {
     command
 }
 
-/// Returns the test commands for JavaScript. The commands bundle the tests outside the checkout, so that the SDK resolves without being
-/// installed there. They also check the SDK's types.
-fn javascript(workspace: &Path, folder: &Path, tools: &Tools) -> Result<Vec<Command>> {
+/// Returns the test commands for JavaScript. For a module, the commands bundle the tests outside the checkout, so the checkout needs no
+/// installed SDK. For the SDK itself, they also check its types.
+fn javascript_tests(workspace: &Path, folder: &Path, tools: &Tools) -> Result<Vec<Command>> {
     let modules = &tools.node_modules;
     let sdk = workspace.join("guest-sdk/javascript");
     if folder == sdk {
@@ -205,7 +205,7 @@ fn tests_in(folder: &Path) -> Result<Vec<PathBuf>> {
 
 /// Returns the test commands for Python. The tests import the SDK from its source folder, as in a build. The commands also type-check all
 /// code except tests.
-fn python(workspace: &Path, tools: &Tools) -> Vec<Command> {
+fn python_tests(workspace: &Path, tools: &Tools) -> Vec<Command> {
     let sdk = workspace.join("guest-sdk/python");
     let python = || {
         let mut command = Command::new(tools.python_venv.join("bin/python"));
@@ -226,7 +226,7 @@ fn python(workspace: &Path, tools: &Tools) -> Vec<Command> {
     vec![tests, types]
 }
 
-fn c(workspace: &Path, folder: &Path, tools: &Tools) -> Command {
+fn c_tests(workspace: &Path, folder: &Path, tools: &Tools) -> Command {
     let sdk = workspace.join("guest-sdk/c");
     let compiler = tools.python_venv.join("bin/python-zig");
     let mut command = Command::new("sh");

@@ -14,9 +14,9 @@ use crate::{cache, cargo};
 /// # Errors
 /// Fails if a package does not build, or lacks something that its users need. The tool's output appears above the error.
 pub fn check(tools: &Tools) -> Result<()> {
-    rust().context("cannot verify the package of guest-sdk/rust")?;
-    javascript().context("cannot verify the package of guest-sdk/javascript")?;
-    python(tools).context("cannot verify the package of guest-sdk/python")
+    check_rust().context("cannot verify the package of guest-sdk/rust")?;
+    check_javascript().context("cannot verify the package of guest-sdk/javascript")?;
+    check_python(tools).context("cannot verify the package of guest-sdk/python")
 }
 
 /// Returns the packages that the last [`check`] built.
@@ -35,7 +35,7 @@ pub fn files() -> Result<[PathBuf; 3]> {
     ])
 }
 
-fn rust() -> Result<()> {
+fn check_rust() -> Result<()> {
     // cargo compiles what it has packed.
     let package = ["package", "--package", "configurator-sdk", "--allow-dirty"];
     cargo::run(&package)?;
@@ -52,7 +52,7 @@ fn rust() -> Result<()> {
     Ok(())
 }
 
-fn javascript() -> Result<()> {
+fn check_javascript() -> Result<()> {
     let folder = empty_folder("npm")?;
     let sources = cargo::workspace().join("guest-sdk/javascript");
     eprintln!("xtask: packing guest-sdk/javascript");
@@ -88,7 +88,7 @@ fn javascript() -> Result<()> {
     run(&mut node)
 }
 
-fn python(tools: &Tools) -> Result<()> {
+fn check_python(tools: &Tools) -> Result<()> {
     let folder = empty_folder("python")?;
     eprintln!("xtask: packing guest-sdk/python");
     // The build writes beside its sources.

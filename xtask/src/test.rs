@@ -39,7 +39,7 @@ impl Test {
     }
 }
 
-/// Runs `checks`, builds everything that the tests need, and runs them.
+/// Runs `checks`, builds everything that the tests need, and runs the tests.
 fn test_after(checks: impl FnOnce() -> Result<()>) -> Result<()> {
     debian::protoc()?;
     let path = kubectl::install()?;

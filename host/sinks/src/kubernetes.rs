@@ -86,7 +86,7 @@ impl KubernetesSink {
     }
 
     /// Sends a request and receives the response, unless the server's `Retry-After` is still in effect. `description` names the request in
-    /// messages. The response reserves memory on top of the `already_read` bytes that the sink read earlier.
+    /// messages. The sink reserves memory for the response, in addition to the `already_read` bytes that it read earlier.
     async fn exchange(
         &self,
         description: &str,

@@ -71,7 +71,8 @@ impl Store {
     /// Opens the file at `path`, and creates it if it does not exist. Its directory must exist.
     ///
     /// # Errors
-    /// Fails if the file is damaged, is held by another process, or cannot be read or written. Each [`OpenError`] explains what to do.
+    /// Fails if the file is damaged, another process holds it, or the store cannot read or write it. Each [`OpenError`] explains what to
+    /// do.
     pub fn open(path: &Path, options: StoreOptions) -> Result<Self, OpenError> {
         let file = file::File::open(path, options)?;
         Ok(Self {
@@ -128,7 +129,7 @@ impl Store {
     /// be quick.
     ///
     /// # Errors
-    /// Fails if the file cannot be read. In that case `inspect` does not run.
+    /// Fails if the store cannot read the file. In that case `inspect` does not run.
     pub fn read<T>(&self, inspect: impl FnOnce(&dyn Read) -> T) -> Result<T, StoreError> {
         match &self.engine {
             Engine::Memory(memory) => Ok(memory.read(inspect)),

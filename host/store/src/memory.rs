@@ -10,7 +10,7 @@ use crate::{Read, StoreError, Transaction, Visit, WriteError};
 /// A store in memory. Everything runs on the caller's thread.
 #[derive(Default)]
 pub(crate) struct Memory {
-    /// A lock held from the start of a transaction to the end of its callback, so that callbacks run in order.
+    /// A lock that the writer holds from the start of a transaction to the end of its callback, so that callbacks run in order.
     order: Mutex<()>,
     state: RwLock<State>,
 }

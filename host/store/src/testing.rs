@@ -34,7 +34,7 @@ struct State {
     durable: Vec<u8>,
     /// Changes that are in the cache and may or may not be durable, oldest first.
     unsynced: Vec<Change>,
-    /// The number of writes, length changes and syncs so far, including failed ones.
+    /// The number of writes, length changes and syncs so far, including those that hit a scheduled fault.
     operations: u64,
     faults: Vec<(u64, Fault)>,
     full: bool,

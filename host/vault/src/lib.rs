@@ -122,7 +122,7 @@ impl VaultSecretStore {
     /// TLS uses the process's default cryptographic provider. If the process has none, this installs `ring`.
     ///
     /// # Errors
-    /// Fails if an option is invalid, or the CA file cannot be read.
+    /// Fails if an option is invalid, or the store cannot read the CA file.
     pub fn new(options: VaultOptions) -> Result<Self, VaultError> {
         Self::with_clock(options, SystemClock)
     }

@@ -36,7 +36,7 @@ pub fn is_path(path: &str) -> bool {
 /// Encodes a segment for storage in Vault.
 fn storage_segment(segment: &str) -> String {
     if segment.is_empty() {
-        // No other segment encodes to this, because two hexadecimal digits follow every other `%`.
+        // No other segment encodes to this, because in all other segments two hexadecimal digits follow each `%`.
         return "%".into();
     }
     let has_dots = segment == "." || segment.contains("..");

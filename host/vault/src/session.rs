@@ -69,7 +69,7 @@ pub struct Session {
 
 #[derive(Clone, Copy)]
 struct Lease {
-    /// The lease duration granted at login.
+    /// The lease duration that Vault granted at login.
     initial_duration: Duration,
     expires_at: Timestamp,
     /// The time of the next renewal. `None` if the host cannot extend the lease.

@@ -290,8 +290,8 @@ fn json_patch(rng: &mut Rng, request: &mut KubernetesRequest) -> GeneratedBody {
     let mut generated = GeneratedBody::default();
     let mut operations = Vec::new();
     for _ in 0..=rng.below(2) {
-        let odd = rng.one_in(8);
-        let (path, is_identity) = match odd {
+        let targets_identity = rng.one_in(8);
+        let (path, is_identity) = match targets_identity {
             true => (rng.pick(&IDENTITY), true),
             false => (rng.pick(&HARMLESS), false),
         };

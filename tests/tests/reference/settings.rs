@@ -1,4 +1,4 @@
-//! The reference of the settings is generated from their JSON Schema.
+//! Generates the settings reference from the JSON Schema of the settings.
 
 use anyhow::Result;
 use configurator_tests::program::Program;

@@ -137,9 +137,9 @@ on_both!(
 );
 
 on_both!(
-    /// When a user removes `spec.sets`, the previous generation keeps reconciling the existing sets. The removal takes effect after their
-    /// owners are deleted.
-    sets_are_not_dropped_with_their_declaration,
+    /// When a user removes `spec.sets`, the previous generation keeps reconciling the existing sets. The removal takes effect after the
+    /// user deletes their owners.
+    removing_spec_sets_waits_until_the_owners_are_deleted,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1")])).await?;
         scene.until_state("web", "Ready").await?;

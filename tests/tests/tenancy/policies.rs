@@ -84,7 +84,7 @@ async fn until_message(world: &World, part: &str) -> Result<String> {
     until_message_of(world, "worker", part).await
 }
 
-/// Like [`until_message`], for the named Configurator.
+/// Waits like [`until_message`], but for the named Configurator.
 async fn until_message_of(world: &World, name: &str, part: &str) -> Result<String> {
     let found = || async {
         let conditions = status_of(world, name).await?.conditions;

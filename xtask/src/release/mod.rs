@@ -24,7 +24,7 @@ const VERSION: &str = env!("CARGO_PKG_VERSION");
 /// Builds and verifies the artifacts of a release. Publishes nothing.
 #[derive(clap::Args)]
 pub struct Release {
-    /// Empty or new folder for the artifacts. Default: `dist/artifacts` in the build folder.
+    /// Empty or new folder for the artifacts. Default: `dist/artifacts` in cargo's target folder.
     #[arg(short, long, value_name = "DIR")]
     output: Option<PathBuf>,
     /// Package this static program instead of building one. It must come from this checkout.

@@ -30,7 +30,7 @@ impl EmbeddedConfigStore {
         )?))
     }
 
-    /// Creates an in-memory store. Its data is lost when the last clone is dropped.
+    /// Creates an in-memory store. Dropping the last clone discards its data.
     #[must_use]
     pub fn memory() -> Self {
         Self::from_store(Store::memory())

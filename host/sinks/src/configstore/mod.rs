@@ -170,7 +170,7 @@ impl Condition {
 /// Returns the path segments that directly follow `prefix` in the stored keys. Skips keys without a further `/`.
 ///
 /// # Errors
-/// Fails if the store cannot be read.
+/// Fails if the scan of the store fails.
 pub async fn segments_below(
     store: &dyn ConfigStore,
     prefix: &str,

@@ -166,7 +166,7 @@ async fn a_precondition_does_not_hide_another_error() {
 
 /// Null counts as absent, so the host can still add its metadata.
 #[tokio::test]
-async fn a_body_with_empty_metadata_keeps_its_precondition() {
+async fn a_body_with_null_metadata_keeps_its_precondition() {
     let cluster = Cluster::new().await;
     cluster
         .send_ok(config_map(Create, "a").body(json!({})))

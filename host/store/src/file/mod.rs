@@ -206,8 +206,8 @@ impl Shared {
         slot.as_ref().ok_or(StoreError::Closed).and_then(work)
     }
 
-    /// Reopens the database if it is closed, because redb is unusable after an I/O error. Finishes the group whose commit failed before any
-    /// caller can access the file, so all callbacks run in order.
+    /// Reopens the database if it is closed, because redb is unusable after an I/O error. If a group's commit failed, finishes that group
+    /// before any caller can access the file, so all callbacks run in order.
     fn reopen(&self) -> Result<(), StoreError> {
         let mut slot = self
             .database

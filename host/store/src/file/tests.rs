@@ -154,8 +154,8 @@ async fn an_error_means_that_nothing_was_written() {
     }
 }
 
-/// A sync fails, and the test kills the process before it rewrites the lost data. The next process must not rely on data that is readable
-/// but not on the disk. The store must open after a power loss at any point.
+/// A sync fails, and the test kills the process before the store rewrites the lost data. The next process must not rely on data that is
+/// readable but not on the disk. The store must open after a power loss at any point.
 #[test]
 fn data_from_a_failed_sync_of_an_earlier_process_is_discarded() {
     let mut positions = 0;
@@ -200,8 +200,8 @@ fn data_from_a_failed_sync_of_an_earlier_process_is_discarded() {
     assert!(positions > 3, "{positions}");
 }
 
-/// While the disk is broken, the outcome of a transaction that the store was flushing is unknown. The store still publishes the transaction
-/// later.
+/// While the disk is broken, the outcome of a transaction that the store was flushing is unknown. If the file contains the transaction, the
+/// store publishes it later.
 #[tokio::test]
 async fn an_outcome_that_was_unknown_is_published_later() {
     let mut unknown = 0;

@@ -17,7 +17,7 @@ pub(super) struct Writer {
     pub(super) jobs: mpsc::Receiver<Box<dyn Job>>,
     pub(super) group_length: usize,
     pub(super) compact_open_bytes: u64,
-    /// The number of bytes replaced or removed since the last check of the file's free space.
+    /// The number of bytes that transactions have replaced or removed since the last check of the file's free space.
     pub(super) removed: u64,
 }
 

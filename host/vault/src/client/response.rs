@@ -7,7 +7,7 @@ use serde::Deserialize;
 use crate::failure::{Cause, ErrorHint, VaultFailure};
 use crate::options::SecretText;
 
-/// The maximum number of characters shown from a server's error message.
+/// The maximum number of characters that the client shows from a server's error message.
 const MAX_MESSAGE: usize = 300;
 
 /// A response from Vault.

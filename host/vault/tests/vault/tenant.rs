@@ -116,7 +116,7 @@ impl Tenant {
             .collect()
     }
 
-    /// Returns the accessors of the tokens issued to this role, in order.
+    /// Returns the accessors of the tokens that Vault issued to this role, in order.
     pub fn logins(&self, role_id: &str) -> Vec<String> {
         self.responses(|event| {
             event["request"]["path"] == "auth/approle/login"

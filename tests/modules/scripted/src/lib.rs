@@ -99,7 +99,7 @@ struct ScriptedRequest {
     /// The readiness condition: `exists`, `observed`, `healthy` or an expression.
     #[serde(default)]
     ready_when: Option<String>,
-    /// The namespace whose store partition the request targets.
+    /// The namespace whose partition (its part of the store) the request targets.
     #[serde(default)]
     partition: Option<String>,
     #[serde(flatten)]

@@ -1,4 +1,4 @@
-//! The ways in which a script can break the limits of a call.
+//! The ways in which a script can panic, exceed the limits of a call, or return invalid output.
 
 use configurator_sdk::configstore::Basic;
 use configurator_sdk::{Output, Request, log};
