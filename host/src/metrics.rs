@@ -167,7 +167,7 @@ impl Metrics {
         );
         registry.register(
             "objects",
-            "Watched objects, by state: `existing`, `queued`, `running`, `waiting` for a retry, `failed`, `delayed` by a server that temporarily refused them. All states except the first also count deleted objects",
+            "Watched objects, by state: `existing`, `queued`, `running`, `waiting` for a retry, `failed`, `delayed` by a server that temporarily refused their requests. All states except the first also count deleted objects",
             metrics.objects.clone(),
         );
         registry.register(
