@@ -2,7 +2,8 @@
 //!
 //! Runs a host on embedded stores in a folder, or on a cluster, etcd and Vault. It applies the manifests of a small shop, shows each run
 //! and its results, and then makes a change and a deletion. Next it creates a desired set (the objects that should exist for an owner) in
-//! order, corrects drift, changes the set and deletes it. Finally, the demo shows a database Cluster, and previews each change with a plan.
+//! order, corrects a manual edit, changes the set and deletes it. Finally, the demo shows a database Cluster, and previews its upgrade and
+//! deletion with a plan.
 
 mod database;
 

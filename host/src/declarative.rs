@@ -103,7 +103,7 @@ impl DeclarativeRequests {
     /// Sends the request as soon as any attempt in flight for its target has ended.
     ///
     /// # Errors
-    /// Fails if [`MAX_TARGETS`] targets already have a request in progress, or [`MAX_TARGETS_PER_NAMESPACE`] in the namespace.
+    /// Fails if [`MAX_TARGETS`] targets already have a request in progress, or the namespace has reached [`MAX_TARGETS_PER_NAMESPACE`].
     pub fn submit(&self, job: DeclarativeJob) -> Result<(), Fault> {
         let name = target_of(&job);
         let mut targets = self.targets();
@@ -371,7 +371,7 @@ mod tests {
         }
     }
 
-    /// A later request supersedes an earlier one with the same target.
+    /// The targets must differ, because one team's request would otherwise supersede another team's.
     #[test]
     fn requests_of_different_teams_have_different_targets() {
         let put = ConfigOperation::Basic(ConfigBasic {

@@ -85,7 +85,7 @@ fn build_plan(cloud: &Cloud<'_>) -> Result<Result<Plan, Box<Output>>, HandlerErr
     let target_subnet = |subnet: &str| {
         let new = pairs.get(subnet).copied().flatten();
         new.map(str::to_owned)
-            .ok_or_else(|| HandlerError::fatal(format!("no subnet of {} matches {subnet}", to.id)))
+            .ok_or_else(|| HandlerError::fatal(format!("no subnet of {} matches {subnet}; create one", to.id)))
     };
     let plan_move = |instance: &Instance| {
         let secondary = instance

@@ -220,7 +220,8 @@ impl<'a> CloudResponse<'a> {
     /// Parses the body of a successful response.
     ///
     /// # Errors
-    /// Returns the cloud's refusal with its code. The error is fatal if the cloud would also refuse a retry, or the body is not a `T`.
+    /// Returns the cloud's refusal with its code. The refusal is fatal unless its status is 409. Also fails fatally if the body is not a
+    /// `T`.
     pub fn read<T: Deserialize<'a>>(&self) -> Result<T, HandlerError> {
         match self.response.status {
             200..300 => self.response.json(),

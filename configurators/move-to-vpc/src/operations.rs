@@ -101,7 +101,8 @@ impl Notes {
 /// Starts or polls the operations for these jobs.
 ///
 /// # Errors
-/// Fails fatally if the cloud rejects the access key. A failed operation or an invalid response becomes a failed output.
+/// Fails if a request to the cloud failed. Fails fatally if the cloud rejects the access key. A failed operation or an invalid response
+/// becomes a failed output.
 pub fn execute(
     cloud: &Cloud<'_>,
     mut notes: Notes,

@@ -8,7 +8,7 @@ use crate::pod::Pod;
 use crate::root::results;
 use crate::{names, stored};
 
-/// Requests the entry stored under the Pod's name, regardless of which Pod owns it.
+/// Requests the config store entry under the Pod's name, regardless of which Pod owns it.
 ///
 /// # Errors
 /// Fails fatally if the object is not a valid Pod.

@@ -8,8 +8,8 @@ use crate::layers::{EffectiveConfig, Values};
 use crate::names;
 use crate::pod::Metadata;
 
-/// Applies the ConfigMap `<pod>-config`, which has the keys of the effective configuration. The Pod owns the ConfigMap, so Kubernetes
-/// deletes both together.
+/// Returns an operation that applies the ConfigMap `<pod>-config`, which has the keys of the effective configuration. The Pod owns the
+/// ConfigMap, so Kubernetes deletes both together.
 ///
 /// # Errors
 /// Fails fatally if the Pod's name is too long to append the suffix.

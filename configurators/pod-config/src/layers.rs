@@ -1,4 +1,5 @@
-//! The configuration layers, and the effective configuration that results from them.
+//! The configuration layers, and the effective configuration that results from them. A *layer* holds the settings of a Namespace, Node,
+//! workload or Pod.
 
 use std::collections::BTreeMap;
 use std::fmt;

@@ -12,7 +12,7 @@ use crate::layers::{Sources, Values};
 pub struct Value<'a> {
     /// The effective configuration. The handler also stores each setting under its own key, as the Pod's app-conf.
     pub config: Values<'a>,
-    /// The layer that each key comes from.
+    /// The [layer](crate::layers) that each key comes from.
     pub from: Sources<'a>,
     /// The index that lists the Pod.
     pub index: &'a str,

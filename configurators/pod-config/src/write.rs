@@ -23,7 +23,8 @@ const MAX_OPERATIONS: usize = 100;
 /// - The ConfigMap `<pod>-config`, owned by the Pod.
 ///
 /// # Errors
-/// Fails if the request for a layer failed. A retry may succeed. Fails fatally if the Pod has more keys than fit into a transaction.
+/// Fails if the request for a [layer](crate::layers) or for the entry failed. A retry may succeed. Fails fatally if the Pod has more keys
+/// than fit into a transaction, or its name is too long.
 pub fn write_config(input: &Input) -> Result<Output, HandlerError> {
     let pod: Pod<'_> = input.object()?;
     let metadata = &pod.metadata;

@@ -172,7 +172,7 @@ proptest! {
         let mut uid = None;
         for version in &versions {
             if uid.is_some_and(|uid| uid != version.uid) {
-                // A new uid under the same name means that the old Pod was deleted and a new one was added.
+                // A new uid under the same name means that a new Pod has replaced the old one.
                 let deleted = Version { uid: uid.unwrap_or_default(), ..version.clone() };
                 deleted.delete(&mut store);
                 prop_assert_eq!((&store.entry, store.app_conf.len(), store.leaves.len()), (&None, 0, 0));

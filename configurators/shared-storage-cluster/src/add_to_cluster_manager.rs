@@ -10,7 +10,7 @@ use crate::plan::Plan;
 /// Publishes the list of Pods for the manager. Creates one Service for the read-write Pod and one for the read-only Pods.
 ///
 /// # Errors
-/// Fails fatally if no earlier step has output a plan.
+/// Fails fatally if no earlier step has output a [`Plan`].
 pub fn add_to_cluster_manager(input: &Input) -> Result<Output, HandlerError> {
     let cluster = Cluster::of(input)?;
     let plan = Plan::of(input)?;

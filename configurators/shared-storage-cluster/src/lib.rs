@@ -39,7 +39,7 @@ use configurator_sdk::Handler;
 
 configurator_sdk::module! {
     handlers: [
-        Handler::new("checkInstall", check_install::check_install).description("Checks whether the cluster must be created."),
+        Handler::new("checkInstall", check_install::check_install).description("Checks whether the cluster is new."),
         Handler::new("checkUpgrade", check_upgrade::check_upgrade).description("Checks whether the spec requests another version."),
         Handler::new("workflow_shared.InitMeta", init_meta::init_meta).description("Plans the new cluster, and creates its password and settings."),
         Handler::new("workflow_shared.PrepareStorage", prepare_storage::prepare_storage).description("Creates the storage, and waits for it."),

@@ -73,7 +73,7 @@ impl Plan {
 /// from the status.
 ///
 /// # Errors
-/// Fails fatally if the cluster was never created, or the desired class is unknown.
+/// Fails fatally if the status does not describe the cluster yet, or the desired class is unknown.
 pub fn plan(input: &Input) -> Result<Output, HandlerError> {
     let cluster = Cluster::of(input)?;
     let parameters: Parameters = input.parameters()?;

@@ -8,8 +8,8 @@ use crate::cluster::{Cluster, Parameters, ROLE};
 use crate::ensure::DesiredObject;
 use crate::plan::Plan;
 
-/// The annotation with the class and version that a Pod was created for. The flow RebuildPods recreates a Pod whose value differs from the
-/// plan.
+/// The annotation with the class and version that a Pod had at its creation. The flow RebuildPods recreates a Pod whose value differs from
+/// the plan.
 pub const CREATED_FOR: &str = "db.example.org/made-for";
 
 /// The inputs for building the Pods of a cluster.

@@ -43,7 +43,7 @@ pub fn prepare_storage(input: &Input) -> Result<Output, HandlerError> {
 pub fn is_bound(claim: &Value) -> Result<bool, HandlerError> {
     match text(claim, "/status/phase") {
         "Lost" => Err(HandlerError::fatal(
-            "the PersistentVolumeClaim has lost its volume; restore it from a backup",
+            "the PersistentVolumeClaim has lost its volume; restore the volume from a backup",
         )
         .code("STORAGE_LOST")),
         phase => Ok(phase == "Bound"),

@@ -7,7 +7,7 @@ use serde::Deserialize;
 use crate::cluster::Cluster;
 use crate::plan::Plan;
 
-/// Deletes the read-only Pods that are not in the plan.
+/// Deletes the read-only Pods that are not in the [`Plan`].
 ///
 /// # Errors
 /// Fails if the request that lists the Pods fails.

@@ -6,7 +6,7 @@ use serde_json::json;
 use crate::cluster::Cluster;
 use crate::plan::Plan;
 
-/// Writes the completed plan to the status. Any remaining difference from the spec starts the next flow.
+/// Writes the completed [`Plan`] to the status. Any remaining difference from the spec starts the next flow.
 ///
 /// # Errors
 /// Fails fatally if no step has output a plan.

@@ -55,7 +55,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
         .iter()
         .filter(|job| job.finished_at().is_none() && scheduled_at(job).is_some())
         .collect();
-    // The last schedule time comes from the Jobs that exist, so a host that is killed between two writes skips no Job.
+    // The last schedule time comes from the Jobs that exist, so a host that crashes between two writes skips no Job.
     let status = Status {
         active: active.iter().map(|job| reference(job)).collect(),
         last_schedule_time: jobs

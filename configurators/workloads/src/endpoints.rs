@@ -120,7 +120,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     Ok(reconcile.finish())
 }
 
-/// Applies the desired objects that differ from the existing ones, and deletes the other existing ones.
+/// Applies the desired objects that differ from the existing ones, and deletes existing objects that `desired` omits.
 fn publish(
     reconcile: &mut Reconcile,
     resource: Resource,

@@ -43,6 +43,6 @@ configurator_sdk::module! {
         Handler::new("node-deletion", node::delete_pods).description("Deletes the Pods of a deleted Node."),
         Handler::new("scheduler", scheduler::handle).accepts(Accepts::Batch).description("Assigns Pods to Nodes."),
         Handler::new("kubelet", kubelet::handle).description("Reports the status of a Pod as if its containers ran."),
-        Handler::new("stage", stage::handle).description("Starts a player for the kind that a KWOK Stage names."),
+        Handler::new("stage", stage::handle).description("Starts a Configurator for the kind that a KWOK Stage names."),
     ],
 }

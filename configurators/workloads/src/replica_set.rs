@@ -135,7 +135,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
                     .group_by(CREATIONS),
             );
         }
-        // If the owner was just deleted, a reconcile of its stale copy would recreate the removed Pods.
+        // If a client has just deleted the owner, a reconcile of its stale copy would recreate the removed Pods.
         if status.replicas < spec.replicas {
             reconcile.require_unchanged();
         }

@@ -140,7 +140,7 @@ pub struct AppConf {
 }
 
 impl AppConf {
-    /// Refers to a key of this Pod, in the namespace of the object being handled.
+    /// Refers to a key of this Pod, in the namespace of the watched object.
     pub fn new(pod: impl Into<String>, key: impl Into<String>) -> AppConf {
         AppConf {
             pod: pod.into(),
@@ -149,7 +149,7 @@ impl AppConf {
         }
     }
 
-    /// Sets the Pod's namespace, if it differs from the namespace of the object being handled.
+    /// Sets the Pod's namespace, if it differs from the namespace of the watched object.
     pub fn namespace(mut self, namespace: impl Into<String>) -> AppConf {
         self.namespace = Some(namespace.into());
         self

@@ -105,7 +105,7 @@ impl DesiredSet {
         self
     }
 
-    /// Adds a request that the host executes when the owner is being deleted, before it deletes any member. The request waits for its
+    /// Adds a request that the host executes when you delete the owner, before the host deletes any member. The request waits for its
     /// dependencies in [`Request::depends_on`].
     #[must_use]
     pub fn pre_terminate(mut self, request: Request) -> DesiredSet {

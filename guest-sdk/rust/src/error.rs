@@ -5,8 +5,8 @@ use std::time::Duration;
 use crate::HandlerError;
 
 impl HandlerError {
-    /// Creates a retryable error. In a chain, the host waits for the backoff, and then restarts the run at the root phase with the newest
-    /// version of the object.
+    /// Creates a retryable error. In a [chain](crate#two-modes), the host waits for the backoff, and then restarts the run at the root
+    /// phase with the newest version of the object.
     ///
     /// ```
     /// use configurator_sdk::HandlerError;

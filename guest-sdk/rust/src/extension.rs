@@ -1,4 +1,4 @@
-//! Requests to sinks that you add when you embed the host.
+//! Requests to extensions. An *extension* is code that you add to an embedded host to execute custom requests.
 //!
 //! ```
 //! use configurator_sdk::Request;

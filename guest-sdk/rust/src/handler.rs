@@ -32,7 +32,7 @@ pub struct Handler {
 }
 
 impl Handler {
-    /// Creates a handler that accepts one object and has no view or parameters.
+    /// Creates a handler that accepts one object and has no view or parameter schema.
     pub const fn new(
         name: &'static str,
         run: fn(&Input) -> Result<Output, HandlerError>,
@@ -55,7 +55,8 @@ impl Handler {
         self
     }
 
-    /// Sets the view that displays the handler's progress. Default: [`View::None`]. In a chain, only `configurator inspect` shows the view.
+    /// Sets the view that displays the handler's progress. Default: [`View::None`]. In a [chain](crate#two-modes), only
+    /// `configurator inspect` shows the view.
     #[must_use]
     pub const fn view(mut self, view: View) -> Handler {
         self.view = view;

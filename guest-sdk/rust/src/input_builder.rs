@@ -106,7 +106,7 @@ impl InputBuilder {
         self
     }
 
-    /// Adds an argument from the previous phase. A value that cannot be serialized as JSON becomes `null`.
+    /// Adds an argument from the previous phase. A value that JSON cannot represent becomes `null`.
     #[must_use]
     pub fn arg<T: Serialize + ?Sized>(mut self, key: impl Into<String>, value: &T) -> InputBuilder {
         let text = serde_json::to_string(value).unwrap_or_else(|_| "null".to_owned());
@@ -157,7 +157,7 @@ impl InputBuilder {
         self
     }
 
-    /// Adds the output of the step at this path. A value that cannot be serialized as JSON becomes `null`.
+    /// Adds the output of the step at this path. A value that JSON cannot represent becomes `null`.
     #[must_use]
     pub fn step_output<T: Serialize + ?Sized>(
         mut self,

@@ -30,7 +30,7 @@ impl Json {
     /// Serializes a value.
     ///
     /// # Errors
-    /// Fails fatally if the value cannot be serialized as JSON, such as a map whose keys are not strings.
+    /// Fails fatally if JSON cannot represent the value, such as a map whose keys are tuples.
     pub fn of<T: Serialize + ?Sized>(value: &T) -> Result<Json, HandlerError> {
         serde_json::to_string(value).map(Json).map_err(|error| {
             HandlerError::fatal(format!(

@@ -83,8 +83,8 @@
 //! [`Request::depends_on`] and [`Request::ready_when`] need [`Output::graph`], and make any other output invalid.
 //!
 //! In a chain, the host validates [`Output::data`], [`Output::progress`], [`Output::output`] and [`Output::details`], and then ignores them.
-//! The input's `last` and `outputs` are absent or empty. The exception is a step of a pipeline. After the step's reads, `last` has the read
-//! results and the step's `data`.
+//! The input's `last` and `outputs` are absent or empty. The exception is a step of a *pipeline*, a sequence of handlers that edit one
+//! plan. After the step's reads, `last` has the read results and the step's `data`.
 //!
 //! # Numbers, time and randomness
 //!

@@ -87,7 +87,7 @@ impl Output {
     /// Passes `value` to the next phase, which reads it with [`Input::arg`](crate::Input::arg).
     ///
     /// # Errors
-    /// Fails fatally if the value cannot be serialized as JSON.
+    /// Fails fatally if JSON cannot represent the value.
     pub fn pass<T: Serialize + ?Sized>(
         mut self,
         key: impl Into<String>,
@@ -203,8 +203,9 @@ impl Output {
         self
     }
 
-    /// Asks the host to enter this handler again after a delay, with the results of the requests. The host refuses this outcome in a chain
-    /// phase without a pipeline. There, use [`HandlerError::retry`] with [`after`](HandlerError::after) to restart the run instead.
+    /// Asks the host to enter this handler again after a delay, with the results of the requests. In a pipeline, the remaining steps still
+    /// run, and the host then requeues the object. The host refuses this outcome in a chain phase without a pipeline. There, use
+    /// [`HandlerError::retry`] with [`after`](HandlerError::after) to restart the run instead.
     #[must_use]
     pub fn again_after(mut self, delay: Duration) -> Output {
         self.outcome = Outcome::Again(Some(milliseconds(delay)));
@@ -237,7 +238,8 @@ impl Output {
         self
     }
 
-    /// Stops a pipeline. The host skips the remaining handlers, executes the plan, and prunes nothing.
+    /// Stops a *pipeline*, a sequence of handlers that edit one plan of requests and entries. The host skips the remaining handlers,
+    /// executes the plan, and prunes nothing.
     #[must_use]
     pub fn stop(mut self) -> Output {
         self.outcome = Outcome::Stop;
@@ -251,8 +253,8 @@ impl Output {
         self
     }
 
-    /// Sets the complete desired set of the owner. The host deletes members that the set omits. In a pipeline, the host adds the entries to
-    /// the plan.
+    /// Sets the complete [`DesiredSet`] of the watched object. The host deletes members that the set omits. In a pipeline, the host adds
+    /// the entries to the plan.
     #[must_use]
     pub fn desired(mut self, desired: DesiredSet) -> Output {
         self.desired = Some(desired);

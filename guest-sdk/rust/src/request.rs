@@ -86,7 +86,7 @@ impl Request {
     }
 
     /// Adds a dependency. The request with this name must be ready first. You can use dependencies only with
-    /// [`Output::graph`](crate::Output::graph), and in pre-terminate requests.
+    /// [`Output::graph`](crate::Output::graph), and in [pre-terminate](crate::DesiredSet::pre_terminate) requests.
     #[must_use]
     pub fn depends_on(mut self, request_name: impl Into<String>) -> Request {
         self.depends_on.push(request_name.into());
@@ -95,7 +95,7 @@ impl Request {
 
     /// Sets when dependent requests may proceed. Default: [`Readiness::Observed`]. You can use this option in the same places as
     /// [`depends_on`](Self::depends_on). The request must read or write one Kubernetes object, and must not delete it. The Configurator
-    /// needs a rule for `get`, except with [`Readiness::Exists`].
+    /// needs a capability for `get`, except with [`Readiness::Exists`].
     #[must_use]
     pub fn ready_when(mut self, readiness: Readiness) -> Request {
         self.ready_when = Some(readiness);
@@ -119,8 +119,8 @@ impl Request {
     }
 
     /// Uses the *partition* of this namespace, which is the namespace's part of the config store and the secret store. This option applies
-    /// only to those stores. A Configurator may name only its own namespace. A ClusterConfigurator may name the namespaces that a rule
-    /// lists. Default: the Configurator's own partition.
+    /// only to those stores. A Configurator may name only its own namespace. A ClusterConfigurator may name the namespaces that one of its
+    /// capabilities lists. Default: the Configurator's own partition.
     #[must_use]
     pub fn partition(mut self, namespace: impl Into<String>) -> Request {
         self.partition = Some(namespace.into());

@@ -1,4 +1,4 @@
-//! Formats a request as one line, for golden tests and logs.
+//! Formats a request as one line, for golden tests and logs. A transaction adds one line per operation.
 
 use std::fmt::{self, Display, Formatter};
 

@@ -11,7 +11,7 @@ impl RequestResult {
     ///
     /// # Errors
     /// Returns the request's error if it failed. That error is fatal unless a retry may help. Fails fatally if the response has no document,
-    /// or the document is not a `T`. If absence is expected, use [`RequestResult::found`].
+    /// or the document is not a `T`. If the object may be absent, use [`RequestResult::found`].
     pub fn object<'a, T: Deserialize<'a>>(&'a self) -> Result<T, HandlerError> {
         json::read(
             self.object_json()?,
@@ -106,7 +106,7 @@ impl RequestResult {
         }
     }
 
-    /// Creates the result of an HTTP request with a JSON body, as the host would. Use it in tests.
+    /// Creates the result of an HTTP request whose response has a JSON body, as the host would. Use it in tests.
     pub fn responded(
         request_name: impl Into<String>,
         status: u16,

@@ -59,7 +59,7 @@ impl Secret {
         }
     }
 
-    /// Returns the content for an entry of a desired set, with a value that the host generates once.
+    /// Returns the content for an entry of a [desired set](crate::DesiredSet), with a value that the host generates once.
     pub fn content(self) -> SecretContent {
         SecretContent {
             secret_name: self.name,

@@ -1,4 +1,4 @@
-//! Metrics of the budgets of a host, read at each scrape.
+//! Metrics of a host's budgets, which are its shared limits on memory and CPU time. Each scrape reads the current values.
 
 use std::fmt;
 

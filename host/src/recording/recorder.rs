@@ -30,7 +30,7 @@ const EXPIRY_INTERVAL: Duration = Duration::from_mins(10);
 
 /// The reason why the host cannot record runs.
 #[derive(Debug, thiserror::Error)]
-#[error("runs cannot be recorded in {}: {reason}", folder.display())]
+#[error("cannot record runs in {}: {reason}", folder.display())]
 pub struct RecordError {
     folder: PathBuf,
     reason: String,
@@ -55,7 +55,7 @@ impl Recorder {
     /// modules and existing files, but not the index.
     ///
     /// # Errors
-    /// Fails if the system provides no random numbers, or the folder cannot be read.
+    /// Fails if the system provides no random numbers, or the folder is unreadable.
     pub fn new(folder: impl Into<PathBuf>, max_size: u64) -> Result<Self, RecordError> {
         let folder = folder.into();
         let failed = |reason: String| RecordError {

@@ -66,7 +66,8 @@ impl SetRun<'_> {
         journal: &Journal,
     ) -> Result<(), Fault> {
         let (key, outcome) = match prepared.step {
-            // The second write of a release is valid only after the server has stored the first write.
+            // A release removes a member from the set without deleting it. Its second write is valid only after the server has stored the
+            // first write.
             PreparedStep::Release => {
                 journal.record(
                     ChangeAction::Release,

@@ -97,7 +97,7 @@ pub fn after(time: Timestamp, seconds: i64) -> Timestamp {
         .unwrap_or(Timestamp::MAX)
 }
 
-/// Hashes a text to `length` characters, at most 16, that are valid in a name.
+/// Hashes a string to `length` characters that are valid in a name. The result has at most 16 characters.
 pub fn hash(text: &str, length: usize) -> String {
     let bytes = XxHash3_128::oneshot(text.as_bytes()).to_le_bytes();
     let letters = bytes

@@ -16,7 +16,7 @@ pub(super) struct RetentionPolicy {
     when_scaled: String,
 }
 
-/// Creates the claims of a Pod that are not among the known ones. A claim that already exists stays unchanged.
+/// Creates each of a Pod's claims that `known` lacks. A claim that already exists stays unchanged.
 pub(super) fn create_missing(
     reconcile: &mut Reconcile,
     spec: &Spec,

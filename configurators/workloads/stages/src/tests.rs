@@ -1,5 +1,5 @@
-//! Checks the player against KWOK's test inputs and expected outputs. They come from the KWOK version that `tests/servers/controlplane`
-//! uses.
+//! Checks the player (the handler that runs Stages) against KWOK's test inputs and expected outputs. They come from the KWOK version that
+//! `tests/servers/controlplane` uses.
 
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "tests")]
 
