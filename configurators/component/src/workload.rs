@@ -102,7 +102,7 @@ fn environment(component: &Component) -> DesiredEntry {
             .metadata
             .annotations
             .get(RESTORE_TARGET)
-            // An undo can bring the annotation back. A second restore would overwrite live data.
+            // `configurator undo` can add the annotation again. A second restore would overwrite live data.
             .filter(|_| !component.status.has_run)
             .map(|target| ("RESTORE_TARGET", target.clone())),
     );

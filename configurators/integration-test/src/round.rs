@@ -42,7 +42,7 @@ impl Round {
     /// Advances the round. When the round is over, returns its first failure, if any.
     pub fn advance(&mut self, spec: &Spec, context: &mut Context<'_>) -> Poll<Option<Failure>> {
         if !self.is_counting {
-            // Handle only `Pending` here. Any other stall occurs again when the final expectations run, and the round handles it then.
+            // Handle only `Pending` here. Any other `Stall` occurs again when the final expectations run, and the round handles it then.
             let expectations = context
                 .variables()
                 .render(&spec.expectations)

@@ -1,4 +1,4 @@
-//! Runs the rounds of a test, and keeps their history.
+//! Runs the rounds of a test (its passes through the steps), and keeps their history.
 
 use std::collections::VecDeque;
 use std::task::{Poll, ready};

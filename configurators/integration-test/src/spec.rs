@@ -40,7 +40,7 @@ pub struct Repeat {
 }
 
 impl Spec {
-    /// Returns the number of combinations of the matrix. Without a matrix there is one.
+    /// Returns the number of combinations of the matrix. Returns 1 if the spec has no matrix.
     pub fn combinations(&self) -> usize {
         let sizes = self.matrix.values().map(Vec::len);
         sizes.fold(1, usize::saturating_mul)

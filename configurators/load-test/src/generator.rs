@@ -24,12 +24,12 @@ const REVISION: &str = "testplane.io/revision";
 const MIN_TICK: Millis = 20;
 /// The longest wait between two measurements.
 const MAX_TICK: Millis = 1_000;
-/// The maximum number of writes in one batch.
+/// The number of writes at which a batch is full.
 const MAX_BATCH: usize = 200;
 
 #[derive(Default, Serialize, Deserialize)]
 pub struct Generator {
-    /// The instant of the first write. `None` until the host's watch has started.
+    /// The instant at which the schedule starts. `None` until the host's watch has started.
     start: Option<Millis>,
     /// The position of the next write in the schedule, and its number.
     position: f64,
@@ -47,7 +47,7 @@ pub struct Generator {
     /// The number of writes that the generator skipped because no object was ready.
     skipped: u64,
     session: Option<String>,
-    /// The number of host events processed so far.
+    /// The number of ready events that the generator has received from the host.
     cursor: usize,
     statistics: Statistics,
     conclusion: Option<Conclusion>,
@@ -207,7 +207,7 @@ impl Generator {
         );
         let (timings, measurements, ready) = (timings?, measurements?, ready?);
         if *self.session.get_or_insert_with(|| ready.session.clone()) != ready.session {
-            let message = "the host's watch was interrupted, so some timings are missing";
+            let message = "the host's watch was interrupted, so some timings are missing; run the test again";
             return Err(Stall::Final(Conclusion::new(
                 Verdict::Inconclusive,
                 "EventsLost",

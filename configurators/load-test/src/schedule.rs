@@ -104,7 +104,7 @@ mod tests {
     }
 
     #[test]
-    fn stages_make_steps_pauses_and_ramps() {
+    fn write_times_follow_constant_rates_pauses_and_ramps() {
         check(
             json!([{"qps": 2, "seconds": 1}, {"qps": 0, "seconds": 5}, {"qps": 4, "seconds": 1}]),
             expect!["[0, 500, 6000, 6250, 6500, 6750]"],

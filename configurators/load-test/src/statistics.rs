@@ -75,7 +75,7 @@ impl Statistics {
     pub fn observe(&mut self, time: Millis, measurements: Vec<Measurement>) {
         let cpu = |all: &[Measurement]| all.first().map(|one| one.cpu_millis);
         let used = cpu(&measurements).zip(cpu(&self.latest));
-        // The host used the CPU time before the measurement, so a measurement on a boundary counts toward the earlier window.
+        // A measurement reports past CPU time, so a measurement on a window boundary counts toward the earlier window.
         self.window(time - 1).merge(&Point {
             queue_depth: measurements.iter().map(|one| one.queue_depth).sum(),
             cpu_millis: used.map_or(0, |(now, before)| now.saturating_sub(before)),

@@ -112,7 +112,7 @@ impl Selector {
     }
 }
 
-/// See [`configurator_sdk::OnExisting`].
+/// The policy for objects that already exist. See [`configurator_sdk::OnExisting`].
 #[derive(Debug, Clone, Copy, Deserialize)]
 #[expect(missing_docs, reason = "the contract documents the variants")]
 pub enum OnExisting {
@@ -121,7 +121,7 @@ pub enum OnExisting {
     CreateOnly,
 }
 
-/// See [`configurator_sdk::OnConflict`].
+/// The policy for fields that another manager owns. See [`configurator_sdk::OnConflict`].
 #[derive(Debug, Clone, Copy, Deserialize)]
 #[expect(missing_docs, reason = "the contract documents the variants")]
 pub enum OnConflict {
@@ -129,7 +129,7 @@ pub enum OnConflict {
     Force,
 }
 
-/// See [`configurator_sdk::OnImmutable`].
+/// The policy for changes to immutable fields. See [`configurator_sdk::OnImmutable`].
 #[derive(Debug, Clone, Copy, Deserialize)]
 #[expect(missing_docs, reason = "the contract documents the variants")]
 pub enum OnImmutable {
@@ -137,7 +137,7 @@ pub enum OnImmutable {
     Recreate,
 }
 
-/// See [`configurator_sdk::OnDelete`].
+/// The policy for objects that are no longer desired. See [`configurator_sdk::OnDelete`].
 #[derive(Debug, Clone, Copy, Deserialize)]
 #[expect(missing_docs, reason = "the contract documents the variants")]
 pub enum OnDelete {

@@ -173,7 +173,7 @@ impl<'a> Index<'a> {
     }
 
     /// Returns a Service and the workloads that it selects.
-    /// Omits a Service of the type LoadBalancer, because it may become ready late.
+    /// Returns only the workloads for a Service of the type LoadBalancer, because that Service may become ready late.
     fn with_backends(&self, service: usize) -> Vec<usize> {
         let Some(object) = self.objects.get(service) else {
             return Vec::new();

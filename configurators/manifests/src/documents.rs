@@ -29,7 +29,7 @@ pub fn read(bytes: Vec<u8>, location: &str) -> Result<Vec<Value>, HandlerError> 
         false => bytes,
     };
     let text = String::from_utf8(bytes)
-        .map_err(|_| HandlerError::fatal(format!("{location}: the text is not UTF-8")))?;
+        .map_err(|_| HandlerError::fatal(format!("{location}: the text is not UTF-8; convert the file to UTF-8")))?;
     parse(&text, location)
 }
 
@@ -59,7 +59,7 @@ fn decompress(bytes: &[u8], location: &str) -> Result<Vec<u8>, HandlerError> {
         .map_err(|error| HandlerError::fatal(format!("{location}: invalid gzip: {error}")))?;
     if text.len() > MAX_TEXT {
         return Err(HandlerError::fatal(format!(
-            "{location}: the decompressed text has more than {MAX_TEXT} bytes"
+            "{location}: the decompressed text has more than {MAX_TEXT} bytes; split the file"
         )));
     }
     Ok(text)

@@ -33,7 +33,7 @@ fn key() -> RequestResult {
     RequestResult::answered("key", RequestSink::Secretstore, [secret])
 }
 
-/// Calls a handler with the results for the output of its previous entry.
+/// Calls a handler with the results of the requests in its previous output.
 fn entry(
     handler: fn(&Input) -> Result<Output, HandlerError>,
     before: &Output,

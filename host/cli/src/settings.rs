@@ -71,7 +71,7 @@ pub struct Settings {
     #[schemars(schema_with = "crate::schema::settings::list")]
     pub namespaces: Vec<String>,
     /// A label selector, such as `tier=gold,stage in (test,live),!old`. The host runs only the ClusterConfigurators that match it, and the
-    /// Configurators in namespaces that match it. Default: all. Has the same requirements as `namespaces`.
+    /// Configurators in namespaces that match it. Default: all. Requires `sharding.shards` and `sharding.name`.
     pub selector: Option<String>,
     /// The settings for using [Vault](vault.md) as the secret store.
     #[serde(default, skip_serializing)]
@@ -137,7 +137,7 @@ pub struct Settings {
     /// The endpoint that receives [traces](program.md#traces), for example `http://127.0.0.1:4318`.
     pub otlp_endpoint: Option<String>,
     /// The maximum number of concurrent handler calls, 1 to 1,024. A call that uses more than 10 ms of CPU time continues as a *long call*,
-    /// which counts toward `parallel_long_calls` instead. Defaults to one per core.
+    /// which counts toward `parallel_long_calls` instead. Defaults to one per processor.
     pub parallel_calls: Option<u32>,
     /// The maximum number of concurrent long calls, in addition to `parallel_calls`, 1 to 1,024. On Linux, long calls prefer idle
     /// processors, but still run when all processors are busy. Defaults to the number of processors minus one, and at least 1.

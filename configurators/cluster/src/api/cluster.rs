@@ -11,7 +11,7 @@ use super::component::ComponentSpec;
 use super::{CLUSTER, Object, is_default};
 use crate::phase::Phase;
 
-/// The condition that is true while all Components are running.
+/// The condition that is true while all Components are ready, unless the whole Cluster is stopped.
 const READY: &str = "Ready";
 /// The condition that is true while every step accepts the Cluster.
 const PROVISIONING_STARTED: &str = "ProvisioningStarted";

@@ -57,7 +57,7 @@ fn deletion_request(backup: &Backup) -> Option<Request> {
     (backup.spec.deletion_policy == "Delete").then(|| Request::new(&metadata.name, delete))
 }
 
-/// Returns whether an annotation suspends or abandons the set. The host then leaves the members alone, and the Backups stay too.
+/// Returns whether an annotation suspends or abandons the set. The host then deletes no members, so this step deletes no Backups.
 fn is_suspended_or_abandoned(cluster: &Cluster) -> bool {
     let annotation = |name: &str| cluster.metadata.annotations.get(name);
     annotation("configurator.dev/abandon-set").is_some()

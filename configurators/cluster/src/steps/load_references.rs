@@ -18,7 +18,7 @@ use crate::resolution::check_available;
 /// running Cluster.
 const TOPOLOGY: &str = "clusters.configurator.dev/topology";
 
-/// Reads the definitions and the Components in one round, and passes them to the later steps.
+/// Reads the definitions and the Components together, and passes them to the later steps.
 ///
 /// # Errors
 /// Fails if the Cluster is malformed. The outcome is `failed` when the ClusterDefinition is missing or unavailable, or lacks the

@@ -165,7 +165,7 @@ impl Resolver<'_> {
             accounts.find(|account| !definition.spec.system_accounts.contains(account))
         {
             return Err(invalid(format!(
-                "{name}: the ComponentDefinition {} has no account {account:?}",
+                "{name}: the ComponentDefinition {} has no account {account:?}; add it to systemAccounts, or correct the name",
                 spec.component_def
             )));
         }

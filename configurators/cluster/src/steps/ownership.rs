@@ -8,7 +8,8 @@ use serde_json::{Value, json};
 use crate::api::cluster::Cluster;
 use crate::api::{CLUSTER_UID, INSTANCE};
 
-/// Replaces each object in the plan with a labeled copy. The labels are only for selectors, because the host's inventory records ownership.
+/// Replaces each object in the plan with a labeled copy. The labels are only for selectors, because the host records ownership in its
+/// inventory (the `ObjectSet`).
 ///
 /// # Errors
 /// Fails if the input is malformed.

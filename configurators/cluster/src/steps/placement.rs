@@ -38,12 +38,12 @@ fn plan(input: &Input, cluster: &Cluster) -> Result<Output, HandlerError> {
         let Parameters { contexts } = input.parameters()?;
         if contexts.is_empty() {
             return Err(invalid(format!(
-                "{ANNOTATION} needs the parameter `contexts` of the Configurator"
+                "cannot choose contexts for {ANNOTATION}; set the parameter `contexts` of the Configurator"
             )));
         }
         let replicas = groups.iter().filter_map(|group| group.spec.replicas).max();
         placement = choose(contexts, replicas.unwrap_or(1), &cluster.metadata.uid);
-        // The host executes requests before the set, so it stores the choice before a Component uses it.
+        // The host executes requests before it applies the desired set, so it stores the choice before a Component uses it.
         output.push(cluster.patch_metadata(
             "placement",
             &json!({"annotations": {ANNOTATION: placement}}),

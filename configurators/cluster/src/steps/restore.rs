@@ -59,7 +59,7 @@ impl Source {
 /// Gives each new Component one target of its Backup. Removes the restore annotation from the Cluster when all restored Components are
 /// running.
 ///
-/// With `postReady`, first asks the backup tool for a restore into the running Cluster, and waits for it.
+/// With `postReady`, first asks the backup tool for a restore into the running Cluster, and waits until that restore is complete.
 ///
 /// # Errors
 /// Fails if the Cluster is malformed. The outcome is `failed` when a Backup is missing or incomplete, or has more targets than there
@@ -108,7 +108,7 @@ fn plan(input: &Input, cluster: &Cluster) -> Result<Output, HandlerError> {
         };
         for (shard, component) in group.components.iter_mut().enumerate() {
             let live = existing.get(&component.name);
-            // An existing Component keeps its source, so a restore never overwrites data.
+            // An existing Component keeps its restore target, so a restore never overwrites data.
             let target = match live {
                 Some(live) => live.metadata.annotations.get(RESTORE_TARGET).cloned(),
                 None => targets

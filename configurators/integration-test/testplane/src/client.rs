@@ -20,7 +20,8 @@ use crate::response::{Problem, Response};
 use crate::selector::Selector;
 use crate::store_entry;
 
-/// The maximum number of read rounds that the host allows in one entry (one invocation of the handler by a machine).
+/// The maximum number of read rounds (calls that return reads) that the host allows in one entry (one invocation of the handler by a
+/// machine).
 const MAX_ROUNDS: u32 = 16;
 /// The timeout of an HTTP request, in seconds.
 const HTTP_TIMEOUT: u32 = 10;
@@ -44,7 +45,7 @@ pub(crate) struct Client<'a> {
     input: &'a Input,
     pub(crate) namespace: String,
     pub(crate) state: ClientState,
-    /// All reads of this call, including those that have a result. The next round replaces all results.
+    /// All reads of this call, including those that have a result. The next read round replaces all results.
     reads: BTreeMap<String, Request>,
     has_missing_read: bool,
     requests: Vec<Request>,

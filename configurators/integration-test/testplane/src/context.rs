@@ -112,7 +112,7 @@ impl Context<'_> {
     /// The host sends all writes of one call in parallel.
     ///
     /// # Errors
-    /// Stalls until the response arrives. Fails if the host or the server refuses the write.
+    /// Returns [`Stall::Pending`] until the response arrives. Fails if the host or the server refuses the write.
     pub fn write_load(
         &mut self,
         name: &str,
@@ -257,7 +257,7 @@ impl Context<'_> {
     /// Returns the objects that the selectors match.
     ///
     /// # Errors
-    /// Stalls until the objects arrive, or if the test lacks permission to read them.
+    /// Returns [`Stall::Pending`] until the objects arrive, and [`Stall::Refused`] if the test lacks permission to read them.
     pub fn objects(&mut self, selectors: &[Selector]) -> Result<Vec<Value>, Stall> {
         let objects = selectors.iter().map(|one| self.client.objects(one));
         Ok(all(objects)?.concat())

@@ -76,7 +76,7 @@ impl Expectations {
     /// Takes the measurements that `RequestsMade` counts from, unless `scope` already has them.
     ///
     /// # Errors
-    /// Stalls until the host responds. Fails if the host takes no measurements.
+    /// Returns [`Stall::Pending`] until the host responds. Fails if the host takes no measurements.
     pub fn start_counting(&self, scope: &str, context: &mut Context<'_>) -> Result<(), Stall> {
         let counting = self.iter().filter(|one| one.function == "RequestsMade");
         let functions =
@@ -103,7 +103,7 @@ impl Expectations {
     /// Evaluates every expectation once, and replaces `results`. `scope` is unique among the evaluations in progress.
     ///
     /// # Errors
-    /// Stalls unless the expectations pass. Returns [`Stall::Final`] if they can never pass.
+    /// Returns a [`Stall`] unless the expectations pass. Returns [`Stall::Final`] if they can never pass.
     pub fn evaluate(
         &self,
         scope: &str,
@@ -136,7 +136,7 @@ impl Expectations {
 }
 
 impl Expectation {
-    /// Returns the expectation that every subject exists.
+    /// Returns the expectation that the objects of the step exist.
     #[must_use]
     pub fn exists() -> Self {
         Self {
@@ -226,7 +226,7 @@ impl Expectation {
                 ),
                 (status, _) => Finding::new(
                     State::Unknown,
-                    format!("the webhook responded with the status {status}"),
+                    format!("the webhook responded with the status {status}, expected 200"),
                 ),
             },
         )

@@ -201,7 +201,7 @@ impl Function {
 /// The objects of each selector.
 type Matches<'s> = [(&'s Selector, Vec<Value>)];
 
-/// Reads the subjects, or only those of one kind.
+/// Reads the objects of each selector in `subjects`. If `kind` is set, skips the selectors of other kinds.
 fn read<'s>(
     subjects: &'s [Selector],
     kind: Option<&str>,

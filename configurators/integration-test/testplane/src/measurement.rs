@@ -42,7 +42,7 @@ pub struct RequestCount {
 /// The properties by which the host counts requests.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct RequestClass {
-    /// `kubernetes`, `configstore`, `secretstore` or `http`.
+    /// The destination of the requests: `kubernetes`, `configstore`, `secretstore` or `http`.
     pub target: String,
     /// The verb, or the HTTP method.
     pub verb: String,
@@ -57,7 +57,7 @@ pub struct RequestClass {
 pub struct ReadyEvents {
     /// The ID of the session. It changes when the host loses events.
     pub session: String,
-    /// The events from the cursor on, oldest first.
+    /// The events that the test has not received yet, oldest first.
     pub events: Vec<ReadyEvent>,
 }
 
@@ -93,7 +93,7 @@ impl Context<'_> {
     /// Requests the measurements of a Configurator from the host. `name` names the request.
     ///
     /// # Errors
-    /// Stalls until the response arrives. Fails if the host takes no measurements.
+    /// Returns [`Stall::Pending`] until the response arrives. Fails if the host takes no measurements.
     pub fn measure(&mut self, name: &str, configurator: &str) -> Result<Measurement, Stall> {
         let request = Extension::new(EXTENSION).request("get", configurator);
         self.client.call_extension(name, request)

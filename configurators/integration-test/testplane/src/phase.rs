@@ -78,7 +78,7 @@ impl Execution {
 /// Handles one call for a phase.
 ///
 /// # Errors
-/// Fails fatally if the input or the notes are malformed.
+/// Fails fatally if the input or the notes (the data that the host stores between calls) are malformed.
 pub fn enter<P: Phase>(input: &Input) -> Result<Output, HandlerError> {
     let test: Test<'_> = input.object()?;
     let now = input.context.now.parse().map(Timestamp::as_millisecond);

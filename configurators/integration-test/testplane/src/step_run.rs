@@ -60,7 +60,7 @@ pub struct StepRun {
     written: usize,
     #[serde(skip_serializing_if = "is_default")]
     is_applied: bool,
-    /// The number of consecutive refusals.
+    /// The number of consecutive checks or writes that failed because a permission is missing.
     #[serde(skip_serializing_if = "is_default")]
     refusals: u32,
     #[serde(skip_serializing_if = "is_default")]

@@ -70,7 +70,7 @@ impl Unchanged {
             true => Finding::of(false, "no object matches"),
             false => {
                 let message = format!(
-                    "the objects are unchanged for {} s, expected {expected} s",
+                    "the objects have been unchanged for {} s, expected {expected} s",
                     unchanged_for / 1_000
                 );
                 Finding::of(unchanged_for >= seconds(expected), message)

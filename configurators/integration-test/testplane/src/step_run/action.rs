@@ -40,7 +40,7 @@ pub(super) fn perform(
         context.client.forget(id);
         return Ok(());
     }
-    // Send all writes that precede the first stall together. One of them may create the CRD that the stalled write needs.
+    // Send all writes that precede the first `Stall` together. One of them may create the CRD that the stalled write needs.
     let mut is_sending = false;
     for (index, object) in objects.iter().enumerate().skip(*written) {
         match write(
