@@ -1,4 +1,4 @@
-//! The options that an embedder can set.
+//! The options that an embedder can set. A *guest* is a running instance of a module.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -17,7 +17,7 @@ pub struct GuestOptions {
     /// The maximum number of concurrent calls. Further calls wait for their turn. Default: one per core.
     pub parallel_calls: u32,
     /// The maximum number of concurrent long calls, in addition to `parallel_calls`. A long call uses more CPU time than one
-    /// [`tick`](Self::tick). Default: the number of processors minus one, but at least one.
+    /// [`tick`](Self::tick). Default: the number of cores minus one, but at least one.
     pub parallel_long_calls: u32,
     /// The maximum number of instances that the runtime keeps for reuse, across all modules. Applies only if `limits.instance_calls` is
     /// more than 1. Each idle instance keeps its memory. Default: two per core.
@@ -30,14 +30,14 @@ pub struct GuestOptions {
     pub max_module_size: u64,
     /// The limits on the code of a module.
     pub code: CodeLimits,
-    /// The compiler of modules. Default: this process.
+    /// The compiler of modules. By default, modules compile in this process.
     pub compiler: Compiler,
-    /// The maximum number of concurrent compilations. Further modules wait, and their owners take turns. Default: 2.
+    /// The maximum number of concurrent compilations. Further modules wait, and their Configurators take turns. Default: 2.
     pub parallel_compilations: u32,
     /// The stack size of a guest, in bytes. Default: 512 KiB.
     pub stack: usize,
     /// The interval at which the runtime checks the deadlines of running calls. A call can overrun its deadline by this much. A call that
-    /// has used more CPU time than one tick leaves its caller's thread at the next check. Default: 10 ms.
+    /// has used more CPU time than one tick moves from its caller's thread to a low-priority thread at the next check. Default: 10 ms.
     pub tick: Duration,
     /// The limits for the call of `describe` when the runtime loads a module. Default: 5 s, 256 MiB, 1 MiB of output.
     pub describe: CallLimits,

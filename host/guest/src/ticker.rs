@@ -1,4 +1,4 @@
-//! Interrupts running guests periodically, so that they check their deadline. Each interruption is a *tick*.
+//! Interrupts running handler calls periodically, so that they check their deadline. Each interruption is a *tick*.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};

@@ -87,7 +87,7 @@ impl ModuleCopies {
         threads.run(move || work(&self)).await.ok()
     }
 
-    /// Returns the module with this digest. Removes the file if it is corrupt.
+    /// Returns the module with this digest. Removes the file if it is damaged.
     #[must_use]
     pub fn get(&self, digest: &str) -> Option<ModuleBytes> {
         let path = self.path(digest, MODULE_SUFFIX)?;

@@ -92,7 +92,7 @@ impl ModuleSource for ModuleDirectory {
         Err(missing)
     }
 
-    /// Returns the file's path, size and modification time as its version. A rename over the file changes the version if the size or time
+    /// Returns the file's path, size and modification time as its version. Replacing the file changes the version if the size or time
     /// differs.
     async fn version(
         &self,

@@ -61,7 +61,7 @@ pub trait ModuleSource: Send + Sync + 'static {
     /// Fetches the module that a Configurator names, if the policies for its namespace allow it. The host checks the digest.
     ///
     /// # Errors
-    /// Fails if the module does not exist or access to it is not allowed.
+    /// Fails if the module does not exist, the source is unavailable, or the source or a policy denies access.
     async fn fetch(
         &self,
         module: &ModuleSpec,
@@ -122,7 +122,7 @@ pub enum SourceError {
     /// A policy does not allow the module.
     #[error(transparent)]
     Policy(#[from] PolicyError),
-    /// The source reports that the module does not exist or that access is denied, or its content is not a module.
+    /// The source lacks the module, denies access to it, or holds content that is not a module.
     #[error("{0}")]
     Refused(String),
     /// The source is temporarily unavailable.

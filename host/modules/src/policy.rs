@@ -54,7 +54,7 @@ pub enum PolicyError {
     Registry {
         /// The violated policy.
         policy: PolicyOwner,
-        /// Registry and repository.
+        /// The registry and repository of the module.
         repository: String,
         /// The allowed registries and repositories.
         listed: String,

@@ -217,7 +217,7 @@ mod tests {
             .unwrap();
         assert_eq!(*fetched.bytes, *b"one");
 
-        // The file has since been changed, deleted or renamed.
+        // The cache serves the pinned module even if the file has changed or is missing.
         std::fs::write(&file, b"two").unwrap();
         for name in ["a.wasm", "b.wasm"] {
             let fetched = sources

@@ -8,13 +8,13 @@ use ipnet::{Ipv4Net, Ipv6Net};
 /// The class of an IP address, based on IANA's special-purpose registries and the address plans of cloud providers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum AddressClass {
-    /// Reachable from the whole internet.
+    /// Addresses that the whole internet can reach.
     Public,
     /// Private networks (RFC 1918) and unique local addresses (RFC 4193).
     Private,
     /// The shared address space for carrier-grade NAT (RFC 6598). Some clusters use it for Pods.
     Shared,
-    /// Reserved for documentation, benchmarks, protocols or future use.
+    /// Addresses reserved for documentation, benchmarks, protocols or future use.
     Reserved,
     /// This machine.
     Loopback,
@@ -112,7 +112,7 @@ enum V6Rule {
     Class(AddressClass),
     /// The IPv4 address in the last 32 bits determines the class.
     V4,
-    /// Like `V4`, but the form is obsolete, so such an address is never public.
+    /// An obsolete form of `V4`. Such an address is never public.
     ObsoleteV4,
 }
 
@@ -135,7 +135,7 @@ const SPECIAL_V4: [(Ipv4Net, AddressClass); 19] = [
     (v4(10, 0, 0, 0, 8), AddressClass::Private),
     (v4(100, 64, 0, 0, 10), AddressClass::Shared),
     (v4(127, 0, 0, 0, 8), AddressClass::Loopback),
-    // Also the metadata services of AWS, Azure, Google Cloud, Oracle Cloud and OpenStack.
+    // This network includes the metadata services of AWS, Azure, Google Cloud, Oracle Cloud and OpenStack.
     (v4(169, 254, 0, 0, 16), AddressClass::LinkLocal),
     (v4(172, 16, 0, 0, 12), AddressClass::Private),
     // Protocol assignments.

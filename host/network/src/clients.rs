@@ -83,7 +83,7 @@ struct Pools {
     swept_at: Instant,
 }
 
-/// The clients of one trust domain, the most recently used last.
+/// The clients of one trust domain. The most recently used client is last.
 struct Domain {
     clients: Vec<(String, Client)>,
     used_at: Instant,

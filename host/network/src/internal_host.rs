@@ -217,7 +217,7 @@ mod tests {
     }
 
     #[test]
-    fn a_host_has_the_addresses_that_are_listed() {
+    fn parsing_normalizes_the_host_and_its_addresses() {
         check("hooks.shop.svc", expect!["hooks.shop.svc = private"]);
         check("*", expect!["* = private"]);
         check(
@@ -237,7 +237,7 @@ mod tests {
     }
 
     #[test]
-    fn an_entry_that_permits_nothing_is_refused_with_the_reason() {
+    fn an_invalid_entry_is_refused_with_the_reason() {
         check(
             "",
             expect![[
@@ -324,7 +324,7 @@ mod tests {
     }
 
     #[test]
-    fn classes_and_networks_leave_out_addresses_that_need_to_be_exact() {
+    fn classes_and_networks_exclude_addresses_that_need_individual_listing() {
         let permits = |listed: &str, address: &str| {
             let host: InternalHost = format!("a = {listed}").parse().unwrap();
             host.permits("a", address.parse().unwrap())

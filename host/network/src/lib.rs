@@ -17,7 +17,7 @@ pub use self::names::{NameResolver, SystemResolver};
 
 /// The default number of servers with pooled connections per [trust domain](Clients).
 pub const DEFAULT_SERVERS: usize = 16;
-/// The default number of idle connections kept per server.
+/// The default number of idle connections that a client keeps per server.
 pub const DEFAULT_IDLE_CONNECTIONS: usize = 8;
 /// The default idle timeout of a connection. Servers also close idle connections, commonly after 5 s. If a server does so while a request
 /// is in transit, the client cannot know whether the request arrived. The client therefore closes first.
@@ -29,7 +29,7 @@ pub enum EgressPolicy {
     /// [Public](AddressClass::Public) addresses, plus the permitted internal addresses of these hosts. Clients connect directly and ignore
     /// proxies from the environment, since a proxy would resolve names itself.
     Public(Vec<InternalHost>),
-    /// Any address, including through proxies from the environment. Intended for a user on their own machine.
+    /// Any address, including through proxies from the environment. Use this only on your own machine.
     Anywhere,
 }
 

@@ -9,7 +9,7 @@ use async_trait::async_trait;
 /// Resolves names to addresses. An embedder can provide its own resolver.
 #[async_trait]
 pub trait NameResolver: fmt::Debug + Send + Sync + 'static {
-    /// Returns every address of a name, the preferred one first.
+    /// Returns every address of a name, starting with the preferred one.
     ///
     /// # Errors
     /// Fails if the name does not exist or the lookup fails temporarily. Handlers see the error text.

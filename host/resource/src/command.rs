@@ -109,7 +109,7 @@ pub enum CommandVerb {
     Approve,
     /// Cancel the work in progress. You can resume it later.
     Cancel,
-    /// Continue work that was canceled or has failed.
+    /// Continue canceled or failed work.
     Resume,
     /// Restart the current phase. In a terminal phase, restart from the initial phase.
     Restart,

@@ -150,7 +150,7 @@ pub struct ConfiguratorSpec {
 }
 
 impl ConfiguratorSpec {
-    /// Returns the sources of all modules, the main one first.
+    /// Returns the sources of all modules, starting with the main module.
     pub fn all_modules(&self) -> impl Iterator<Item = DeclaredModule<'_>> {
         let additional = self.modules.iter().map(|(key, spec)| DeclaredModule {
             key: Some(key),

@@ -111,7 +111,7 @@ pub struct PhaseSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "nodes_schema")]
     pub parallel: Option<Vec<Value>>,
-    /// The name of a flow in `spec.machine.flows`, or of a Flow resource.
+    /// The name of a flow in `spec.machine.flows`, or of a Flow or ClusterFlow resource.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub flow: Option<String>,
     /// If true, the host never sends the requests of the handler or pipeline twice. If their outcome is unknown, you must decide how
@@ -188,7 +188,7 @@ pub struct NodeSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "any_nodes")]
     pub parallel: Option<Vec<Value>>,
-    /// The name of a flow in `spec.machine.flows`, or of a Flow resource.
+    /// The name of a flow in `spec.machine.flows`, or of a Flow or ClusterFlow resource.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub flow: Option<String>,
     /// If true, the host never sends the requests of the handler or pipeline twice. If their outcome is unknown, you must decide how

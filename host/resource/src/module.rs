@@ -112,8 +112,8 @@ pub struct OciSpec {
     /// The reference of the artifact, such as `ghcr.io/team/greeter:1.2`, or `ghcr.io/team/greeter@sha256:…` to pin it.
     #[schemars(length(min = 1))]
     pub reference: String,
-    /// The interval at which the host checks whether the tag has moved. The minimum is `1s`. The host does not check a reference that
-    /// contains a digest.
+    /// The interval at which the host checks whether the tag has moved. The minimum is `1s`. The host does not check a module that you pin
+    /// by digest.
     #[serde(default = "default_oci_interval")]
     interval: Duration,
     /// A Secret of type `kubernetes.io/dockerconfigjson` with the credentials for the registry.

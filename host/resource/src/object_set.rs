@@ -222,7 +222,8 @@ pub struct ObjectSetStatus {
     #[serde(default)]
     pub owner: String,
     /// The generation of the owner for which the handlers computed the set.
-    // Not named `observedGeneration`, because `kubectl wait` would compare that field with the generation of the ObjectSet.
+    // This field avoids the name `observedGeneration`, because `kubectl wait` would compare that field with the generation of the
+    // ObjectSet.
     #[serde(default)]
     pub owner_generation: i64,
     /// The latest revision of the set. Absent unless the Configurator has `spec.sets.undo`.

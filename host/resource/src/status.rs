@@ -23,7 +23,7 @@ pub struct ConfiguratorStatus {
     /// The digest of the previous module.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub previous_module_digest: Option<String>,
-    /// The canary in progress, if any.
+    /// The canary in progress, if any. A canary is a new module that handles some of the objects, while the stable module handles the rest.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub canary: Option<CanaryStatus>,
     /// The last canary that the host rolled back. Its module does not become a canary again.
@@ -39,8 +39,8 @@ pub struct ConfiguratorStatus {
     /// Objects that failed. The list has at most 50 items, and ends with the newest failure.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub failures: Vec<FailureStatus>,
-    /// Objects that are delayed because a server temporarily refused a request. The list has at most 50 items, and ends with the newest
-    /// refusal.
+    /// Objects that are delayed because a server temporarily refused a request or did not respond. The list has at most 50 items, and ends
+    /// with the newest refusal.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub delayed: Vec<DelayStatus>,
     /// The report of each host, if several hosts share the objects.
@@ -112,7 +112,7 @@ pub struct HostStatus {
     pub name: String,
     /// The generation that the report describes.
     pub observed_generation: i64,
-    /// The number of shards that the host holds.
+    /// The number of shards (subsets of the objects) that the host holds.
     pub shards: u16,
     /// True if the host has listed its objects.
     pub is_listed: bool,
@@ -136,8 +136,8 @@ pub struct HostStatus {
     /// This host's objects that failed. The list has at most 50 items, and ends with the newest failure.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub failures: Vec<FailureStatus>,
-    /// This host's objects that are delayed because a server temporarily refused a request. The list has at most 50 items, and ends with
-    /// the newest refusal.
+    /// This host's objects that are delayed because a server temporarily refused a request or did not respond. The list has at most 50
+    /// items, and ends with the newest refusal.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub delayed: Vec<DelayStatus>,
 }
@@ -160,7 +160,8 @@ pub struct CountsStatus {
     pub objects: u64,
     /// The number of objects that failed.
     pub failed: u64,
-    /// The number of objects that are delayed because a server temporarily refused a request. The host retries these objects without limit.
+    /// The number of objects that are delayed because a server temporarily refused a request or did not respond. The host retries these
+    /// objects without limit.
     #[serde(default)]
     pub delayed: u64,
 }
@@ -189,8 +190,8 @@ pub struct FailureStatus {
     pub time: String,
 }
 
-/// An object that is delayed because a server temporarily refused a request or did not respond. The host retries it with increasing backoff.
-/// These retries do not count as attempts.
+/// An object that is delayed because a server temporarily refused a request or did not respond. The host retries it with increasing
+/// backoff. These retries do not count as attempts.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq)]
 #[serde(rename_all = "camelCase")]
 pub struct DelayStatus {

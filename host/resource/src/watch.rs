@@ -15,7 +15,8 @@ pub struct WatchSpec {
     /// The kind, such as `Pod`.
     #[schemars(length(min = 1))]
     pub kind: String,
-    /// The namespaces to watch. An empty list selects all namespaces.
+    /// The namespaces to watch. In a ClusterConfigurator, an empty list selects all namespaces. A Configurator watches only its own
+    /// namespace.
     #[serde(default)]
     pub namespaces: Vec<String>,
     /// Namespaces to exclude. `*` matches any number of characters, as in `kube-*`.
@@ -106,11 +107,12 @@ fn group_version_kind(api_version: &str, kind: &str) -> Option<GroupVersionKind>
 /// An event that starts runs.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, PartialEq, Eq)]
 pub enum EventSpec {
-    /// The object was created, or the host sees it for the first time.
+    /// A client created the object, or the host sees it for the first time.
     Added,
     /// The object changed.
     Modified,
-    /// The object was deleted. The host misses deletions that happen while it is not running. Use `spec.deletion` to handle every deletion.
+    /// A client deleted the object. The host misses deletions that happen while it is not running. Use `spec.deletion` to handle every
+    /// deletion.
     Deleted,
 }
 

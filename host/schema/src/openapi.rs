@@ -21,7 +21,7 @@ const META: &str = "io.k8s.apimachinery.pkg.apis.meta.v1.";
 /// One resource to describe.
 #[derive(Clone, Copy, Debug)]
 pub struct Resource<'a> {
-    /// The API group; empty for the core group.
+    /// The API group. Empty for the core group.
     pub group: &'a str,
     /// The version, such as `v1`.
     pub version: &'a str,

@@ -6,7 +6,7 @@ use configurator_apiserver::ApiServerOptions;
 use configurator_core::backoff::mix;
 use configurator_host::clock::{Clock as _, VirtualClock};
 
-/// Returns the options for an embedded API in virtual time, whose uids and generated names are derived from a seed.
+/// Returns the options for an embedded API in virtual time. The API derives its uids and generated names from a seed.
 pub fn api_options(clock: VirtualClock, seed: u64) -> ApiServerOptions {
     options_with(clock, Random::new(seed))
 }

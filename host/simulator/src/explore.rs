@@ -1,8 +1,8 @@
 //! Searches for faults that a module does not tolerate.
 //!
 //! The explorer first runs a scenario unchanged. It then reruns the scenario once for each fault on each request that reaches the sinks,
-//! and then with random pairs of faults. Each such rerun is called a world. After each world the host restarts, and the final state must
-//! match the state without faults.
+//! and then with random pairs of faults. Each such rerun is called a world. At the end of each world, the host restarts, and the final
+//! state must match the state without faults.
 
 mod comparison;
 mod injection;
@@ -94,7 +94,7 @@ struct Explorer<'a> {
     template: Template<'a>,
     rng: u64,
     max_calls: usize,
-    /// The modules by digest, held here so that they stay compiled between worlds.
+    /// The modules by digest. The explorer holds them so that they stay compiled between worlds.
     modules: BTreeMap<String, RunModule>,
     /// Fingerprints of the calls that the explorer has already repeated. A fingerprint ignores time, seed and run id.
     checked: BTreeSet<Digest>,

@@ -1,4 +1,5 @@
-//! Scripted faults that the simulator injects in front of the sinks, and scripted HTTP endpoints.
+//! Scripted faults that the simulator injects in front of the sinks, and scripted HTTP endpoints. A *sink* is the part of the host that
+//! executes requests.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
@@ -272,7 +273,7 @@ impl Sink for FaultySink {
             Operation::Kubernetes(_) if self.script.is_repeat_pass() => {
                 before != self.script.version(operation).await
             }
-            // These methods are idempotent, and it is unknown whether they change anything.
+            // These methods are idempotent, and the simulator cannot tell whether they change anything.
             Operation::Http(http) if matches!(http.method.as_str(), "PUT" | "DELETE") => false,
             _ => result.as_ref().is_ok_and(|reply| reply.changed),
         };

@@ -1,8 +1,8 @@
 //! A host with scripted servers and a virtual clock, which tests a module in milliseconds.
 //!
 //! A [`Scenario`] describes the initial state, the requests that fail, and the steps that follow. The production host runs it with the same
-//! queue, runs, executor and sinks, on an in-memory embedded API and stores. The main differences are that the simulator injects faults in
-//! front of the sinks and that time is virtual, so a one-minute backoff takes no real time.
+//! queue, runs, executor and sinks, on an in-memory embedded API and stores. The simulator injects faults in front of the sinks, which
+//! execute requests. Time is virtual, so a one-minute backoff takes no real time.
 //!
 //! ```no_run
 //! use configurator_simulator::{Simulator, scenario::Scenario};

@@ -13,7 +13,7 @@ use configurator_host::workloads;
 
 use crate::scenario::Scenario;
 
-/// The modules of a scenario by file name, read before virtual time starts.
+/// The modules of a scenario by file name. The simulator reads them before it starts the host.
 #[derive(Clone)]
 pub(super) struct PreparedModules(Arc<HashMap<String, Result<FetchedModule, String>>>);
 

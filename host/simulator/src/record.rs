@@ -282,7 +282,7 @@ impl RunObserver for Recorder {
                 .entry("ends")
                 .or_insert_with(|| Value::Array(Vec::new()));
             if let Some(ends) = ends.as_array_mut() {
-                // The number of polls is not handler behavior, so record only the last wait.
+                // The number of polls is not handler behavior, so the next result replaces a recorded wait.
                 let last = ends.last().and_then(Value::as_str);
                 if last.is_some_and(|last| last.starts_with(WAITS)) {
                     ends.pop();

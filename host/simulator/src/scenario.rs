@@ -25,7 +25,8 @@ pub struct Scenario {
     /// The Configurator.
     #[serde(default)]
     pub configurator: ConfiguratorSource,
-    /// Module folders, relative to the scenario's folder. The simulator searches them before its own folders.
+    /// Module folders, relative to the scenario's folder. The simulator searches them before the `--modules` folders and the folder of the
+    /// Configurator's manifest.
     #[serde(default)]
     pub modules: Vec<PathBuf>,
     /// True to simulate Nodes and workloads. The simulator does not record the runs of their controllers or inject faults into them.
@@ -258,7 +259,7 @@ pub struct Expectation {
     /// Reasons of Events that the host must have published.
     #[serde(default)]
     pub events: Vec<String>,
-    /// Objects that must have failed permanently, as `namespace/name`. If absent, no object may fail.
+    /// Objects that must have failed permanently, as `namespace/name`. No other object may fail.
     #[serde(default)]
     pub failures: Vec<String>,
 }

@@ -40,7 +40,7 @@ const MANIFESTS: [&str; 2] = [OCI_IMAGE_MEDIA_TYPE, IMAGE_MANIFEST_MEDIA_TYPE];
 const INDEXES: [&str; 2] = [OCI_IMAGE_INDEX_MEDIA_TYPE, IMAGE_MANIFEST_LIST_MEDIA_TYPE];
 /// The header that names the digest of a manifest.
 const DIGEST_HEADER: &str = "docker-content-digest";
-/// The maximum number of signatures that the client checks per module.
+/// The maximum number of signatures that the client checks per module in each format (tagged signatures and bundles).
 const MAX_SIGNATURES: usize = 32;
 
 /// The connection options for registries.
@@ -269,8 +269,9 @@ impl Registry {
         Ok(bytes)
     }
 
-    /// Fetches the signatures that cosign stores next to the module, until it has one from each group of signers. Tagged signatures come
-    /// before bundles. Use [`is_signed`] to verify the result. If one fetch fails, the client still fetches the other signatures.
+    /// Fetches the signatures that cosign stores next to the module, until it has one from each group of signers. Fetches the signatures
+    /// under cosign's `.sig` tag first, and then Sigstore bundles. Use [`is_signed`] to verify the result. If one fetch fails, the client
+    /// still fetches the other signatures.
     ///
     /// # Errors
     /// Fails with a [`RegistryError`] only if a fetch failed and a group still lacks a signature. A module without signatures yields an

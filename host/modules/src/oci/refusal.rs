@@ -1,4 +1,4 @@
-//! Converts a registry's error responses to errors.
+//! Converts a registry's error responses to `RegistryError` values.
 
 use configurator_network::authority;
 use reqwest::{Response, StatusCode};
@@ -7,7 +7,7 @@ use serde::Deserialize;
 use super::client::RegistryError;
 use super::transport::receive;
 
-/// The maximum number of bytes read from an error response.
+/// The maximum number of bytes that the client reads from an error response.
 const MAX_REFUSAL: usize = 64 << 10;
 
 /// The body of a registry's error response: <https://github.com/opencontainers/distribution-spec/blob/main/spec.md#error-codes>.

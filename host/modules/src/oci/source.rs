@@ -260,7 +260,7 @@ impl<'m> PinnedDigests<'m> {
                 .is_none_or(|digest| digest == artifact.component())
     }
 
-    /// Returns whether a digest is pinned, so that the module can never change.
+    /// Returns whether the Configurator pins a digest, so that the module can never change.
     fn is_pinned(&self) -> bool {
         self.manifest.is_some() || self.component.is_some()
     }

@@ -22,7 +22,7 @@ use super::refusal::{refusal, shortened};
 const IDLE_TIMEOUT: Duration = Duration::from_secs(20);
 /// The maximum size of a token response, in bytes.
 const MAX_TOKEN: usize = 256 << 10;
-/// The maximum number of redirects followed per request.
+/// The maximum number of redirects that the transport follows per request.
 const MAX_REDIRECTS: usize = 5;
 /// The access that a request needs to a repository.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

@@ -21,8 +21,8 @@ fn decoded_size(base64: &str) -> usize {
 
 /// Validates an object of a built-in kind with the rules of an API server. For an update, `old` is the previous version.
 ///
-/// The object must already have its defaults, and its types should match the schema. Skips values of the wrong type. A kind that is
-/// not built in has no rules.
+/// The object must already have its defaults, and its types should match the schema. The function skips values of the wrong type. A kind
+/// that is not built in has no rules.
 pub fn builtin_validate(
     group: &str,
     version: &str,
@@ -462,7 +462,7 @@ impl Report {
             let immutable_part = |s: &Value| {
                 let mut s = s.clone();
                 if let Value::Object(map) = &mut s {
-                    // Ignore the fields that may change or that are set when the claim is bound.
+                    // Ignore the fields that may change or that a controller sets when it binds the claim.
                     for name in ["resources", "volumeAttributesClassName"] {
                         map.remove(name);
                     }

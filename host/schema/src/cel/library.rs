@@ -469,7 +469,7 @@ fn prefix_length<'b, 'v>(args: Vec<CowVal<'b, 'v>>) -> CallResult<'b, 'v> {
     to_result(Value::Int(i64::from(length)))
 }
 
-/// The parts of an absolute URL.
+/// The parts of an absolute URL or an absolute path.
 #[derive(Clone, Copy)]
 struct Url<'a> {
     scheme: &'a str,

@@ -135,7 +135,7 @@ impl World<'_> {
             "",
         )
         .await?;
-        // The outcome shows members of sets with their sets.
+        // Skip members of sets, because `outcome` collects them from the ObjectSets.
         let non_members = ListParams::default().labels(&format!("!{}", marks::PART_OF));
         let found = api.list(&non_members).await?;
         let memento = match text(declared, "/spec/machine/state/mementoPath") {

@@ -158,7 +158,7 @@ impl World<'_> {
     async fn delete(&self, name: &ObjectName) -> Result<(), BoxError> {
         let api = self.api(name).await?;
         match api.delete(&name.name, &DeleteParams::background()).await {
-            // After an injected fault, the handler may not have created the object.
+            // After an injected fault, the host may not have created the object.
             Err(kube::Error::Api(status)) if status.code == 404 && self.has_injected_faults => {
                 Ok(())
             }

@@ -325,7 +325,7 @@ async fn a_name_that_resolves_to_a_forbidden_address_is_refused_without_revealin
 }
 
 #[tokio::test]
-async fn a_listed_host_may_have_the_addresses_that_are_listed_for_it() {
+async fn an_internal_host_is_reachable_only_at_its_listed_addresses() {
     let server = Server::ok().await;
     let port = server.port();
     let names = Arc::new(FakeResolver::default());
