@@ -11,7 +11,7 @@ use crate::state::Inner;
 
 pub(crate) const STORAGE: &str = "apiextensions.k8s.io/customresourcedefinitions";
 
-/// The finalizer that keeps a CRD until its objects are deleted.
+/// The finalizer that keeps a CRD until the garbage collector has deleted its objects.
 pub(crate) const CLEANUP_FINALIZER: &str = "customresourcecleanup.apiextensions.k8s.io";
 
 /// Sets the defaults, finalizer and status of a new CRD. The server establishes the CRD immediately, without waiting for a controller.

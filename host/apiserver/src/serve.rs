@@ -81,7 +81,7 @@ impl ApiServer {
     /// Starts listening. Returns the address and credentials, and a future that serves until `shutdown` completes.
     ///
     /// When `shutdown` completes, the server stops accepting connections, ends watches, and gives in-flight requests a few seconds to
-    /// finish. The server rejects requests without the token with 401.
+    /// finish. The server responds with 401 to a request that lacks the token, except for health checks.
     ///
     /// # Errors
     /// Fails with a [`ServeError`] whose message explains what to do.

@@ -1,7 +1,7 @@
 //! Shares the processors and the memory of a process.
 //!
 //! Work that uses the processor for more than a few milliseconds must not run on the threads of an async runtime, because all other tasks
-//! would wait for it. It runs on a thread of low [priority] instead, when its owner gets a [turn](fair_queue).
+//! would wait for it. It runs on a thread of low [priority] instead, when its [owner](owners::Owner) gets a [turn](fair_queue).
 //!
 //! Work that needs much memory first reserves it from a [budget], which is a share of the process's [memory].
 

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-/// The memory size to assume if neither a limit nor the machine's memory is known, in bytes.
+/// The memory size to assume if neither a limit nor the computer's memory is known, in bytes.
 const FALLBACK_MEMORY: u64 = 1 << 30;
 /// The mount point of control groups.
 const MOUNT: &str = "/sys/fs/cgroup";
@@ -39,7 +39,7 @@ impl Share {
 }
 
 /// Returns the memory available to this process, in bytes. That is the smallest limit of its control group and that group's ancestors, or
-/// the machine's memory if that is less. Returns 1 GiB if the system reports neither.
+/// the computer's memory if that is less. Returns 1 GiB if the system reports neither.
 #[must_use]
 pub fn available_memory() -> u64 {
     let read = |path: &Path| std::fs::read_to_string(path).ok();

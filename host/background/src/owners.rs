@@ -10,7 +10,7 @@ const RECENT_TURNS: u64 = 64;
 /// The minimum time charged for a turn. The scheduler charges it when the turn starts, because the duration is not known yet.
 const MIN_CHARGE: Duration = Duration::from_micros(10);
 
-/// The owner of a job.
+/// The owner of a job, such as a Configurator.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Owner {
     /// The ID of the owner.

@@ -85,7 +85,7 @@ impl Background {
         }
     }
 
-    /// Returns how many jobs wait for a turn.
+    /// Returns how many jobs wait for a [turn](crate::fair_queue).
     #[must_use]
     pub fn waiting(&self) -> usize {
         self.turns.waiting()

@@ -142,7 +142,7 @@ fn imports(core: &[u8]) -> Imports {
 }
 
 /// Returns the module's sources, from its folder and from `src`, and the SDK's sources. The paths are relative to the folder, so `__FILE__`
-/// is the same on every machine.
+/// is the same on every computer.
 fn sources(folder: &Path, sdk: &Path) -> Result<Vec<PathBuf>, BuildError> {
     let manifest = folder.join("module.toml");
     let mut sources = c_files(folder, Path::new(""));
@@ -163,7 +163,7 @@ fn sources(folder: &Path, sdk: &Path) -> Result<Vec<PathBuf>, BuildError> {
     Ok(sources)
 }
 
-/// Returns the C sources in a subfolder. Sorts them, so that every machine builds the same component.
+/// Returns the C sources in a subfolder. Sorts them, so that every computer builds the same component.
 fn c_files(folder: &Path, subfolder: &Path) -> Vec<PathBuf> {
     let files = folder
         .join(subfolder)

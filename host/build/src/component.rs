@@ -44,7 +44,7 @@ pub struct Metadata {
     pub sdk: (String, String),
 }
 
-/// Encodes a core module that carries the contract's types as a component, and checks it.
+/// Encodes a core module that carries the types of the module contract (`wit/`) as a component, and checks it.
 ///
 /// # Errors
 /// Fails if the module does not match the contract, or has a forbidden import.

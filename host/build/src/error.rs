@@ -89,7 +89,7 @@ pub enum BuildError {
         /// The problem, and how to fix it.
         message: String,
     },
-    /// The build cannot read or write a file or folder.
+    /// The build cannot access a file or folder, or cannot run a program.
     #[error("cannot {operation} {path}: {source}")]
     File {
         /// The operation that failed.

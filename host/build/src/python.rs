@@ -47,7 +47,7 @@ struct Tools {
 #[derive(Deserialize, Default)]
 #[serde(deny_unknown_fields)]
 struct Settings {
-    /// The Python module that declares the handlers. By default, it is named after the project.
+    /// The Python module that declares the handlers. By default, the build derives its name from the project's name.
     module: Option<String>,
     /// The search paths for Python modules, relative to the folder. Default: the folder and its `sdk`.
     paths: Option<Vec<String>>,
@@ -95,7 +95,7 @@ pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, Bu
         .current_dir(&folder)
         .env("PYTHONHASHSEED", "0")
         .env("RUST_BACKTRACE", "0");
-    // Use the packages of the environment that provides the program, not those installed on this machine.
+    // Use the packages of the environment that provides the program, not those installed on this computer.
     if let Some(venv) = venvs.iter().find(|venv| program.starts_with(venv)) {
         command.env("VIRTUAL_ENV", venv);
     }

@@ -18,7 +18,7 @@ pub(crate) struct Segment {
 /// Returns the module with nearby segments merged. Drops passive segments, so code that uses them fails validation afterward.
 ///
 /// # Errors
-/// Fails if the input is not a core module with one memory.
+/// Fails if the input is malformed, or if the offset of a segment is not a 32-bit constant.
 pub(crate) fn merge(core: &[u8]) -> Result<Vec<u8>, String> {
     replace(core, &read(core, GAP)?)
 }
@@ -26,7 +26,7 @@ pub(crate) fn merge(core: &[u8]) -> Result<Vec<u8>, String> {
 /// Returns the initial data of the memory. Merges segments that are at most `gap` bytes apart.
 ///
 /// # Errors
-/// Fails if the input is not a core module with one memory.
+/// Fails if the input is malformed, or if the offset of a segment is not a 32-bit constant.
 pub(crate) fn read(core: &[u8], gap: usize) -> Result<Vec<Segment>, String> {
     let mut segments: Vec<Segment> = Vec::new();
     for payload in Parser::new(0).parse_all(core) {

@@ -13,7 +13,7 @@ use crate::terminal::{FAINT, NAME};
 /// Prints the metadata and the handlers of a module.
 ///
 /// # Errors
-/// Fails if the file cannot be read or is not a valid module.
+/// Fails if the file is unreadable or is not a valid module.
 pub fn inspect(file: &Path) -> anyhow::Result<ExitCode> {
     let bytes = std::fs::read(file).with_context(|| format!("cannot read {}", file.display()))?;
     let module = guest::load(&guest::runtime()?, &bytes, file)?;

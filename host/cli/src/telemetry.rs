@@ -38,7 +38,7 @@ impl Telemetry {
         if let Some(tracers) = self.tracers
             && let Err(error) = tracers.shutdown()
         {
-            anstream::eprintln!("the last traces could not be sent: {error}");
+            anstream::eprintln!("cannot send the last traces: {error}");
         }
     }
 }
@@ -142,7 +142,7 @@ impl SpanExporter for Collector {
                 tracing::warn!(%error, "traces cannot be sent to {}; they are dropped", self.endpoint);
             }
             Ok(()) if was_unavailable => {
-                tracing::warn!("traces are sent to {} again", self.endpoint)
+                tracing::warn!("sending traces to {} again", self.endpoint)
             }
             _ => {}
         }

@@ -1,9 +1,9 @@
 //! The client for a real Kubernetes cluster.
 //!
-//! The client uses HTTP/2 if the server supports it, and pings idle connections. It detects a stopped server or a network that drops
-//! packets within seconds, even on an idle watch. The server's stream limit per connection (100 by default) does not limit the host,
-//! because the client spreads watches over as many connections as they need. The client never retries on its own, since only the caller
-//! knows which requests are safe to repeat.
+//! The client uses HTTP/2 if the server supports it, and pings a connection whose open streams receive no data. It detects a stopped server
+//! or a network that drops packets within seconds, even on an idle watch. The server's stream limit per connection (100 by default) does
+//! not limit the host, because the client spreads watches over as many connections as they need. The client never retries on its own, since
+//! only the caller knows which requests are safe to repeat.
 
 pub mod faults;
 pub mod identification;
@@ -51,7 +51,7 @@ use self::executor::SingleTaskExecutor;
 use self::in_flight::{InFlight, RequestGuard};
 pub use self::watch_backoff::WatchBackoff;
 
-/// The interval between pings on an idle connection.
+/// The interval between pings on a connection whose open streams receive no data.
 const PING_INTERVAL: Duration = Duration::from_secs(4);
 /// The time to wait for a ping response before closing the connection and all its streams.
 const PING_TIMEOUT: Duration = Duration::from_secs(4);

@@ -31,7 +31,8 @@ use member::{MemberFacts, MemberKey};
 use order::{Node, Order, OrderError};
 use positions::Positions;
 
-/// The maximum number of dependencies in one graph, including those added by orders and by the host.
+/// The maximum number of declared dependencies in one graph. The same limit applies separately to the dependencies that each
+/// [order](Orders) adds.
 pub const MAX_DEPENDENCIES: usize = 1_000_000;
 
 /// A valid set of entries: names and members are unique, every dependency exists, and no order has a cycle.

@@ -183,7 +183,7 @@ fn copy_field(
 }
 
 /// A deserializer that reads only the parts of a value that lie on the given paths. List items keep their index. An item that no path
-/// selects becomes `null`.
+/// selects becomes `null`. The filter drops `null` items at the end of a list.
 #[derive(Debug)]
 pub struct FieldFilter<'p>(Vec<&'p [Segment]>);
 

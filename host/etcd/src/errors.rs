@@ -71,8 +71,8 @@ fn kind_of(code: i32, message: &str) -> FaultKind {
         3 if message.contains("user name") => FaultKind::ConfigstoreUnavailable,
         // The code "unimplemented" means that the server does not support etcd's v3 API.
         12 => FaultKind::UnsupportedResourceOperation,
-        // The request itself causes the other codes: invalid argument, not found, already exists, failed precondition, out of range, data
-        // loss.
+        // The other codes count as a failure of this request: invalid argument, not found, already exists, failed precondition, out of
+        // range, data loss.
         _ => FaultKind::ResourceGeneric,
     }
 }

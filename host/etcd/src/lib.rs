@@ -268,7 +268,7 @@ impl ConfigStore for EtcdConfigStore {
                             ),
                         ));
                     }
-                    // An earlier sender of the batch may have committed it and then been dropped.
+                    // Another caller may already have sent this commit in a batch, and stopped before it delivered the response.
                     may_be_written = true;
                     snapshot = Snapshot::from_failed_commit(&self.prefix, &reads, &committed);
                 }

@@ -1,4 +1,4 @@
-//! Remembers which calls are expected to be long, and runs them on threads of low priority.
+//! Remembers which calls are likely to be long, and runs them on threads of low priority.
 //!
 //! A call is *long* if it uses more than a tick of CPU time. A *tick* is the interval at which the runtime interrupts running calls. A
 //! *long turn* is the permission to run one long call.
@@ -143,7 +143,7 @@ pub(crate) async fn run<T: Send + 'static>(
     result
 }
 
-/// Returns whether an idle-priority thread is expected to starve.
+/// Returns whether an idle-priority thread is likely to starve.
 fn processors_are_busy() -> bool {
     last_starvation()
         .is_some_and(|last_starvation| last_starvation.at.elapsed() < last_starvation.busy_for)

@@ -16,14 +16,14 @@ pub struct CallReport {
 /// The resources that a call used.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct CallCost {
-    /// The CPU time of the threads that ran the call. It covers instantiation, the guest's own work, and the conversion of input and
+    /// The CPU time of the threads that ran the call. It covers instantiation, the module's own work, and the conversion of input and
     /// output.
     pub cpu_time: Duration,
-    /// The wall time of the same work, excluding the wait for a turn.
+    /// The wall time of the same work, excluding the wait for a turn (the opportunity to run one call).
     pub wall_time: Duration,
     /// The time that the call waited for its turn. See [`GuestOptions::parallel_calls`](crate::options::GuestOptions::parallel_calls).
     pub queue_time: Duration,
-    /// The peak linear memory of the guest, in bytes.
+    /// The peak linear memory of the instance, in bytes.
     pub memory_peak: u64,
     /// The number of log lines that the runtime delivered.
     pub log_lines: u32,

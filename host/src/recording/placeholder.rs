@@ -170,7 +170,7 @@ impl Placeholders {
         pseudorandom.take(secret.len()).collect()
     }
 
-    /// Returns a placeholder for a number, with the same order of magnitude.
+    /// Returns a placeholder for a number, with the same sign, exponent and number of digits.
     fn placeholder_for_number(&self, number: &Number) -> String {
         let text = number.to_string();
         let mut is_exponent = false;
@@ -186,7 +186,7 @@ impl Placeholders {
             .collect()
     }
 
-    /// Returns a pseudorandom number that cannot be reproduced without the key.
+    /// Returns a pseudorandom number that only a holder of the key can reproduce.
     fn pseudorandom(&self, secret: &[u8], position: u32) -> u64 {
         let mut mac = Hmac::<Sha256>::new_from_slice(&self.key)
             .unwrap_or_else(|_| unreachable!("HMAC accepts keys of any length"));

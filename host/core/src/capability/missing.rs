@@ -6,7 +6,7 @@ use super::{
 };
 use crate::request::{ConfigVerb, KubernetesVerb, SecretVerb};
 
-/// The maximum number of combinations in one rule. A module must split a larger rule.
+/// The maximum number of combinations in one Kubernetes rule. A module must split a larger rule.
 const MAX_COMBINATIONS: usize = 10_000;
 
 impl Capabilities {
@@ -164,7 +164,8 @@ impl Capabilities {
     }
 }
 
-/// Returns the first partition, text and verb of a store rule that satisfy `predicate`. The texts are key prefixes or secret names.
+/// Returns the first [partition](crate::partition), text and verb of a store rule that satisfy `predicate`. The texts are key prefixes or
+/// secret names.
 fn find_combination<'r, V>(
     namespaces: &'r [String],
     texts: &'r [String],

@@ -49,7 +49,7 @@ impl<'a> Removal<'a> {
         }
     }
 
-    /// Adds a member, if the inventory has it.
+    /// Adds a member, if the [inventory](super::member::Inventory) has it.
     pub(super) fn push(&mut self, key: &'a MemberKey, known: &'a KnownMember) {
         if let Some(member) = &known.member {
             self.members.push((key, member, &known.observation));

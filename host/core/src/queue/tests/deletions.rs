@@ -137,7 +137,7 @@ fn a_finalizer_holds_the_object_and_is_released_when_overdue() {
         start Deletion a:Deleted after 0 failures
         release a-uid
     "#]]);
-    // With sets, the object waits for its members, however long they take.
+    // With desired sets, the object waits without a timeout for the deletion of its members.
     with_finalizer.sets = Some(Box::new(set_options()));
     let mut harness = Harness::listed(with_finalizer);
     observe_deleting(harness.observe("a", 1), "a-uid");

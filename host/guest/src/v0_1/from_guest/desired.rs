@@ -1,4 +1,4 @@
-//! The desired set of an output.
+//! Reads the [desired set](configurator_core::desired) from a handler's output.
 
 use std::time::Duration;
 

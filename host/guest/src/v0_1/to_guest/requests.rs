@@ -1,4 +1,4 @@
-//! The requests of a plan.
+//! Converts the requests of a [pipeline's](configurator_core::pipeline) plan to the types of the module contract.
 
 use configurator_core::request as req;
 
