@@ -102,7 +102,9 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
             .read(Request::new("versions", VERSIONS.list(""))));
     };
     let found = definition.found()?.ok_or_else(|| {
-        HandlerError::retry(format!("the ComponentDefinition {name} does not exist; create it, or correct spec.componentDef"))
+        HandlerError::retry(format!(
+            "the ComponentDefinition {name} does not exist; create it, or correct spec.componentDef"
+        ))
     })?;
     let mut definition = serde_json::from_str::<Object<Definition>>(found)?.spec;
     if definition.service_version != service_version {

@@ -207,7 +207,8 @@ impl Generator {
         );
         let (timings, measurements, ready) = (timings?, measurements?, ready?);
         if *self.session.get_or_insert_with(|| ready.session.clone()) != ready.session {
-            let message = "the host's watch was interrupted, so some timings are missing; run the test again";
+            let message =
+                "the host's watch was interrupted, so some timings are missing; run the test again";
             return Err(Stall::Final(Conclusion::new(
                 Verdict::Inconclusive,
                 "EventsLost",

@@ -28,8 +28,11 @@ pub fn read(bytes: Vec<u8>, location: &str) -> Result<Vec<Value>, HandlerError> 
         true => decompress(&bytes, location)?,
         false => bytes,
     };
-    let text = String::from_utf8(bytes)
-        .map_err(|_| HandlerError::fatal(format!("{location}: the text is not UTF-8; convert the file to UTF-8")))?;
+    let text = String::from_utf8(bytes).map_err(|_| {
+        HandlerError::fatal(format!(
+            "{location}: the text is not UTF-8; convert the file to UTF-8"
+        ))
+    })?;
     parse(&text, location)
 }
 

@@ -84,8 +84,12 @@ fn build_plan(cloud: &Cloud<'_>) -> Result<Result<Plan, Box<Output>>, HandlerErr
     let pairs = matching(&from, &to, spec.keep_ips);
     let target_subnet = |subnet: &str| {
         let new = pairs.get(subnet).copied().flatten();
-        new.map(str::to_owned)
-            .ok_or_else(|| HandlerError::fatal(format!("no subnet of {} matches {subnet}; create one", to.id)))
+        new.map(str::to_owned).ok_or_else(|| {
+            HandlerError::fatal(format!(
+                "no subnet of {} matches {subnet}; create one",
+                to.id
+            ))
+        })
     };
     let plan_move = |instance: &Instance| {
         let secondary = instance

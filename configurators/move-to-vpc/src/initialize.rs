@@ -30,7 +30,10 @@ pub fn initialize(input: &Input) -> Result<Output, HandlerError> {
     let (from, to): (Vpc, Vpc) = (from.read()?, to.read()?);
     let Instances { instances } = instances.read()?;
     if instances.is_empty() {
-        let message = format!("found no instance to move in {}; check spec.srcVpcId and spec.instances", spec.src_vpc_id);
+        let message = format!(
+            "found no instance to move in {}; check spec.srcVpcId and spec.instances",
+            spec.src_vpc_id
+        );
         return Err(HandlerError::fatal(message));
     }
     let instances = instances.iter().map(|instance| {

@@ -18,13 +18,18 @@ pub fn vpc_app_id(input: &Input) -> Result<Output, HandlerError> {
             .zip([&spec.src_vpc_id, &spec.dst_vpc_id])
         {
             let Some(vpc) = response.found::<Vpc>()? else {
-                return Ok(Some(format!("the network {id} does not exist; correct its ID in the spec")));
+                return Ok(Some(format!(
+                    "the network {id} does not exist; correct its ID in the spec"
+                )));
             };
             if vpc.app_id != spec.app_id {
                 return Ok(Some(format!("{id} belongs to the account {}", vpc.app_id)));
             }
             if vpc.region != spec.region {
-                return Ok(Some(format!("{id} is in the region {}, but spec.region is {}", vpc.region, spec.region)));
+                return Ok(Some(format!(
+                    "{id} is in the region {}, but spec.region is {}",
+                    vpc.region, spec.region
+                )));
             }
         }
         Ok(None)

@@ -92,7 +92,10 @@ impl Step {
             self.signal.is_some(),
         ];
         if actions.iter().filter(|is_given| **is_given).count() > 1 {
-            return Err("the step has several actions; set only one of resource, http and signal".to_owned());
+            return Err(
+                "the step has several actions; set only one of resource, http and signal"
+                    .to_owned(),
+            );
         }
         if self.expect_error.is_some() && !has_manifest {
             return Err("expectError needs a manifest".to_owned());

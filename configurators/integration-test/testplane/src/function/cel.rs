@@ -26,7 +26,9 @@ impl TryFrom<String> for Expression {
 
     fn try_from(source: String) -> Result<Self, String> {
         if source.len() > MAX_LENGTH {
-            return Err(format!("the expression is longer than {MAX_LENGTH} bytes; split it into several expectations"));
+            return Err(format!(
+                "the expression is longer than {MAX_LENGTH} bytes; split it into several expectations"
+            ));
         }
         let mut environment = Env::stdlib();
         for extension in [extensions::strings, extensions::lists] {
