@@ -189,25 +189,26 @@ impl VaultSecretStore {
                     })?,
                 }))
             }
-            404 if response.error_hint() == ErrorHint::NoHandler => Err(self.no_mount(subject)),
-            404 => {
-                let absent: NotFoundBody = response.read().map_err(failed)?;
-                match absent {
-                    NotFoundBody {
-                        data: Some(deleted),
-                        ..
-                    } => Ok(Lookup::None {
-                        last_version: deleted.metadata.version,
-                    }),
-                    NotFoundBody {
-                        errors: Some(errors),
-                        ..
-                    } if errors.is_empty() => Ok(Lookup::None { last_version: 0 }),
-                    // The 404 did not come from the KV engine, so it does not prove that the secret is missing.
-                    NotFoundBody { .. } => Err(failed(response.unreadable())),
-                }
-            }
+            404 => Ok(Lookup::None {
+                last_version: self.confirm_absence(subject, &response)?,
+            }),
             _ => Err(refusal(subject, &response)),
+        }
+    }
+
+    /// Checks that a 404 comes from the KV engine. A 404 from a proxy does not prove that a secret or folder is absent.
+    ///
+    /// Returns the last version of a deleted secret, and otherwise 0.
+    fn confirm_absence(&self, subject: &str, response: &VaultResponse) -> Result<u64, Fault> {
+        if response.error_hint() == ErrorHint::NoHandler {
+            return Err(self.no_mount(subject));
+        }
+        let failed = |failure: VaultFailure| failure.fault(Step::Request, subject);
+        let NotFoundBody { data, errors } = response.read().map_err(failed)?;
+        match (data, errors) {
+            (Some(deleted), _) => Ok(deleted.metadata.version),
+            (None, Some(errors)) if errors.is_empty() => Ok(0),
+            (None, _) => Err(failed(response.unreadable())),
         }
     }
 
@@ -316,13 +317,12 @@ impl VaultSecretStore {
         let response = self.send(subject, &list, folder, None).await?;
         match response.status {
             200 => {
-                let listed: Data<Keys> = response
-                    .read()
-                    .map_err(|failure: VaultFailure| failure.fault(Step::Request, subject))?;
-                Ok(listed.data.map(|listed| listed.keys).unwrap_or_default())
+                let failed = |failure: VaultFailure| failure.fault(Step::Request, subject);
+                let listed: Data<Keys> = response.read().map_err(failed)?;
+                let listed = listed.data.ok_or_else(|| failed(response.unreadable()))?;
+                Ok(listed.keys)
             }
-            404 if response.error_hint() == ErrorHint::NoHandler => Err(self.no_mount(subject)),
-            404 => Ok(Vec::new()),
+            404 => self.confirm_absence(subject, &response).map(|_| Vec::new()),
             _ => Err(refusal(subject, &response)),
         }
     }
@@ -443,7 +443,9 @@ impl SecretStore for VaultSecretStore {
                 }
                 // This deletes all versions of the secret.
                 let response = self.send(&subject, &Method::DELETE, &path, None).await?;
-                if !response.is_success() && response.status != 404 {
+                if response.status == 404 {
+                    self.confirm_absence(&subject, &response)?;
+                } else if !response.is_success() {
                     return Err(refusal(&subject, &response));
                 }
             }

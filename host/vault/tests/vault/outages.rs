@@ -273,6 +273,33 @@ async fn sealed_uninitialized_and_non_vault_servers_are_distinguished() -> Resul
 }
 
 #[tokio::test]
+async fn deleting_a_folder_fails_if_a_response_does_not_come_from_vault() -> Result<()> {
+    let vault = Tenant::on_shared("non-vault-folders").await?;
+    let token = vault.token(json!({})).await?;
+    for (method, status, body) in [
+        ("LIST", 404, "<html>Not Found</html>"),
+        ("LIST", 404, r#"{"message":"no route"}"#),
+        ("LIST", 200, "{}"),
+        ("DELETE", 404, "<html>Not Found</html>"),
+    ] {
+        let proxy =
+            VaultProxy::in_front_of(&vault, move |seen| match seen.line.starts_with(method) {
+                true => ProxyAction::Respond(status, vec![], body),
+                false => ProxyAction::Forward,
+            })
+            .await?;
+        let store = VaultSecretStore::new(VaultOptions {
+            addresses: vec![proxy.url.clone()],
+            ..vault.options(VaultAuth::token(&token))
+        })?;
+        store.create("team/a", document("1")).await?;
+        let fault = store.delete_all("team/").await.unwrap_err();
+        assert_eq!(fault.kind, FaultKind::SecretstoreUnavailable, "{fault}");
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn the_namespace_is_sent_with_every_request_except_the_health_check() -> Result<()> {
     let vault = Tenant::on_shared("namespaces").await?;
     let (role_id, secret_id) = vault.approle(json!({})).await?;
