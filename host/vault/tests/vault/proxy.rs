@@ -13,7 +13,7 @@ use crate::tenant::Tenant;
 pub struct SeenRequest {
     pub line: String,
     headers: Vec<(String, String)>,
-    body: Vec<u8>,
+    pub body: Vec<u8>,
 }
 
 /// The action that a [`VaultProxy`] takes for a request.

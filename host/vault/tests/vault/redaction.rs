@@ -53,7 +53,8 @@ async fn secrets_are_never_revealed() -> Result<()> {
     store.get("a").await?;
     // A server that echoes the request.
     let proxy = VaultProxy::new(|seen| {
-        let error_body = json!({"errors": [format!("{seen:?}")]}).to_string();
+        let body = String::from_utf8_lossy(&seen.body);
+        let error_body = json!({"errors": [format!("{body} {seen:?}")]}).to_string();
         ProxyAction::Respond(400, vec![], Box::leak(error_body.into_boxed_str()))
     })
     .await?;
