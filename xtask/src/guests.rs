@@ -17,7 +17,7 @@ use configurator_build::rust_toolchain::Toolchain;
 use crate::languages::Tools;
 use crate::metadata::{Metadata, Package};
 use crate::stamp::Stamp;
-use crate::{cache, cargo, languages, toolchain};
+use crate::{cache, cargo, debian, languages, toolchain};
 
 /// The folders that contain guests, relative to the workspace.
 const FOLDERS: [&str; 3] = ["configurators", "examples", "tests/modules"];
@@ -49,6 +49,7 @@ impl Guests {
         let names: Vec<&str> = self.names.iter().map(String::as_str).collect();
         let mut paths = build(&names)?;
         if names.is_empty() {
+            debian::protoc()?;
             cargo::build_program()?;
             paths.extend(build_non_rust(&languages::tools()?)?);
         }
