@@ -133,11 +133,15 @@ impl Placeholders {
     }
 
     /// Returns a placeholder with the same length and character classes. JSON stays valid JSON.
+    ///
+    /// Punctuation stays, so that a handler can still parse a URL or a token. The exception is a secret that is mostly punctuation.
     fn placeholder_for(&self, secret: &str) -> String {
         if let Some(mut inner) = parse_embedded_json(secret) {
             self.replace_all(&mut inner);
             return inner.to_string();
         }
+        let punctuation = secret.bytes().filter(u8::is_ascii_punctuation).count();
+        let is_mostly_punctuation = punctuation > secret.len() / 2;
         let mut position = 0;
         let mut pick = |first: char, class_size: u32| {
             position += 1;
@@ -153,6 +157,7 @@ impl Placeholders {
                 'A'..='Z' => pick('A', 26),
                 // Avoid zero, so that a number stays valid and has no leading zero.
                 '0'..='9' => pick('1', 9),
+                other if other.is_ascii_punctuation() && is_mostly_punctuation => pick('#', 13),
                 other if other.is_ascii() => other,
                 other => match other.len_utf8() {
                     2 => pick('à', 20),
@@ -463,6 +468,19 @@ mod tests {
         }
         assert_eq!(Placeholders::new([7; 32]).placeholder_for(secret), other);
         assert_ne!(Placeholders::new([8; 32]).placeholder_for(secret), other);
+    }
+
+    #[test]
+    fn punctuation_stays_unless_it_is_most_of_the_secret() {
+        let punctuation_of = |secret: &str| {
+            let placeholder = Placeholders::new([7; 32]).placeholder_for(secret);
+            placeholder.replace(char::is_alphanumeric, "")
+        };
+        assert_eq!(
+            punctuation_of("postgres://admin:hunter22@db/shop"),
+            "://:@/"
+        );
+        assert!(!punctuation_of("a!@^~?_").contains(['!', '@', '^', '~', '?', '_']));
     }
 
     #[test]
