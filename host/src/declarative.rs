@@ -108,10 +108,7 @@ impl DeclarativeRequests {
         let name = target_of(&job);
         let mut targets = self.targets();
         if let Some(target) = targets.get_mut(&name) {
-            target.is_canceled = false;
-            target.owner = job.owner_key();
-            target.next = Some(job);
-            target.changed.notify_one();
+            target.supersede(job);
             return Ok(());
         }
         let target = Target {
@@ -167,8 +164,7 @@ impl DeclarativeRequests {
             let Some(response) = self.send(&job).await else {
                 // Another host now handles the object, and the handler will issue the same request there.
                 let mut targets = self.targets();
-                let Some(next) = targets.get_mut(&name).and_then(|target| target.next.take())
-                else {
+                let Some(next) = targets.get_mut(&name).and_then(Target::take_next) else {
                     targets.remove(&name);
                     return;
                 };
@@ -219,7 +215,7 @@ impl DeclarativeRequests {
             let Some(target) = targets.get_mut(&name) else {
                 return;
             };
-            match target.next.take() {
+            match target.take_next() {
                 Some(next) => {
                     job = next;
                     attempts = Attempts::default();
@@ -259,7 +255,7 @@ impl DeclarativeRequests {
     }
 
     fn take_next(&self, name: &str) -> Option<DeclarativeJob> {
-        self.targets().get_mut(name)?.next.take()
+        self.targets().get_mut(name)?.take_next()
     }
 
     fn report_failure(&self, job: &DeclarativeJob, fault: &Fault, failures: u32) {
@@ -341,6 +337,7 @@ mod tests {
         ConfigBasic, ConfigOperation, ConfigRequest, ConfigVerb, HttpRequest, KubernetesRequest,
         KubernetesVerb, SecretRequest, SecretVerb,
     };
+    use futures::FutureExt as _;
 
     use super::*;
 
@@ -369,6 +366,19 @@ mod tests {
             redactor: Arc::default(),
             required_shards: None,
         }
+    }
+
+    #[test]
+    fn a_superseding_request_does_not_end_its_own_backoff() {
+        let operation = Operation::Kubernetes(KubernetesRequest {
+            namespace: "shop".into(),
+            name: "name".into(),
+            ..KubernetesRequest::new(KubernetesVerb::Delete, "", "v1", "configmaps")
+        });
+        let mut target = Target::default();
+        target.supersede(job(&operation, None));
+        assert!(target.take_next().is_some());
+        assert_eq!(target.changed.notified().now_or_never(), None);
     }
 
     /// The targets must differ, because one team's request would otherwise supersede another team's.

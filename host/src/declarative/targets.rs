@@ -4,6 +4,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use configurator_core::request::ObjectRef;
+use futures::FutureExt as _;
 use tokio::sync::Notify;
 
 use super::{DeclarativeJob, MAX_TARGETS, MAX_TARGETS_PER_NAMESPACE};
@@ -19,6 +20,23 @@ pub(super) struct Target {
     pub(super) owner: Option<(ObjectRef, String)>,
     pub(super) is_canceled: bool,
     pub(super) changed: Arc<Notify>,
+}
+
+impl Target {
+    /// Supersedes the current request, and ends its backoff.
+    pub(super) fn supersede(&mut self, job: DeclarativeJob) {
+        self.is_canceled = false;
+        self.owner = job.owner_key();
+        self.next = Some(job);
+        self.changed.notify_one();
+    }
+
+    /// Takes the superseding request. Also consumes its notification, which would otherwise end the first backoff of that request.
+    pub(super) fn take_next(&mut self) -> Option<DeclarativeJob> {
+        let next = self.next.take()?;
+        self.changed.notified().now_or_never();
+        Some(next)
+    }
 }
 
 /// A bounded map of targets by name.
