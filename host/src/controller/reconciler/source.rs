@@ -24,7 +24,9 @@ impl Reconciler {
     pub(super) fn poll_source(&mut self) {
         self.poll_source_at = None;
         let resource = self.desired.borrow().clone();
-        if resource.metadata.deletion_timestamp.is_some() || self.loading.is_some() {
+        // A newer generation has not passed the checks. Its load schedules the next poll.
+        let is_newer = resource.metadata.generation.unwrap_or_default() != self.observed.generation;
+        if is_newer || resource.metadata.deletion_timestamp.is_some() || self.loading.is_some() {
             return;
         }
         let modules = self.host.modules.clone();
