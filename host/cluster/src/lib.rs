@@ -16,6 +16,7 @@ mod executor;
 mod headers;
 mod in_flight;
 mod socket;
+mod streamed_lists;
 mod watch_backoff;
 
 use std::pin::Pin;
@@ -49,6 +50,7 @@ use self::batching::{Connector, ReadMode};
 use self::coalescing::CoalescingStream;
 use self::executor::SingleTaskExecutor;
 use self::in_flight::{InFlight, RequestGuard};
+pub use self::streamed_lists::with_consistent_lists;
 pub use self::watch_backoff::WatchBackoff;
 
 /// The interval between pings on a connection whose open streams receive no data.

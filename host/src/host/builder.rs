@@ -386,7 +386,8 @@ impl HostBuilder {
         let config_store = self
             .config_store
             .unwrap_or_else(|| Arc::new(EmbeddedConfigStore::memory()));
-        let retrying_client = cluster::with_retries(&cluster.client);
+        let retrying_client =
+            cluster::with_retries(&cluster::with_consistent_lists(cluster.client.clone()));
         let config_store = if config_store.is_shared() {
             Arc::new(ClaimedStore::new(config_store, retrying_client.clone()))
         } else {

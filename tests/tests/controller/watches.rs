@@ -5,11 +5,12 @@ use std::time::Duration;
 
 use anyhow::Result;
 use bytes::Bytes;
+use configurator_apiserver::ApiServer;
 use configurator_host::call_mode::CallMode;
 use configurator_host::clock::VirtualClock;
 use configurator_host::resource::ClusterConfigurator;
 use configurator_host::shards::Sharding;
-use configurator_tests::world::{Servers, StoreLocation, World};
+use configurator_tests::world::{Servers, StoreLocation, World, apply};
 use futures::{StreamExt as _, stream};
 use http::{Request, Response};
 use http_body::Frame;
@@ -33,6 +34,8 @@ struct FaultyApi {
     refuses: watch::Sender<bool>,
     /// True while new watches omit all objects, like a cache that lags behind.
     lags: watch::Sender<bool>,
+    /// An API with outdated objects. It serves the new watches that accept data of any age.
+    stale_replica: watch::Sender<Option<ApiServer>>,
     /// True while the API refuses lists that are not part of a watch.
     refuses_lists: watch::Sender<bool>,
     /// Ends the open watches with an error event that has this status code.
@@ -47,6 +50,7 @@ impl FaultyApi {
             servers: servers.clone(),
             refuses: Default::default(),
             lags: Default::default(),
+            stale_replica: Default::default(),
             refuses_lists: Default::default(),
             interrupts: Default::default(),
         };
@@ -62,6 +66,12 @@ impl FaultyApi {
             };
             if is_watch && *faults.lags.borrow() {
                 *request.uri_mut() = uri.replace("=handled", "=absent").parse().unwrap();
+            }
+            if is_watch
+                && uri.contains("resourceVersion=0")
+                && let Some(replica) = &*faults.stale_replica.borrow()
+            {
+                server = replica.clone();
             }
             async move {
                 if is_refused {
@@ -108,12 +118,8 @@ impl FaultyApi {
     async fn start_settled_host(&self) -> Result<World> {
         let world = self.start_host(None).await?;
         for name in ["one", "two"] {
-            world
-                .apply(
-                    &json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}}),
-                )
-                .await?;
-            create(&world, name, "web").await?;
+            world.apply(&namespace(name)).await?;
+            create(&world.client, name, "web").await?;
         }
         world.apply(&configurator(&["one", "two"])).await?;
         world.settled(&["both"]).await?;
@@ -130,6 +136,10 @@ fn configurator(namespaces: &[&str]) -> Value {
     both
 }
 
+fn namespace(name: &str) -> Value {
+    json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name, "labels": {"team": "a"}}})
+}
+
 async fn assert_no_deletion(world: &World) -> Result<()> {
     tokio::time::sleep(LONG).await;
     let keys = Vec::from_iter(world.keys().await?.into_iter().map(|(key, _)| key));
@@ -137,10 +147,10 @@ async fn assert_no_deletion(world: &World) -> Result<()> {
     Ok(())
 }
 
-async fn create(world: &World, namespace: &str, name: &str) -> Result<()> {
+async fn create(client: &Client, namespace: &str, name: &str) -> Result<()> {
     let mut config_map = object(name);
     config_map["metadata"]["namespace"] = namespace.into();
-    world.apply(&config_map).await
+    apply(client, &config_map).await
 }
 
 async fn reports_failed_watch(world: &World) -> Result<bool> {
@@ -173,7 +183,7 @@ async fn a_watch_is_reported_as_failed_until_it_resumes_even_without_an_event() 
     api.interrupts.send_replace(500);
     tokio::time::sleep(LONG).await;
     for number in 0..10 {
-        create(&world, "one", &format!("web-{number}")).await?;
+        create(&world.client, "one", &format!("web-{number}")).await?;
         tokio::time::sleep(Duration::from_secs(2)).await;
         assert!(reports_failed_watch(&world).await?);
     }
@@ -202,7 +212,7 @@ async fn objects_of_a_shard_that_moves_during_a_listing_do_not_count_as_deleted(
     let api = FaultyApi::open().await?;
     let world = api.start_settled_host().await?;
     for number in 0..20 {
-        create(&world, "two", &format!("web-{number}")).await?;
+        create(&world.client, "two", &format!("web-{number}")).await?;
     }
     assert_no_deletion(&world).await?;
     world.stop().await?;
@@ -255,5 +265,18 @@ async fn a_missed_deletion_runs_once_a_list_confirms_it() -> Result<()> {
     api.refuses_lists.send_replace(false);
     let has_run = || has_key(&world, "basic/two-deleted");
     world.until("the deletion has run", has_run).await?;
+    world.stop().await
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_predecessor_on_a_stale_replica_does_not_replace_an_object() -> Result<()> {
+    let api = FaultyApi::open().await?;
+    let world = api.start_settled_host().await?;
+    let replica = StoreLocation::default().open().await?;
+    apply(&replica.cluster.client, &namespace("two")).await?;
+    create(&replica.cluster.client, "two", "web").await?;
+    api.stale_replica.send_replace(replica.server);
+    api.interrupts.send_replace(410);
+    assert_no_deletion(&world).await?;
     world.stop().await
 }

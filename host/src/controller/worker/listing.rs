@@ -1,6 +1,6 @@
 //! Completes the listing of a watch, and decides which objects count as deleted.
 //!
-//! The listing of a watch does not prove that an object is gone. It may come from a cache that lags behind, and the worker skips objects
+//! The listing of a watch does not prove that an object is gone. It may come from a caching proxy, and the worker skips objects
 //! that it cannot read. Deletion phases destroy data, so the worker confirms each absence with a second, consistent list.
 
 use std::collections::BTreeSet;
