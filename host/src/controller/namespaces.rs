@@ -10,6 +10,7 @@ use kube::api::{Api, PartialObjectMeta};
 use kube::core::{Selector, SelectorExt as _};
 use kube::runtime::watcher::{self, Event};
 use kube::runtime::{WatchStreamExt as _, watcher as watch_kind};
+use kube::{Client, ResourceExt as _};
 use tokio::sync::watch;
 
 use super::host_context::HostContext;
@@ -51,11 +52,16 @@ impl Namespaces {
     }
 
     /// Evaluates a selector, now and at each change. Returns `None` if the first listing does not complete within 5 s.
-    pub(crate) async fn selected(&self, selector: Selector) -> Option<SelectedNamespaces> {
+    pub(crate) async fn selected(
+        &self,
+        client: Client,
+        selector: Selector,
+    ) -> Option<SelectedNamespaces> {
         let mut all = self.subscribe();
         let listed = tokio::time::timeout(LIST_TIMEOUT, all.wait_for(Option::is_some)).await;
         listed.ok()?.ok()?;
         let mut selected = SelectedNamespaces {
+            api: Api::all(client),
             selector,
             all,
             names: BTreeSet::new(),
@@ -68,6 +74,7 @@ impl Namespaces {
 /// The namespaces that a selector selects.
 #[derive(Debug, Clone)]
 pub struct SelectedNamespaces {
+    api: Api<Namespace>,
     selector: Selector,
     all: watch::Receiver<Option<Arc<NamespaceSet>>>,
     names: BTreeSet<String>,
@@ -77,6 +84,13 @@ impl SelectedNamespaces {
     /// Returns whether the selector selects this namespace.
     pub(crate) fn contains(&self, name: &str) -> bool {
         self.names.contains(name)
+    }
+
+    /// Reads a namespace from the API, and returns whether the selector selects it. Unlike [`contains`](Self::contains), this does not
+    /// depend on a watch that may lag behind.
+    pub(crate) async fn read_is_selected(&self, name: &str) -> kube::Result<bool> {
+        let namespace = self.api.get_metadata_opt(name).await?;
+        Ok(namespace.is_some_and(|namespace| self.selector.matches(namespace.labels())))
     }
 
     /// Waits until the selected namespaces change.

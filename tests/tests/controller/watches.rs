@@ -34,6 +34,8 @@ struct FaultyApi {
     refuses: watch::Sender<bool>,
     /// True while new watches omit all objects, like a cache that lags behind.
     lags: watch::Sender<bool>,
+    /// True while new lists and watches of Namespaces omit the namespace `two`.
+    omits_namespace: watch::Sender<bool>,
     /// An API with outdated objects. It serves the new watches that accept data of any age.
     stale_replica: watch::Sender<Option<ApiServer>>,
     /// True while the API refuses lists that are not part of a watch.
@@ -51,6 +53,7 @@ impl FaultyApi {
             refuses: Default::default(),
             lags: Default::default(),
             stale_replica: Default::default(),
+            omits_namespace: Default::default(),
             refuses_lists: Default::default(),
             interrupts: Default::default(),
         };
@@ -72,6 +75,11 @@ impl FaultyApi {
                 && let Some(replica) = &*faults.stale_replica.borrow()
             {
                 server = replica.clone();
+            }
+            if uri.contains("/namespaces?") && *faults.omits_namespace.borrow() {
+                *request.uri_mut() = format!("{uri}&fieldSelector=metadata.name!%3Dtwo")
+                    .parse()
+                    .unwrap();
             }
             async move {
                 if is_refused {
@@ -277,6 +285,22 @@ async fn a_predecessor_on_a_stale_replica_does_not_replace_an_object() -> Result
     create(&replica.cluster.client, "two", "web").await?;
     api.stale_replica.send_replace(replica.server);
     api.interrupts.send_replace(410);
+    assert_no_deletion(&world).await?;
+    world.stop().await
+}
+
+#[tokio::test(start_paused = true)]
+async fn objects_do_not_count_as_deleted_while_the_watch_of_namespaces_lags() -> Result<()> {
+    let api = FaultyApi::open().await?;
+    let world = api.start_settled_host().await?;
+    let mut by_team = configurator(&[]);
+    by_team["spec"]["watch"]["namespaceSelector"] = json!({"matchLabels": {"team": "a"}});
+    world.apply(&by_team).await?;
+    world.settled(&["both"]).await?;
+    world.stop().await?;
+    api.omits_namespace.send_replace(true);
+    let world = api.start_host(None).await?;
+    until_reason(&world, "both", "Ready", "Running").await?;
     assert_no_deletion(&world).await?;
     world.stop().await
 }

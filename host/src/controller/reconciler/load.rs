@@ -234,7 +234,10 @@ pub(super) async fn select_namespaces(
         );
         return Err(Refusal::new("Invalid", message));
     }
-    let selected = host.namespaces.selected(selector).await;
+    let selected = host
+        .namespaces
+        .selected(host.client.clone(), selector)
+        .await;
     let unknown = "spec.watch.namespaceSelector cannot be evaluated until the namespaces are listed; the host retries";
     let unknown = || Refusal::temporary("NamespaceUnknown", unknown.to_owned());
     selected.ok_or_else(unknown).map(Some)

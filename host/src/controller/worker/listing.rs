@@ -3,13 +3,14 @@
 //! The listing of a watch does not prove that an object is gone. It may come from a caching proxy, and the worker skips objects
 //! that it cannot read. Deletion phases destroy data, so the worker confirms each absence with a second, consistent list.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::pin::pin;
 use std::time::Duration;
 
 use configurator_core::queue::Action;
 use configurator_core::request::ObjectRef;
 use futures::TryStreamExt as _;
+use kube::Resource as _;
 
 use super::Worker;
 use crate::controller::driver::PausedWork;
@@ -17,8 +18,8 @@ use crate::controller::finalizer::finalizer_name;
 use crate::objects::describe_error;
 use crate::watched::LazyObject;
 
-/// The time to wait for one page of the consistent list. The worker handles no events meanwhile.
-const PAGE_TIMEOUT: Duration = Duration::from_secs(15);
+/// The time to wait for one response. It matches the API server's default request timeout. The worker handles no events meanwhile.
+const READ_TIMEOUT: Duration = Duration::from_secs(60);
 
 impl Worker {
     /// Completes the listing of one namespace, or of all namespaces if `scope` is empty.
@@ -63,25 +64,51 @@ impl Worker {
             self.own_watch(&self.parts.context.resource, scope, selectors)
                 .pages()
         );
-        while !absent.is_empty() {
-            let page = tokio::select! {
-                biased;
-                () = self.stop.cancelled() => return Err("the Configurator is stopping".to_owned()),
-                page = pages.try_next() => page.map_err(|error| describe_error(&error))?,
-                () = self.parts.context.clock.sleep(PAGE_TIMEOUT) => return Err(format!("the API did not list the objects within {PAGE_TIMEOUT:?}")),
-            };
-            let Some(page) = page else {
-                break;
-            };
+        let mut selected_namespaces = BTreeMap::new();
+        while !absent.is_empty()
+            && let Some(page) = self.bounded(pages.try_next()).await?
+        {
             for object in page.items {
-                if absent.contains(object.uid()) && !self.is_leaving(&object) {
+                if !absent.contains(object.uid()) || self.is_leaving(&object) {
+                    continue;
+                }
+                let key = object.key();
+                let is_selected = match (
+                    &self.parts.namespaces,
+                    selected_namespaces.get(&key.namespace),
+                ) {
+                    (None, _) => true,
+                    (Some(_), Some(is_selected)) => *is_selected,
+                    (Some(namespaces), None) => {
+                        self.bounded(namespaces.read_is_selected(&key.namespace))
+                            .await?
+                    }
+                };
+                if is_selected {
                     absent.remove(object.uid());
                     self.watch_states.on_omitted(object.uid());
-                    self.queue.mark_listed(&object.key());
+                    self.queue.mark_listed(&key);
                 }
+                selected_namespaces.insert(key.namespace, is_selected);
             }
         }
         Ok(())
+    }
+
+    /// Makes a read fail when the worker stops or [`READ_TIMEOUT`] expires.
+    fn bounded<T>(
+        &self,
+        read: impl Future<Output = kube::Result<T>>,
+    ) -> impl Future<Output = Result<T, String>> {
+        let (stop, clock) = (&self.stop, &self.parts.context.clock);
+        async move {
+            tokio::select! {
+                biased;
+                () = stop.cancelled() => Err("the Configurator is stopping".to_owned()),
+                result = read => result.map_err(|error| describe_error(&error)),
+                () = clock.sleep(READ_TIMEOUT) => Err(format!("the API did not respond within {READ_TIMEOUT:?}")),
+            }
+        }
     }
 
     /// Returns whether the deletion phases are due although the object still exists.
@@ -89,6 +116,8 @@ impl Worker {
         let configurator = &self.parts.configurator;
         let awaits_finalizer =
             object.is_deleting() && object.has_finalizer(&finalizer_name(&configurator.key));
-        awaits_finalizer || self.excludes(object) || configurator.teardown().is_some()
+        let namespace = object.meta().namespace.as_deref();
+        let is_excluded = namespace.is_some_and(|namespace| configurator.watch.excludes(namespace));
+        awaits_finalizer || is_excluded || configurator.teardown().is_some()
     }
 }

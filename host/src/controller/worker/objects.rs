@@ -252,6 +252,7 @@ impl Worker {
                     is_listing_complete = true;
                     actions
                 }
+                Err(_) if self.stop.is_cancelled() => return,
                 Err(error) => {
                     tracing::warn!(configurator = %self.parts.configurator.key, error, "cannot confirm deletions; the host retries");
                     return self.watch_states.on_unconfirmed(scope, error, self.now());
