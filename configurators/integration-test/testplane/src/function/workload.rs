@@ -57,7 +57,7 @@ impl WorkloadFunction {
                 let partition = integer(object, "/spec/updateStrategy/rollingUpdate/partition");
                 match partition.unwrap_or(0) {
                     0 => check_rollout(object, replicas, &["readyReplicas", "updatedReplicas"]),
-                    _ => check_rollout(object, replicas, &["readyReplicas"]),
+                    partition => check_partitioned_rollout(object, replicas, partition),
                 }
             }
             Self::DaemonSetReady {} => {
@@ -120,6 +120,18 @@ fn check_rollout(object: &Value, desired: i64, fields: &[&str]) -> Finding {
     Finding::new(state, format!("{actual}, expected {desired}")).with_actual(actual)
 }
 
+/// Passes if all replicas are ready, and at least `replicas - partition` of them are updated, as in `kubectl rollout status`.
+fn check_partitioned_rollout(object: &Value, replicas: i64, partition: i64) -> Finding {
+    let readiness = check_rollout(object, replicas, &["readyReplicas"]);
+    let updated = integer(object, "/status/updatedReplicas").unwrap_or(0);
+    let desired = replicas.saturating_sub(partition);
+    if readiness.state != State::Passed || updated >= desired {
+        return readiness;
+    }
+    let actual = format!("updatedReplicas={updated}");
+    Finding::of(false, format!("{actual}, expected at least {desired}")).with_actual(actual)
+}
+
 fn restarts(pod: &Value) -> Finding {
     let containers = items(pod, "/status/containerStatuses");
     let counts = containers
@@ -143,4 +155,28 @@ fn check_job(job: &Value) -> Finding {
     let desired = integer(job, "/spec/completions").unwrap_or(1);
     let message = format!("{succeeded} of {desired} Pods have succeeded");
     Finding::of(succeeded >= desired || is_true(job, "Complete"), message).with_actual(succeeded)
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_partitioned_stateful_set_waits_for_its_updated_replicas() {
+        let state = |partition: i64, ready: i64, updated: i64| {
+            let object = json!({
+                "spec": {"replicas": 3, "updateStrategy": {"rollingUpdate": {"partition": partition}}},
+                "status": {"readyReplicas": ready, "updatedReplicas": updated},
+            });
+            let function = WorkloadFunction::StatefulSetReady {};
+            function.evaluate(&object).state
+        };
+        assert_eq!(state(1, 3, 1), State::Unmet);
+        assert_eq!(state(1, 2, 2), State::Unmet);
+        assert_eq!(state(1, 3, 2), State::Passed);
+        assert_eq!(state(1, 3, 3), State::Passed);
+        assert_eq!(state(5, 3, 0), State::Passed);
+    }
 }
