@@ -10,24 +10,30 @@ use crate::cluster::Cluster;
 /// Fails fatally with the code `DOWNGRADE` if the version is older or invalid.
 pub fn check_version(input: &Input) -> Result<Output, HandlerError> {
     let Cluster { spec, status, .. } = Cluster::of(input)?;
-    let current_version = status.version.unwrap_or_default();
+    reject_downgrade(&status.version.unwrap_or_default(), &spec.version)?;
+    Ok(Output::new())
+}
+
+/// Fails fatally with the code `DOWNGRADE` if the desired version is older than the current one, or either is invalid.
+pub(crate) fn reject_downgrade(
+    current_version: &str,
+    desired_version: &str,
+) -> Result<(), HandlerError> {
     let invalid_version = |text: &str| {
         HandlerError::fatal(format!(
             "{text:?} is not a valid version; use a form such as 2.1.0"
         ))
         .code("DOWNGRADE")
     };
-    let desired = parse_version(&spec.version).ok_or_else(|| invalid_version(&spec.version))?;
-    let current =
-        parse_version(&current_version).ok_or_else(|| invalid_version(&current_version))?;
+    let desired = parse_version(desired_version).ok_or_else(|| invalid_version(desired_version))?;
+    let current = parse_version(current_version).ok_or_else(|| invalid_version(current_version))?;
     if desired < current {
         let message = format!(
-            "{} is older than the cluster's current version {current_version}",
-            spec.version
+            "{desired_version} is older than the cluster's current version {current_version}"
         );
         return Err(HandlerError::fatal(message).code("DOWNGRADE"));
     }
-    Ok(Output::new())
+    Ok(())
 }
 
 fn parse_version(version: &str) -> Option<Vec<u32>> {

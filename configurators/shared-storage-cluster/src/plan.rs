@@ -3,6 +3,7 @@
 use configurator_sdk::{HandlerError, Input, Output};
 use serde::{Deserialize, Serialize};
 
+use crate::check_version::reject_downgrade;
 use crate::cluster::{Cluster, Parameters};
 
 /// The state that the cluster must have when the flow is done. The flow's first step records it, so that all steps work toward the same
@@ -73,7 +74,7 @@ impl Plan {
 /// from the status.
 ///
 /// # Errors
-/// Fails fatally if the status does not describe the cluster yet, or the desired class is unknown.
+/// Fails fatally if the status does not describe the cluster yet, the desired class is unknown, or the planned version is a downgrade.
 pub fn plan(input: &Input) -> Result<Output, HandlerError> {
     let cluster = Cluster::of(input)?;
     let parameters: Parameters = input.parameters()?;
@@ -96,6 +97,8 @@ pub fn plan(input: &Input) -> Result<Output, HandlerError> {
             class_info.class_name
         },
         version: if is_changed("version") {
+            // The spec may have changed since the step CheckVersion.
+            reject_downgrade(&status.version.ok_or_else(never_created)?, &version)?;
             version
         } else {
             status.version.ok_or_else(never_created)?

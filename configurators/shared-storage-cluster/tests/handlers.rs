@@ -99,6 +99,16 @@ fn a_downgrade_is_refused() {
 }
 
 #[test]
+fn a_plan_refuses_a_downgrade_only_if_its_flow_changes_the_version() {
+    let mut status = small();
+    status["version"] = json!("1.10.0");
+    let plan = |changes| plan::plan(&input(status.clone(), changes).build());
+    let error = plan(&["version"]).unwrap_err();
+    assert_eq!(error.code.as_deref(), Some("DOWNGRADE"));
+    plan(&["classInfo"]).unwrap();
+}
+
+#[test]
 fn pods_are_created_and_awaited() {
     let create = create_pods::create_ro_pods;
     let first = create(&planned().build()).unwrap();
