@@ -18,7 +18,7 @@ pub(super) struct Address<'a> {
 
 impl<'a> Address<'a> {
     /// Parses addresses such as `web:80` and `http://web.shop.svc.cluster.local:80/path`. Returns `None` if the host is missing, an IP
-    /// address, or `localhost`.
+    /// address, `localhost`, or in another domain, such as `db.example.com`.
     pub(super) fn parse(text: &'a str, namespace: &'a str) -> Option<Self> {
         let text = text.split_once("://").map_or(text, |(_, text)| text);
         let text = text.split(['/', '?']).next()?;
@@ -31,7 +31,8 @@ impl<'a> Address<'a> {
         let name = labels.next()?;
         let second = labels.next();
         let third = labels.next();
-        if host.split('.').all(|label| label.parse::<u8>().is_ok()) {
+        let is_other_domain = third.is_some_and(|label| label != "svc");
+        if is_other_domain || host.split('.').all(|label| label.parse::<u8>().is_ok()) {
             return None;
         }
         Some(Address {
@@ -87,7 +88,12 @@ mod tests {
         check("cart.shop:7070", expect!["shop/cart false"]);
         check("cart.shop.svc:7070", expect!["shop/cart true"]);
         check("cart.shop.svc.cluster.local", expect!["shop/cart true"]);
-        check("db.example.com:5432", expect!["example/db false"]);
+    }
+
+    #[test]
+    fn hosts_in_other_domains_are_ignored() {
+        check("db.example.com:5432", expect!["none"]);
+        check("https://cart.shop.example.com", expect!["none"]);
     }
 
     #[test]
