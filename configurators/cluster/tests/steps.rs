@@ -352,6 +352,9 @@ fn a_restore_needs_a_completed_backup_and_skips_existing_components() {
     .assert_eq(&groups(&cluster, &[]).unwrap_err());
     expect!["restore: ReferenceMissing: the Backup night is not completed"]
         .assert_eq(&groups(&cluster, &["{kind: Backup, status: {phase: Running}}"]).unwrap_err());
+    let empty = "{kind: Backup, status: {phase: Completed}}";
+    expect!["restore: ReferenceMissing: the Backup night has no targets; use another Backup"]
+        .assert_eq(&groups(&cluster, &[empty]).unwrap_err());
     let extra_objects = [
         "{kind: Backup, status: {phase: Completed, targets: [a, b]}}",
         "{kind: Component, metadata: {name: shop-data-0}}",

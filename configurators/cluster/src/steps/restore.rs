@@ -62,8 +62,8 @@ impl Source {
 /// With `postReady`, first asks the backup tool for a restore into the running Cluster, and waits until that restore is complete.
 ///
 /// # Errors
-/// Fails if the Cluster is malformed. The outcome is `failed` when a Backup is missing or incomplete, or has more targets than there
-/// are shards.
+/// Fails if the Cluster is malformed. The outcome is `failed` when a Backup is missing or incomplete, has no targets, or has more targets
+/// than there are shards.
 pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     run_and_report(input, plan)
 }
@@ -147,8 +147,13 @@ fn targets(input: &Input, group: &Group, name: &str) -> Result<Vec<String>, Hand
         )));
     };
     let Backup { status, .. } = serde_json::from_str(found)?;
-    if status.phase != "Completed" || status.targets.is_empty() {
+    if status.phase != "Completed" {
         return Err(missing(format!("the Backup {name} is not completed")));
+    }
+    if status.targets.is_empty() {
+        return Err(missing(format!(
+            "the Backup {name} has no targets; use another Backup"
+        )));
     }
     let (targets, shards) = (status.targets.len(), group.components.len());
     if targets > shards {
