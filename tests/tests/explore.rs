@@ -46,7 +46,9 @@ fn scenario(folder: &TempDir, spec: &str) -> Result<Scenario> {
     capabilities:
       configstore: [{{prefixes: [''], verbs: [get, update]}}]
       kubernetes: [{{apiGroups: [''], resources: [configmaps], namespaces: ['*'], verbs: [apply, get]}}]
+      extension: [{{extensions: [dns], targets: ['*'], verbs: [upsert]}}]
 {spec}
+extensions: [{{extension: dns}}]
 objects:
 - {{apiVersion: v1, kind: ConfigMap, metadata: {{name: web, namespace: default}}}}
 "
@@ -253,6 +255,17 @@ parameters:
             writes again: request made changes something each time that the host starts, though nothing else has changed
             handler root depends on the clock: requests.resourceRequests[0].operation.kubernetes.body.data.at
         "#]],
+    );
+}
+
+#[test]
+fn a_repeated_extension_request_is_not_reported_as_writing_again() {
+    check(
+        "chain: {phases: [{name: root}]}
+parameters:
+  root:
+    requests: [{name: record, extension: {extension: dns, verb: upsert, target: web, body: {a: 1}}}]",
+        expect![""],
     );
 }
 

@@ -275,6 +275,8 @@ impl Sink for FaultySink {
             }
             // These methods are idempotent, and the simulator cannot tell whether they change anything.
             Operation::Http(http) if matches!(http.method.as_str(), "PUT" | "DELETE") => false,
+            // Extensions must be idempotent too, and a scripted response always reports a change.
+            Operation::Extension(_) => false,
             _ => result.as_ref().is_ok_and(|reply| reply.changed),
         };
         self.script.record_request(operation, scope, has_changed);
