@@ -119,12 +119,12 @@ mod tests {
         expect![[r#"
             allowed
             allowed
-            spec.module.configMap: the policy of this host has no rule that allows kubernetes: {apiGroups: [""], resources: [configmaps], namespaces: [kube-system], names: [m], verbs: [get]}
-            spec.module.configMap: the policy of this host has no rule that allows kubernetes: {apiGroups: [""], resources: [configmaps], namespaces: [kube-system], names: [m], verbs: [get]}
+            configMap: the policy of this host has no rule that allows kubernetes: {apiGroups: [""], resources: [configmaps], namespaces: [kube-system], names: [m], verbs: [get]}
+            configMap: the policy of this host has no rule that allows kubernetes: {apiGroups: [""], resources: [configmaps], namespaces: [kube-system], names: [m], verbs: [get]}
             allowed
             allowed
-            spec.module.oci.pullSecret: the policy of this host has no rule that allows kubernetes: {apiGroups: [""], resources: [secrets], namespaces: [kube-system], names: [s], verbs: [get]}
-            spec.module.oci.pullSecret: the policy of this host has no rule that allows kubernetes: {apiGroups: [""], resources: [secrets], namespaces: [kube-system], names: [s], verbs: [get]}
+            oci.pullSecret: the policy of this host has no rule that allows kubernetes: {apiGroups: [""], resources: [secrets], namespaces: [kube-system], names: [s], verbs: [get]}
+            oci.pullSecret: the policy of this host has no rule that allows kubernetes: {apiGroups: [""], resources: [secrets], namespaces: [kube-system], names: [s], verbs: [get]}
             allowed
             allowed
         "#]].assert_eq(&text);

@@ -60,9 +60,9 @@ pub enum PolicyError {
         listed: String,
     },
     /// The source names an object that the policy does not allow reading.
-    #[error("spec.module.{field}: the policy of this host has {missing}")]
+    #[error("{field}: the policy of this host has {missing}")]
     Reference {
-        /// The field that names the object.
+        /// The field that names the object, relative to the module's spec.
         field: &'static str,
         /// The rule that is missing.
         missing: String,

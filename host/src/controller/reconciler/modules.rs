@@ -17,7 +17,7 @@ use crate::call_mode::CallMode;
 use crate::controller::host_context::HostContext;
 use crate::controller::policies::NamespacePolicy;
 use crate::controller::status::Refusal;
-use crate::modules::{FetchedModule, PolicyOwner, SourceError};
+use crate::modules::{FetchedModule, PolicyError, PolicyOwner, SourceError};
 use crate::recording::Recorder;
 use crate::resource::{ConfiguratorSpec, DeclaredModule};
 
@@ -92,7 +92,7 @@ impl ModuleLoader<'_> {
             .modules
             .fetch(declared.spec, &self.policy.modules)
             .await;
-        let fetched = fetched.map_err(|error| fetch_refusal(&error))?;
+        let fetched = fetched.map_err(|error| fetch_refusal(declared, &error))?;
         // Compiling a module also calls it, so check the digest first.
         check_digest(declared, fetched.bytes.digest())?;
         Ok(fetched)
@@ -151,12 +151,41 @@ fn check_digest(declared: DeclaredModule<'_>, digest: &Digest) -> Result<(), Ref
 }
 
 /// Converts a fetch error into a refusal. A denial by a namespace policy also stops an earlier generation.
-fn fetch_refusal(error: &SourceError) -> Refusal {
-    let message = error.to_string();
+fn fetch_refusal(declared: DeclaredModule<'_>, error: &SourceError) -> Refusal {
+    let message = match error {
+        SourceError::Policy(PolicyError::Reference { .. }) => {
+            format!("{}.{error}", declared.path())
+        }
+        _ => error.to_string(),
+    };
     match error {
         SourceError::Policy(error) if *error.owner() != PolicyOwner::Host => {
             Refusal::denied("PolicyDenied", message)
         }
         _ => Refusal::temporary("ModuleNotFound", message),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use expect_test::expect;
+    use serde_json::json;
+
+    use super::*;
+    use crate::resource::ModuleSpec;
+
+    #[test]
+    fn a_denied_reference_names_the_field_of_its_module() {
+        let spec = json!({"configMap": {"namespace": "n", "name": "m", "key": "k"}});
+        let spec: ModuleSpec = serde_json::from_value(spec).unwrap();
+        let error = SourceError::Policy(PolicyError::Reference {
+            field: "configMap",
+            missing: "no rule".to_owned(),
+        });
+        let message = |key| fetch_refusal(DeclaredModule { key, spec: &spec }, &error).message;
+        expect!["spec.module.configMap: the policy of this host has no rule"]
+            .assert_eq(&message(None));
+        expect!["spec.modules.dns.configMap: the policy of this host has no rule"]
+            .assert_eq(&message(Some("dns")));
     }
 }
