@@ -95,17 +95,23 @@ impl Gate {
             ..sinks
         }
     }
-
-    fn unavailable() -> Fault {
-        Fault::new(FaultKind::ConfigstoreUnavailable, "no response")
-    }
 }
 
 struct GatedSink {
     gate: Gate,
     inner: Arc<dyn Sink>,
-    /// The verb to gate. Kubernetes requests with another verb bypass the gate.
+    /// The verb to gate, or `None` for the config store. Kubernetes requests with another verb bypass the gate.
     verb: Option<KubernetesVerb>,
+}
+
+impl GatedSink {
+    fn unavailable(&self) -> Fault {
+        let kind = match self.verb {
+            Some(_) => FaultKind::ApiServerUnavailable,
+            None => FaultKind::ConfigstoreUnavailable,
+        };
+        Fault::new(kind, "no response")
+    }
 }
 
 #[async_trait]
@@ -130,13 +136,32 @@ impl Sink for GatedSink {
             return self.inner.execute(operation, scope).await;
         }
         self.gate.refused.fetch_add(1, Ordering::Relaxed);
-        Err(Gate::unavailable())
+        Err(self.unavailable())
     }
 
     async fn probe(&self) -> Result<(), Fault> {
         if *self.gate.mode.borrow() == GateMode::Unavailable {
-            return Err(Gate::unavailable());
+            return Err(self.unavailable());
         }
         self.inner.probe().await
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use configurator_core::request::SinkName;
+    use configurator_host::sinks::AbsentSink;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_kubernetes_gate_reports_the_api_server_as_unavailable() {
+        let sink = GatedSink {
+            gate: Gate::new(GateMode::Unavailable),
+            inner: Arc::new(AbsentSink(SinkName::Kubernetes)),
+            verb: Some(KubernetesVerb::Apply),
+        };
+        let fault = sink.probe().await.unwrap_err();
+        assert_eq!(fault.kind, FaultKind::ApiServerUnavailable);
     }
 }
