@@ -82,9 +82,9 @@ struct Host {
 }
 
 impl Host {
-    fn start() -> Result<Self> {
+    fn start(machine: &str) -> Result<Self> {
         let sandbox = Sandbox::new()?;
-        sandbox.write("moves.yaml", MACHINE)?;
+        sandbox.write("moves.yaml", machine)?;
         sandbox.write("flow.yaml", FLOW)?;
         let running = sandbox
             .host("--listen 127.0.0.1:0 -f moves.yaml -f flow.yaml")
@@ -155,7 +155,7 @@ fn mask_times(text: &str) -> String {
 
 #[test]
 fn a_user_can_inspect_and_control_a_machine() -> Result<()> {
-    let host = Host::start()?;
+    let host = Host::start(MACHINE)?;
     check(
         &host.until_listed("waits")?,
         expect![[r#"
@@ -313,7 +313,7 @@ fn a_user_can_inspect_and_control_a_machine() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn watch_continues_after_an_outage_of_the_api() -> Result<()> {
-    let host = Host::start()?;
+    let host = Host::start(MACHINE)?;
     host.until_listed("waits")?;
     let kubeconfig = host.sandbox.read("kubeconfig")?;
     let cluster = Kubeconfig::from_yaml(&kubeconfig)?.clusters.remove(0);
@@ -335,6 +335,19 @@ async fn watch_continues_after_an_outage_of_the_api() -> Result<()> {
     })?;
     host.flow("signal moves web confirmed")?;
     proxy.set_mode(ConnectionMode::Open);
+    watch.until_printed("it is attached elsewhere")?;
+    Ok(())
+}
+
+#[test]
+fn watch_follows_a_state_in_a_config_map() -> Result<()> {
+    let machine = MACHINE.replace("  machine:\n", "  machine:\n    state: {in: ConfigMap}\n");
+    let host = Host::start(&machine)?;
+    host.until_listed("waits")?;
+    let arguments = "--kubeconfig kubeconfig watch moves web";
+    let watch = host.sandbox.program("flow", arguments).start()?;
+    watch.until_printed("waits for a person")?;
+    host.flow("signal moves web confirmed")?;
     watch.until_printed("it is attached elsewhere")?;
     Ok(())
 }

@@ -14,13 +14,13 @@ use clap::{Args, Subcommand, ValueEnum};
 use configurator_core::companion::companion_namespace;
 use configurator_core::machine::phase::PhaseKind;
 use configurator_core::machine::state::{LeafStatus, NodeState, State};
-use configurator_core::time::Timestamp;
+use configurator_core::request::ObjectRef;
 use configurator_host::clock::{Clock as _, SystemClock};
 use configurator_host::resource::command::{Command, CommandPhase, CommandSpec};
 use configurator_host::resource::key_of;
 use configurator_host::resource::kind_of;
 use k8s_openapi::api::authentication::v1::SelfSubjectReview;
-use kube::api::{Api, ApiResource, DynamicObject, PostParams};
+use kube::api::{Api, ApiResource, PostParams};
 use kube::{Client, ResourceExt};
 use serde_json::json;
 
@@ -197,7 +197,10 @@ async fn dispatch(client: &Client, subcommand: &FlowCommand) -> anyhow::Result<E
         FlowCommand::Show(object) => {
             let target = Target::named(client, &object.configurator).await?;
             let found = target.get(&target.key(&object.object)?).await?;
-            anstream::print!("{}", render(&target, &found).await?);
+            anstream::print!(
+                "{}",
+                render(&target, &key_of(&found), &target.state(&found).await?)
+            );
             return Ok(ExitCode::SUCCESS);
         }
         FlowCommand::Watch(object) => {
@@ -419,13 +422,7 @@ fn position_of(state: &State) -> String {
     root.and_then(|root| find(root, "")).unwrap_or_default()
 }
 
-async fn render(target: &Target, object: &DynamicObject) -> anyhow::Result<String> {
-    let state = target.state(object).await?;
-    let now: Timestamp = SystemClock.now();
-    let tree = drawing::draw(&target.mode.machine, &state, now);
-    let key = key_of(object);
-    Ok(format!(
-        "{} {NAME}{key}{NAME:#}\n{tree}",
-        target.resource.kind
-    ))
+fn render(target: &Target, key: &ObjectRef, state: &State) -> String {
+    let tree = drawing::draw(&target.mode.machine, state, SystemClock.now());
+    format!("{} {NAME}{key}{NAME:#}\n{tree}", target.resource.kind)
 }

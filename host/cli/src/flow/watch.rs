@@ -1,10 +1,13 @@
 //! `configurator flow watch`: prints the steps of an object whenever they change.
 
 use std::pin::pin;
+use std::time::Duration;
 
 use anyhow::{Result, bail};
+use configurator_core::configurator::StateLocation;
 use configurator_core::machine::phase::PhaseKind;
 use configurator_core::request::ObjectRef;
+use configurator_host::clock::{Clock as _, SystemClock};
 use configurator_host::objects::describe_error;
 use futures::StreamExt as _;
 use kube::runtime::watcher::{Config, Error, Event};
@@ -15,49 +18,69 @@ use super::target::Target;
 use crate::escape::Escaped;
 use crate::terminal::WAITING;
 
-/// Prints the steps until the object reaches a terminal phase or disappears. Retries the watch unless the API denies access.
+/// The interval between reads of a state in a ConfigMap. Such a state changes without an event for its object.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+
+/// Prints the steps until the object reaches a terminal phase or disappears. Retries failed requests unless the API denies access.
 pub(super) async fn watch(target: &Target, key: &ObjectRef) -> Result<()> {
-    target.get(key).await?;
+    let mut object = target.get(key).await?;
     let config = Config::default().fields(&format!("metadata.name={}", key.name));
     let mut events = pin!(watcher(target.api(&key.namespace), config).default_backoff());
-    let (mut last_text, mut is_listed) = (String::new(), false);
-    while let Some(event) = events.next().await {
-        match event {
-            Ok(Event::Init) => is_listed = false,
-            Ok(Event::InitApply(object) | Event::Apply(object)) => {
-                is_listed = true;
-                let text = render(target, &object).await?;
-                if text != last_text {
-                    anstream::println!("{text}");
-                    last_text = text;
+    let is_polled = target.mode.location == StateLocation::ConfigMap;
+    let (mut last_state, mut last_text, mut is_listed) = (None, String::new(), false);
+    loop {
+        tokio::select! {
+            biased;
+            event = events.next() => match event {
+                Some(Ok(Event::Init)) => is_listed = false,
+                Some(Ok(Event::InitApply(newer) | Event::Apply(newer))) => (object, is_listed) = (newer, true),
+                Some(Ok(Event::InitDone)) if is_listed => {}
+                Some(Ok(Event::InitDone | Event::Delete(_))) => {
+                    anstream::println!("{key} was deleted");
+                    return Ok(());
                 }
-                let state = target.state(&object).await?;
-                let phase = target.mode.machine.phase(&state.phase);
-                if phase.is_some_and(|phase| phase.kind == PhaseKind::Terminal) {
-                    break;
-                }
-            }
-            Ok(Event::InitDone) if is_listed => {}
-            Ok(Event::InitDone | Event::Delete(_)) => {
-                anstream::println!("{key} was deleted");
-                break;
-            }
+                Some(Err(Error::InitialListFailed(error) | Error::WatchStartFailed(error))) => warn_or_fail(key, &error)?,
+                Some(Err(error)) => warn(key, &describe_error(&error)),
+                None => return Ok(()),
+            },
+            () = SystemClock.sleep(POLL_INTERVAL), if is_polled => {}
+        }
+        let state = match target.state(&object).await {
+            Ok(state) if last_state.as_ref() == Some(&state) => continue,
+            Ok(state) => last_state.insert(state),
             Err(error) => {
-                let message = format!("cannot watch {key}: {}", Escaped(&describe_error(&error)));
-                if is_denial(&error) {
-                    bail!("{message}; check your credentials and permissions");
-                }
-                anstream::eprintln!("{WAITING}warning:{WAITING:#} {message}; retrying");
+                warn_or_fail(key, &error.downcast::<kube::Error>()?)?;
+                continue;
             }
+        };
+        let text = render(target, key, state);
+        if text != last_text {
+            anstream::println!("{text}");
+            last_text = text;
+        }
+        let phase = target.mode.machine.phase(&state.phase);
+        if phase.is_some_and(|phase| phase.kind == PhaseKind::Terminal) {
+            return Ok(());
         }
     }
+}
+
+/// Fails if the API denied access, because a retry cannot help. Prints a warning for any other error.
+fn warn_or_fail(key: &ObjectRef, error: &kube::Error) -> Result<()> {
+    let reason = describe_error(error);
+    if matches!(error, kube::Error::Api(status) if matches!(status.code, 401 | 403)) {
+        bail!(
+            "cannot watch {key}: {}; check your credentials and permissions",
+            Escaped(&reason)
+        );
+    }
+    warn(key, &reason);
     Ok(())
 }
 
-fn is_denial(error: &Error) -> bool {
-    match error {
-        Error::InitialListFailed(kube::Error::Api(status))
-        | Error::WatchStartFailed(kube::Error::Api(status)) => matches!(status.code, 401 | 403),
-        _ => false,
-    }
+fn warn(key: &ObjectRef, reason: &str) {
+    anstream::eprintln!(
+        "{WAITING}warning:{WAITING:#} cannot watch {key}: {}; retrying",
+        Escaped(reason)
+    );
 }
