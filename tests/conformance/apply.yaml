@@ -43,7 +43,7 @@ cases:
   - {APPLY: "{cms}/a?fieldManager=m", body: "{cm}", with: {data: {l: "1", m: "2"}}}
   - {APPLY: "{cms}/a?fieldManager=n", body: {apiVersion: v1, kind: ConfigMap, metadata: {name: a, labels: {x: z}}}}
   - {APPLY: "{cms}/a?fieldManager=o", body: {apiVersion: v1, kind: ConfigMap, metadata: {name: a, labels: {x: other}}, data: {k: x, l: x}}}
-- name: A conflict with a plain write names its API version
+- name: A conflict with a plain write (any write other than an apply) names its API version
   steps:
   - {POST: "{cms}?fieldManager=writer", body: "{cm}"}
   - {APPLY: "{cms}/a?fieldManager=m", body: "{cm}", with: {data: {k: w}}}

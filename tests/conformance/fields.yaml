@@ -1,4 +1,4 @@
-topic: Unknown and repeated fields
+topic: Unknown and duplicate fields
 let:
   cms: /api/v1/namespaces/{ns}/configmaps
   deps: /apis/apps/v1/namespaces/{ns}/deployments
@@ -24,28 +24,28 @@ cases:
   - {POST: "{deps}?fieldValidation=Strict", body: "{dep}", with: {spec: {nonsense: 1, template: {spec: {containers: [{name: main, image: "nginx:1", foo: bar}]}}}, metadata: {extra: x}}}
 - name: A field name in the wrong case is unknown
   steps: [{POST: "{deps}", body: "{dep}", with: {spec: {Replicas: 5}}}]
-- name: A repeated field causes a warning or a refusal
+- name: A duplicate field causes a warning or a refusal
   steps:
   - {POST: "{cms}", raw: '{"metadata":{"name":"a"},"data":{"k":"v"},"data":{"l":"w"}}'}
   - {POST: "{cms}?fieldValidation=Strict", raw: '{"metadata":{"name":"b"},"data":{"k":"v","k":"w"}}'}
   - {POST: "{cms}?fieldValidation=Ignore", raw: '{"metadata":{"name":"b"},"data":{"k":"v","k":"w"}}'}
-- name: Unknown and repeated fields are reported in order
+- name: Unknown and duplicate fields are reported in order
   steps:
   - {POST: "{deps}?fieldValidation=Strict", type: application/json, raw: '{"metadata":{"name":"a"},"zeta":{"b":1,"b":2},"spec":{"unknown":1,"replicas":1,"replicas":2,"unknown":2,"selector":{"matchLabels":{"app":"a"}},"paused":true,"paused":false,"template":{"metadata":{"labels":{"app":"a"}},"spec":{"containers":[{"name":"main","name":"main","image":"nginx:1","extra":1}]}}}}'}
   - {POST: "{deps}", type: application/json, raw: '{"metadata":{"name":"a"},"spec":{"unknown":1,"replicas":1,"replicas":2,"selector":{"matchLabels":{"app":"a"}},"template":{"metadata":{"labels":{"app":"a"}},"spec":{"containers":[{"name":"main","image":"nginx:1","extra":1}]}}}}'}
-- name: Unknown and repeated fields of a patch are reported
+- name: Unknown and duplicate fields of a patch are reported
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {PATCH: "{cms}/a?fieldValidation=Strict", type: application/merge-patch+json, raw: '{"zeta":1,"alpha":1,"data":{"k":"v","k":"w"}}'}
   - {PATCH: "{cms}/a", type: application/merge-patch+json, raw: '{"zeta":1,"alpha":1,"data":{"k":"v","k":"w"}}'}
   - {PATCH: "{cms}/a?fieldValidation=Strict", type: application/json-patch+json, raw: '[{"op":"add","path":"/zeta","value":1,"value":2}]'}
   - {PATCH: "{cms}/a", type: application/json-patch+json, raw: '[{"op":"add","path":"/zeta","value":1,"value":2}]'}
-- name: Unknown and repeated fields of a strategic patch are reported
+- name: Unknown and duplicate fields of a strategic patch are reported
   steps:
   - {POST: "{deps}", body: "{dep}"}
   - {PATCH: "{deps}/a?fieldValidation=Strict", type: application/strategic-merge-patch+json, raw: '{"zeta":1,"alpha":1,"spec":{"paused":false,"paused":true}}'}
   - {PATCH: "{deps}/a", type: application/strategic-merge-patch+json, raw: '{"zeta":1,"alpha":1,"spec":{"paused":false,"paused":true}}'}
-- name: Unknown and repeated fields of a custom resource are reported
+- name: Unknown and duplicate fields of a custom resource are reported
   steps:
   - {POST: "{ws}?fieldValidation=Strict", raw: '{"apiVersion":"fields.example.com/v1","kind":"Widget","metadata":{"name":"b","zeta":1},"zeta":{"b":1,"b":2},"alpha":1,"spec":{"size":1,"size":2,"unknown":1,"unknown":2}}'}
   - {POST: "{ws}", raw: '{"apiVersion":"fields.example.com/v1","kind":"Widget","metadata":{"name":"b","zeta":1},"zeta":{"b":1,"b":2},"alpha":1,"spec":{"size":1,"size":2,"unknown":1,"unknown":2}}'}
@@ -74,7 +74,7 @@ cases:
   - {POST: "{ws}", body: "{w}", with: {spec: {nonsense: 1, list: [{a: x, b: z}]}, other: 2, metadata: {extra: 3}}}
   - {POST: "{ws}?fieldValidation=Strict", body: "{w}", with: {metadata: {name: b}, spec: {nonsense: 1, list: [{a: x, b: z}]}, other: 2}}
   - {POST: "{ws}?fieldValidation=Ignore", body: "{w}", with: {metadata: {name: c}, spec: {nonsense: 1}}}
-- name: A repeated field in a custom resource causes a warning or a refusal
+- name: A duplicate field in a custom resource causes a warning or a refusal
   steps:
   - {POST: "{ws}", raw: '{"apiVersion":"fields.example.com/v1","kind":"Widget","metadata":{"name":"a"},"spec":{"size":1,"size":2}}'}
   - {POST: "{ws}?fieldValidation=Strict", raw: '{"apiVersion":"fields.example.com/v1","kind":"Widget","metadata":{"name":"b"},"spec":{"size":1,"size":2}}'}

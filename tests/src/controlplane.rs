@@ -104,7 +104,7 @@ pub struct Store {
     pub key: PathBuf,
 }
 
-/// The secret store. It mounts KV version 2 at `secret`, KV version 1 at `old`, and the auth methods `approle` and `kubernetes`.
+/// The secret store. It mounts KV version 2 at `secret`, KV version 1 at `old`, and the login methods `approle` and `kubernetes`.
 #[derive(Debug, Clone, Deserialize)]
 pub struct Vault {
     /// The URL, such as `https://127.0.0.1:20002`.

@@ -32,7 +32,7 @@ pub struct Handler {
 }
 
 impl Handler {
-    /// Creates a handler that accepts one object and has no view or parameter schema.
+    /// Creates a handler that accepts one object and has no [view](Handler::view) or parameter schema.
     pub const fn new(
         name: &'static str,
         run: fn(&Input) -> Result<Output, HandlerError>,

@@ -49,7 +49,7 @@ enum Command {
     /// Remove files that this host would not use: files from other builds, damaged files, and files left by a crash.
     Prune {
         /// Also remove modules unused for this long, such as 720h or "30 minutes".
-        #[arg(long, value_name = "SPAN")]
+        #[arg(long, value_name = "DURATION")]
         unused_for: Option<SignedDuration>,
         /// Also remove the least recently used modules until the cache has at most this many bytes.
         #[arg(long, value_name = "BYTES")]

@@ -322,7 +322,7 @@ mod tests {
         let mut command = without_environment(command);
         command.build();
         let mut page =
-            "# Commands and options\n\nThis page is generated from `configurator COMMAND --help`. \
+            "# Commands and options\n\nA test generates this page from `configurator COMMAND --help`. \
             [The program](program.md) explains the commands.\n"
                 .to_owned();
         document(&mut command, &mut page);

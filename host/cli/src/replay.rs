@@ -31,7 +31,7 @@ pub struct ReplayArgs {
 /// Replays the recorded calls. Returns a failure exit code if a call produces different output or cannot be replayed.
 ///
 /// # Errors
-/// Fails if the folder or the specified module cannot be read.
+/// Fails if the command cannot read the folder or the specified module.
 pub fn replay(args: &ReplayArgs) -> anyhow::Result<ExitCode> {
     let found = find(&args.recordings)?;
     let guest = guest::runtime()?;

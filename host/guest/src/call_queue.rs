@@ -112,7 +112,7 @@ impl QueuedCall<'_> {
         self.long.is_some()
     }
 
-    /// Releases the short turn, if the call has one. The call keeps a long turn.
+    /// Releases the short turn, if the call has one. If the call has a long turn, it keeps that turn.
     pub fn release_short_turn(&mut self) {
         self.short = None;
     }

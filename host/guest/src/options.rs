@@ -14,13 +14,13 @@ use crate::functions::CompiledFunctions;
 /// Settings of a [`GuestRuntime`](crate::runtime::GuestRuntime).
 #[derive(Debug, Clone)]
 pub struct GuestOptions {
-    /// The maximum number of concurrent calls. Further calls wait for their turn. Default: one per core.
+    /// The maximum number of concurrent calls. Further calls wait for their turn. Default: one per processor.
     pub parallel_calls: u32,
     /// The maximum number of concurrent long calls, in addition to `parallel_calls`. A long call uses more CPU time than one
     /// [`tick`](Self::tick). Default: the number of cores minus one, but at least one.
     pub parallel_long_calls: u32,
     /// The maximum number of instances that the runtime keeps for reuse, across all modules. Applies only if `limits.instance_calls` is
-    /// more than 1. Each idle instance keeps its memory. Default: two per core.
+    /// more than 1. Each idle instance keeps its memory. Default: two per processor.
     pub idle_instances: u32,
     /// The total memory for guests in this process, in bytes. It covers the linear memories and tables of running calls and idle instances.
     /// A call that does not fit waits. This is also the upper bound for `limits.memory`. Default: a quarter of the memory available to the

@@ -215,7 +215,8 @@ fn is_default<T: Default + PartialEq>(value: &T) -> bool {
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, Default, PartialEq, Eq)]
 #[serde(rename_all = "camelCase")]
 pub struct ObjectSetStatus {
-    /// The state of the set: Progressing, Ready, Failed, Unconfirmed, Suspended, Drifted, Deleting or Kept.
+    /// The state of the set: Progressing, Ready, Failed, Unconfirmed, Suspended, Drifted, Deleting or Kept. Unconfirmed means that a large
+    /// prune needs your confirmation. Kept means that the termination policy blocks the deletion.
     #[serde(default)]
     pub state: String,
     /// The owner, as `Kind namespace/name`.
@@ -241,7 +242,7 @@ pub struct ObjectSetStatus {
     /// Entries that are not ready, and members that are pending deletion. The host lists at most 100, with failures first.
     #[serde(default)]
     pub members: Vec<MemberStatus>,
-    /// The conditions: `Ready`, and `Held` while an undo is in effect.
+    /// The conditions: `Ready`, and `Held` while `configurator undo` holds the set at an earlier revision.
     #[serde(default)]
     pub conditions: Vec<SetCondition>,
 }

@@ -33,7 +33,7 @@ use crate::scenario::{InjectedFault, Scenario, Step};
 /// The call budget of a world with faults, as a multiple of the calls without faults. The explorer adds [`SPARE_CALLS`] to it.
 const CALL_BUDGET_FACTOR: usize = 20;
 const SPARE_CALLS: usize = 200;
-/// The call budget of the run without injected faults.
+/// The call budget of the baseline, which has no injected faults.
 const BASELINE_CALLS: usize = 10_000;
 /// The offset that the explorer adds to the clock when it repeats a call.
 const CLOCK_OFFSET: Duration = Duration::from_millis(40_271_803);

@@ -97,7 +97,8 @@ impl Recorder {
 
     fn with_run(&self, run: &Run, update: impl FnOnce(&mut Map<String, Value>) -> bool) {
         let mut seen = self.seen.lock().unwrap_or_else(PoisonError::into_inner);
-        // In a machine, all entries (handler invocations) in a phase have the same run id, so the token distinguishes them.
+        // In a machine, all entries (handler invocations) in a phase have the same run id, so the run's token, which is unique to each
+        // entry, distinguishes them.
         let id = match run.token() {
             Some(token) => format!("{} {token}", run.id()),
             None => run.id().to_owned(),

@@ -28,12 +28,12 @@ impl StartPermits {
 /// Runs at most `parallel` actions at a time. Each action must [wait](StartPermits::wait) once.
 ///
 /// While the window is full, further actions start only when a quarter of the running ones have ended. Their requests then share system
-/// calls, and one plan covers them.
+/// calls, and the host selects the next actions once for the whole batch.
 pub(super) struct Window<'a, F: Future> {
     actions: FuturesUnordered<F>,
     starts: &'a StartPermits,
     parallel: usize,
-    /// The number of free slots that the window has not yet offered to waiting actions.
+    /// The number of free permits that the window has not yet offered to waiting actions.
     free: usize,
     outcomes: Vec<F::Output>,
     has_just_started: bool,

@@ -53,7 +53,7 @@ pub enum VaultAuth {
     },
     /// AppRole authentication.
     AppRole {
-        /// The mount path of the auth method. Default: `approle`.
+        /// The mount path of the login method. Default: `approle`.
         #[serde(default = "default_approle")]
         mount: String,
         /// The role ID.
@@ -67,7 +67,7 @@ pub enum VaultAuth {
     },
     /// The service account of the pod that the host runs in.
     Kubernetes {
-        /// The mount path of the auth method. Default: `kubernetes`.
+        /// The mount path of the login method. Default: `kubernetes`.
         #[serde(default = "default_kubernetes")]
         mount: String,
         /// The role.

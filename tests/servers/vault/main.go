@@ -1,4 +1,4 @@
-// A Vault server for tests, with the KV secrets engine, the auth methods that the host supports, and a file audit log.
+// A Vault server for tests, with the KV secrets engine, the login methods that the host supports, and a file audit log.
 //
 // Usage: vault -listen 127.0.0.1:8200 [-standby 127.0.0.1:8201] -data DIR -cert FILE -key FILE
 //

@@ -12,8 +12,8 @@ use crate::refusal::{invalid, missing, run_and_report};
 
 type Template = Object<BackupPolicyTemplate>;
 
-/// Plans a BackupPolicy for each template that matches a group, and a BackupSchedule from the default template. `spec.backup` of the
-/// Cluster overrides the template.
+/// Plans a BackupPolicy for each template that matches a component or sharding, and a BackupSchedule from the default template.
+/// `spec.backup` of the Cluster overrides the template.
 ///
 /// # Errors
 /// Fails if the Cluster is malformed. The outcome is `failed` when templates conflict, or `spec.backup` matches no template.

@@ -52,7 +52,7 @@ pub struct RequestClass {
     pub status: u16,
 }
 
-/// The objects of a load that have become ready.
+/// The objects that a LoadTest has generated and that have become ready.
 #[derive(Debug, Deserialize)]
 pub struct ReadyEvents {
     /// The ID of the session. It changes when the host loses events.

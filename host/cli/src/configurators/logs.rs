@@ -23,13 +23,13 @@ use crate::host_pods::HostPodsArgs;
 pub struct LogsArgs {
     #[command(flatten)]
     configurator: ConfiguratorArgs,
-    /// Only the host's lines about this object: NAMESPACE/NAME, or NAME if it is cluster-scoped.
+    /// Print only the host's lines about this object: NAMESPACE/NAME, or NAME if it is cluster-scoped.
     #[arg(long)]
     object: Option<String>,
-    /// Only the lines of this run, including those of its handlers.
+    /// Print only the lines of this run, including those of its handlers.
     #[arg(long, value_name = "ID")]
     run: Option<String>,
-    /// Only lines that are newer than this, such as 30s or 2h.
+    /// Print only lines that are newer than this, such as 30s or 2h.
     #[arg(long, value_name = "DURATION", value_parser = parse_seconds)]
     since: Option<i64>,
     /// Keep printing new lines until the current Pods terminate.

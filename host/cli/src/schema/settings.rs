@@ -40,7 +40,7 @@ pub fn vault(generator: &mut SchemaGenerator) -> Schema {
 }
 
 fn login_methods() -> Vec<Value> {
-    let mount = string("The mount path of the auth method. Default: the name of the method.");
+    let mount = string("The mount path of the login method. Default: the name of the method.");
     let token = json!({
         "method": {"const": "token"},
         "token": string("The token. Set this or `token_file`."),

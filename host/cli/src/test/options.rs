@@ -15,7 +15,7 @@ pub const DEFAULT_NODES: u16 = 3;
 #[derive(Args)]
 pub struct Options {
     /// Environment in which the tests run.
-    #[arg(long, value_name = "PLACE", default_value = "virtual")]
+    #[arg(long, value_name = "ENVIRONMENT", default_value = "virtual")]
     pub on: Environment,
     /// Run only tests whose name contains this text.
     #[arg(long, value_name = "TEXT")]

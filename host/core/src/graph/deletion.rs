@@ -30,7 +30,7 @@ pub struct DeletionInput<'a> {
     pub members: &'a Members,
     /// The policy that the owner currently specifies.
     pub policy: TerminationPolicy,
-    /// True if the pre-terminate requests have succeeded or the host skipped them.
+    /// True if the pre-terminate requests have succeeded or the host skipped them. These requests run before the host deletes any member.
     pub is_prepared: bool,
     /// The maximum number of concurrent server actions, including those in flight.
     pub parallel: usize,
@@ -69,8 +69,8 @@ pub struct Deletion {
 /// Plans the next actions of a deletion.
 ///
 /// The host releases retained members immediately. It deletes the others in groups, called waves. Each wave starts when the members of the
-/// previous wave are gone. The host deletes a member only if the member's nonce proves that it belongs to the set. Otherwise the host only
-/// drops the member from the [inventory](super::member::Inventory).
+/// previous wave are gone. The host deletes a member only if the member's nonce (a unique ownership marker) proves that it belongs to the
+/// set. Otherwise the host only drops the member from the [inventory](super::member::Inventory).
 #[must_use]
 pub fn delete(input: &DeletionInput<'_>) -> Deletion {
     let mut removal = Removal::new(input.policy, input.now, false);

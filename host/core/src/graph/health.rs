@@ -1,7 +1,8 @@
 //! Derives the health of Kubernetes objects from their status.
 //!
 //! The rules follow kstatus (`sigs.k8s.io/cli-utils/pkg/kstatus`), which kubectl, Flux and others use, with these differences:
-//! - A Job is ready when it is complete, not when it has started. Entries that depend on a migration need it to finish.
+//! - A Job is ready when it is complete, not when it has started. Entries of a [desired set](crate::desired) that depend on a migration
+//!   need it to finish.
 //! - An unschedulable Pod counts as waiting, because a node may join the cluster. Set a timeout to limit the wait.
 //! - An APIService is ready when it is available.
 //!

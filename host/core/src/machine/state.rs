@@ -152,7 +152,7 @@ impl ObservedVersion {
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 pub struct RemedyState {
-    /// The code of the error that the remedy handles.
+    /// The code of the error that the remedy handles. A remedy is a handler that runs after the leaf fails.
     pub code: String,
     /// The number of times that the machine entered the remedy again.
     #[serde(skip_serializing_if = "is_default")]

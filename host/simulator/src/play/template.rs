@@ -16,7 +16,8 @@ use super::inputs::MANAGER;
 use crate::api::{Random, options_with};
 use crate::scenario::Scenario;
 
-/// An API with the host's CustomResourceDefinitions. Applying them is slow, and an exploration runs one scenario many times.
+/// An API with the host's CustomResourceDefinitions. Applying them is slow, and an [exploration](crate::explore) runs one scenario many
+/// times.
 pub(crate) struct Template<'a> {
     pub(crate) scenario: &'a Scenario,
     /// The API, and the generator of its uids. The first fork creates them.

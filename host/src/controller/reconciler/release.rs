@@ -130,7 +130,7 @@ impl Reconciler {
         if !has_own_finalizer(resource) {
             return;
         }
-        // Another host may still place finalizers.
+        // Another host may still add finalizers.
         if !self.status_reporter.is_status_writer()
             || !self.status_reporter.other_hosts().is_empty()
         {

@@ -18,7 +18,7 @@ pub struct Leaf {
     signal: Option<String>,
     /// The version of the object that the leaf last saw.
     seen: Option<u8>,
-    /// The code of the error that the remedy handles.
+    /// The code of the error that the remedy handles. A remedy is a handler that runs after the leaf fails.
     pub remedy: Option<&'static str>,
     /// The number of times that the leaf's remedy has run.
     remedies: u32,
