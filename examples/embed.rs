@@ -29,6 +29,6 @@ async fn main() -> anyhow::Result<()> {
     let mut report = host.report();
     let ready = report.wait_for(|report| report.is_ready() && !report.reconcilers.is_empty());
     host.run(async { drop(ready.await) }).await;
-    println!("every object has been configured");
+    println!("the host has configured every object");
     Ok(())
 }

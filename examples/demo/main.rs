@@ -54,7 +54,7 @@ async fn main() -> Result<()> {
     };
     let demo = Demo::start(&modules, servers, Terminal::default()).await?;
 
-    title("A shop is created: Nodes, a Namespace, workloads and Pods");
+    title("The demo creates a shop: Nodes, a Namespace, workloads and Pods");
     demo.apply_file(&workspace.join("examples/shop/objects.yaml"))
         .await?;
     for name in ["pod-config", "workload-config"] {
@@ -84,7 +84,7 @@ async fn main() -> Result<()> {
     })
     .await?;
 
-    title("A Pod is deleted: the host removes its configuration, secret and ConfigMap");
+    title("The demo deletes a Pod, and the host removes its configuration, secret and ConfigMap");
     // No kubelet runs to complete a graceful termination.
     pods.delete(&victim, &DeleteParams::default().grace_period(0))
         .await?;
@@ -425,7 +425,7 @@ impl Demo {
         )
         .await?;
 
-        title("A user changes an object of the set: the host corrects it");
+        title("A user changes an object of the set: the host repairs it");
         let maps = self.api("v1", "ConfigMap").await?;
         let changed = json!({"data": {"title": "Closed"}});
         maps.patch(

@@ -298,10 +298,7 @@ async fn runs_that_cannot_be_replayed_do_not_block_others() -> Result<()> {
     )?;
     let (status, text) = replay()?;
     assert_eq!(status, Some(1), "{text}");
-    assert!(
-        text.contains("which differs from the recorded module"),
-        "{text}"
-    );
+    assert!(text.contains("but the recording needs"), "{text}");
     Ok(())
 }
 

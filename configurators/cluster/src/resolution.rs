@@ -32,7 +32,7 @@ impl Definitions {
             .collect();
         if candidates.is_empty() {
             return Err(missing(format!(
-                "no ComponentDefinition matches {pattern:?}"
+                "no ComponentDefinition matches {pattern:?}; create one, or correct componentDef"
             )));
         }
         let running = current.and_then(|current| current.service_version.as_ref());
@@ -58,7 +58,7 @@ impl Definitions {
     pub fn sharding(&self, pattern: &str) -> Result<&ShardingDefinition, HandlerError> {
         match select(pattern, &self.shardings)?.as_slice() {
             [] => Err(missing(format!(
-                "no ShardingDefinition matches {pattern:?}"
+                "no ShardingDefinition matches {pattern:?}; create one, or correct shardingDef"
             ))),
             [only] => check_available(&SHARDING_DEFINITION, only).map(|()| &only.spec),
             [first, second, ..] => Err(ambiguity_error(pattern, first, second)),

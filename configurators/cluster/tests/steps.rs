@@ -165,7 +165,9 @@ fn errors_name_the_unknown_reference() {
     check(
         "clusterDef: other",
         &[],
-        expect!["load-references: ReferenceMissing: the ClusterDefinition other does not exist"],
+        expect![
+            "load-references: ReferenceMissing: the ClusterDefinition other does not exist; create it, or correct spec.clusterDef"
+        ],
     );
     check(
         "clusterDef: store, topology: ring",
@@ -210,7 +212,9 @@ fn a_pattern_must_select_one_definition() {
     check(
         "componentSpecs: [{name: a, componentDef: prox}]",
         &[],
-        expect![[r#"normalization: ReferenceMissing: no ComponentDefinition matches "prox""#]],
+        expect![[
+            r#"normalization: ReferenceMissing: no ComponentDefinition matches "prox"; create one, or correct componentDef"#
+        ]],
     );
     check(
         "componentSpecs: [{name: a, componentDef: '('}]",
@@ -235,7 +239,9 @@ fn a_pattern_must_select_one_sharding_definition() {
     check(
         "shardings: [{name: a, shardingDef: other}]",
         &[],
-        expect![[r#"normalization: ReferenceMissing: no ShardingDefinition matches "other""#]],
+        expect![[
+            r#"normalization: ReferenceMissing: no ShardingDefinition matches "other"; create one, or correct shardingDef"#
+        ]],
     );
     check(
         "shardings: [{name: a, shardingDef: 'store.*'}]",
@@ -347,10 +353,10 @@ fn a_restore_needs_a_completed_backup_and_skips_existing_components() {
     cluster["metadata"]["annotations"] =
         json!({"clusters.configurator.dev/restore-from-backup": r#"{"data": "night"}"#});
     expect![
-        "restore: ReferenceMissing: the Backup night does not exist in the namespace of the Cluster"
+        "restore: ReferenceMissing: the Backup night does not exist in the namespace of the Cluster; correct the annotation clusters.configurator.dev/restore-from-backup"
     ]
     .assert_eq(&groups(&cluster, &[]).unwrap_err());
-    expect!["restore: ReferenceMissing: the Backup night is not completed"]
+    expect!["restore: ReferenceMissing: the Backup night is not completed; wait for it, or use another Backup"]
         .assert_eq(&groups(&cluster, &["{kind: Backup, status: {phase: Running}}"]).unwrap_err());
     let empty = "{kind: Backup, status: {phase: Completed}}";
     expect!["restore: ReferenceMissing: the Backup night has no targets; use another Backup"]
@@ -454,8 +460,8 @@ fn provisioning_starts_when_every_step_accepts_the_cluster() {
     check_conditions(
         &cluster["status"],
         expect![[r#"
-            Ready=False ReferenceMissing "no ComponentDefinition matches \"late\""
-            ProvisioningStarted=False ReferenceMissing "no ComponentDefinition matches \"late\""
+            Ready=False ReferenceMissing "no ComponentDefinition matches \"late\"; create one, or correct componentDef"
+            ProvisioningStarted=False ReferenceMissing "no ComponentDefinition matches \"late\"; create one, or correct componentDef"
         "#]],
     );
     let late = "{kind: ComponentDefinition, metadata: {name: late}, spec: {serviceVersion: 1.0.0}}";

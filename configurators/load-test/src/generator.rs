@@ -300,12 +300,12 @@ impl Generator {
             inconclusive(
                 "TooFewSamples",
                 format!(
-                    "there are {samples} samples, expected at least {}",
+                    "there are {samples} samples, expected at least {}; lengthen the load, or lower load.minSamples",
                     spec.min_samples
                 ),
             )
         } else {
-            let message = format!("{samples} writes settled within the thresholds");
+            let message = format!("{samples} writes became ready within the thresholds");
             (spec.breach(measurements))
                 .unwrap_or_else(|| Conclusion::new(Verdict::Passed, "Succeeded", message))
         }

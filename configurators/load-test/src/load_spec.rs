@@ -98,7 +98,9 @@ impl Threshold {
     fn breach(&self, measurements: &Value) -> Option<Conclusion> {
         let metric = &self.metric;
         let Some(value) = metric.find(measurements).and_then(Value::as_f64) else {
-            let message = format!("{metric} was not measured");
+            let message = format!(
+                "{metric} has no measurements; check load.configurators and load.stages, or remove the threshold"
+            );
             return Some(Conclusion::new(Verdict::Inconclusive, "NoData", message));
         };
         let message = match (self.min, self.max) {

@@ -1,7 +1,7 @@
 end:
   config: {}
   events:
-  - "OutcomeUnknown: the outcome of the requests of InFlight/bindEIPs is unknown, and they may be sent only once: check the server, then skip the step or resume"
+  - "OutcomeUnknown: the outcome of the requests of InFlight/bindEIPs is unknown, and the host may send them only once; check the server, then skip the step or resume"
   - "PhaseEntered: InFlight → InFlightFailed"
   - "PhaseEntered: InFlight → Succeeded"
   - "PhaseEntered: Initializing → PreFlight"

@@ -23,7 +23,10 @@ pub fn vpc_app_id(input: &Input) -> Result<Output, HandlerError> {
                 )));
             };
             if vpc.app_id != spec.app_id {
-                return Ok(Some(format!("{id} belongs to the account {}", vpc.app_id)));
+                return Ok(Some(format!(
+                    "{id} belongs to the account {}; use a network of the account in spec.appId",
+                    vpc.app_id
+                )));
             }
             if vpc.region != spec.region {
                 return Ok(Some(format!(
@@ -86,7 +89,7 @@ pub fn ips_not_occupied(input: &Input) -> Result<Output, HandlerError> {
             .filter(|ip| addresses.iter().any(|taken| taken == ip));
         let taken: Vec<&str> = taken.collect();
         Ok((!taken.is_empty())
-            .then(|| format!("the target network already uses {}", taken.join(", "))))
+            .then(|| format!("the target network already uses {}; release these addresses, or set spec.keepIps to false", taken.join(", "))))
     })
 }
 

@@ -118,7 +118,9 @@ pub fn pod_is_ready(pod: &Value) -> Result<bool, HandlerError> {
         matches!(reason, "ImagePullBackOff" | "InvalidImageName")
     }) {
         let image = text(pod, "/spec/containers/0/image");
-        let message = format!("the image {image} of the Pod {name} cannot be pulled");
+        let message = format!(
+            "the kubelet cannot pull the image {image} of the Pod {name}; push it, or correct spec.version"
+        );
         return Err(HandlerError::retry(message).code("IMAGE_PULL_FAILED"));
     }
     let mut conditions = list(pod, "/status/conditions").iter();

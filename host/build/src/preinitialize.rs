@@ -153,7 +153,7 @@ fn call_import(
     values: &[Val],
 ) -> wasmtime::Result<i32> {
     let Some(Extern::Memory(memory)) = caller.get_export("memory") else {
-        return Err(wasmtime::Error::msg("it does not export a memory"));
+        return Err(wasmtime::Error::msg("the module does not export a memory"));
     };
     let argument = |index: usize| match values.get(index) {
         Some(Val::I32(value)) => value.cast_unsigned() as usize,
@@ -182,7 +182,7 @@ fn call_import(
             memory.write(caller, argument(3), &written.to_le_bytes())?;
         }
         "proc_exit" => {
-            let message = format!("it exited with status {}", argument(0));
+            let message = format!("the module exited with status {}", argument(0));
             return Err(wasmtime::Error::msg(message));
         }
         _ => return Ok(BAD_FILE),
@@ -348,7 +348,7 @@ mod tests {
         );
         let error = preinitialize(&failing, "ready").unwrap_err();
         assert!(error.ends_with("\nsorry"), "{error}");
-        assert!(error.contains("it exited with status 2"), "{error}");
+        assert!(error.contains("the module exited with status 2"), "{error}");
     }
 
     #[test]

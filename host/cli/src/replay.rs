@@ -178,7 +178,7 @@ pub(super) fn load_recorded(
     match found == digest {
         true => Ok(module),
         false => Err(format!(
-            "{} has the digest {found}, which differs from the recorded module",
+            "{} has the digest {found}, but the recording needs {digest}; restore the recorded module",
             file.display()
         )),
     }

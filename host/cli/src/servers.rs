@@ -96,11 +96,11 @@ pub fn check(settings: &Settings) -> anyhow::Result<()> {
     );
     anyhow::ensure!(
         !settings.namespace_defaults || !settings.is_cluster(),
-        "--namespace-defaults applies to the embedded API, and this host uses a cluster, whose own controllers create these objects: remove it"
+        "--namespace-defaults applies to the embedded API, but this host uses a cluster. A cluster creates its own namespace defaults; remove the flag"
     );
     anyhow::ensure!(
         !settings.workloads || !settings.is_cluster(),
-        "--workloads applies to the embedded API, and this host uses a cluster, which has its own controllers: remove it"
+        "--workloads applies to the embedded API, but this host uses a cluster. A cluster has its own controllers; remove the flag"
     );
     anyhow::ensure!(
         settings.context.is_none() || settings.kubeconfig.is_some(),

@@ -259,7 +259,7 @@ fn check_names(requests: &[Request]) -> Result<(), Fault> {
         }
         if let Some(member) = groups.get(request.name.as_str()) {
             return Err(invalid(format!(
-                "the request {:?} has the name of the group that the request {member:?} is in",
+                "the request {:?} has the same name as the group of the request {member:?}; rename the request or the group",
                 request.name
             )));
         }

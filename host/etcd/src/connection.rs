@@ -44,7 +44,7 @@ impl Connection {
             Fault::new(
                 FaultKind::ConfigstoreUnavailable,
                 format!(
-                    "the config store at {}: {reason}",
+                    "cannot connect to the config store at {}: {reason}",
                     options.endpoints.join(", ")
                 ),
             )

@@ -79,7 +79,9 @@ pub(super) enum SettleError {
         "the scenario did not settle within {0:?} of virtual time; check for endless retries, or raise `limit`"
     )]
     TimeLimit(Duration),
-    #[error("the scenario did not settle within {0} handler calls")]
+    #[error(
+        "the scenario did not settle within {0} handler calls; check for endless retries or loops"
+    )]
     CallLimit(usize),
     #[error("NoProgress: {0}; let the handler wait, or raise maxCallsPerInstant")]
     NoProgress(String),

@@ -125,7 +125,10 @@ impl Sink for AbsentSink {
     async fn execute(&self, _: &AuthorizedOperation, _: &Scope) -> Result<SinkResponse, Fault> {
         Err(Fault::new(
             FaultKind::UnsupportedResourceOperation,
-            format!("this host has no {} sink", self.0),
+            format!(
+                "this host has no {} sink; use a host that includes this sink",
+                self.0
+            ),
         ))
     }
 

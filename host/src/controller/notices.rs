@@ -106,7 +106,7 @@ fn describe(notice: &MachineNotice) -> Option<(bool, &'static str, String)> {
         }
         MachineNotice::OutcomeUnknown { path } => {
             let message = format!(
-                "the outcome of the requests of {path} is unknown, and they may be sent only once: check the server, then skip the step or resume"
+                "the outcome of the requests of {path} is unknown, and the host may send them only once; check the server, then skip the step or resume"
             );
             (true, "OutcomeUnknown", message)
         }
@@ -114,7 +114,7 @@ fn describe(notice: &MachineNotice) -> Option<(bool, &'static str, String)> {
         MachineNotice::CommandRefused { reason, .. } => (
             true,
             "CommandRefused",
-            format!("a Command was refused: {reason}"),
+            format!("the host refused a Command: {reason}"),
         ),
         MachineNotice::UnknownPhase { phase } => {
             let message = format!(

@@ -5,7 +5,7 @@ use std::sync::Arc;
 #[derive(Debug, thiserror::Error)]
 pub enum OpenError {
     /// The file exists, but it is damaged or is not a store file.
-    #[error("{path} is damaged or is not a store file: {cause}. Restore it from a copy, or move it elsewhere to start with an empty store", path = path.display())]
+    #[error("{path} is damaged or is not a store file: {cause}. Restore it from a backup, or move it elsewhere to start with an empty store", path = path.display())]
     Damaged {
         /// The file.
         path: PathBuf,
@@ -43,7 +43,7 @@ pub enum StoreError {
         cause: Arc<str>,
     },
     /// Reading or writing failed.
-    #[error("{path} could not be read or written: {cause}. Nothing was written. Check the disk; the store tries to open the file again by itself", path = path.display())]
+    #[error("cannot read or write {path}: {cause}. The store wrote nothing. Check the disk; the store tries to open the file again by itself", path = path.display())]
     Io {
         /// The file.
         path: PathBuf,
@@ -60,7 +60,7 @@ pub enum StoreError {
         cause: Arc<str>,
     },
     /// The content of the file is inconsistent.
-    #[error("{path} is damaged: {cause}. Stop the program and restore the file from a copy", path = path.display())]
+    #[error("{path} is damaged: {cause}. Stop the program and restore the file from a backup", path = path.display())]
     Damaged {
         /// The file.
         path: PathBuf,
@@ -74,7 +74,7 @@ pub enum StoreError {
         cause: Arc<str>,
     },
     /// The store's thread has ended.
-    #[error("the store is closed")]
+    #[error("the store is closed because its thread has ended; restart the program")]
     Closed,
 }
 

@@ -130,7 +130,7 @@ fn damaged_files_are_refused() {
         let error = open(&path).unwrap_err();
         assert!(matches!(error, OpenError::Damaged { .. }), "{error:?}");
         assert!(
-            error.to_string().contains("Restore it from a copy"),
+            error.to_string().contains("Restore it from a backup"),
             "{error}"
         );
     }

@@ -339,7 +339,7 @@ impl Client {
             Ok(target)
         } else {
             Err(refused(format!(
-                "is a standby, and the active node at {} is not trusted with the token: use https, or list it in `addresses`",
+                "is a standby, and the host does not trust the active node at {} with the token; use https, or list it in `addresses`",
                 display_address(&target)
             )))
         }

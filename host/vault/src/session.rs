@@ -447,7 +447,7 @@ fn credential(text: Option<&SecretText>, file: Option<&Path>) -> Result<SecretTe
             let text = std::fs::read_to_string(file).map_err(|error| {
                 let file = file.display();
                 unavailable(format!(
-                    "the credential for Vault in {file} cannot be read: {error}"
+                    "cannot read the credential for Vault in {file}: {error}; check the file's path and permissions"
                 ))
             })?;
             text.trim().to_owned().into()
@@ -457,7 +457,7 @@ fn credential(text: Option<&SecretText>, file: Option<&Path>) -> Result<SecretTe
     if credential.reveal().is_empty() {
         let location = file.map_or_else(String::new, |file| format!(" in {}", file.display()));
         return Err(unavailable(format!(
-            "the credential for Vault{location} is empty"
+            "the credential for Vault{location} is empty; provide a valid credential"
         )));
     }
     Ok(credential)

@@ -73,7 +73,7 @@ pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
         &format!("{with_runs:.2} s"),
     );
     figures.push(("start to ready, ratio to bare watcher".into(), host / bare));
-    figures.push(("bytes of our own per idle object".into(), overhead));
+    figures.push(("bytes of overhead per idle object".into(), overhead));
     Ok(())
 }
 

@@ -72,12 +72,12 @@ pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
         world.settled_within(&["walks"], TIMEOUT).await?;
     }
     row(
-        "a change that all wait for, until all are done",
+        "time from the awaited change until all flows are done",
         &format!("{:.1} s", started_at.elapsed().as_secs_f64()),
     );
     world.stop().await?;
     figures.push(("waiting flows that survived a restart".into(), FLOWS as f64));
-    figures.push(("bytes of our own per waiting flow".into(), overhead));
+    figures.push(("bytes of overhead per waiting flow".into(), overhead));
     Ok(())
 }
 
@@ -108,7 +108,7 @@ async fn waiting_bytes(api: &Api<DynamicObject>) -> Result<usize> {
         bytes += object.to_string().len();
         found += 1;
     }
-    ensure!(found == FLOWS, "{found} objects");
+    ensure!(found == FLOWS, "found {found} objects, expected {FLOWS}");
     Ok(bytes)
 }
 

@@ -141,7 +141,9 @@ async fn a_command_must_target_an_existing_watched_object() -> Result<()> {
         .assert_eq(&things.command("Cancel", older).await?);
     let error = things.command("Skip", json!({})).await.unwrap_err();
     assert!(
-        error.to_string().contains("Skip needs a node and a reason"),
+        error
+            .to_string()
+            .contains("the verb Skip needs a node and a reason; set spec.skip"),
         "{error}"
     );
     things.world.stop().await

@@ -123,8 +123,8 @@ async fn a_send_once_request_with_a_lost_response_has_an_unknown_outcome() -> Re
     things.until_phase("Interrupted").await?;
     expect![[r#"
         Interrupted
-          Work: fatal, error "the outcome of its requests is unknown, and they may be sent only once; check the server, then skip the step or resume"
-            bind: fatal, error "the outcome of its requests is unknown, and they may be sent only once; check the server, then skip the step or resume"
+          Work: fatal, error "the outcome of its requests is unknown, and the host may send them only once; check the server, then skip the step or resume"
+            bind: fatal, error "the outcome of its requests is unknown, and the host may send them only once; check the server, then skip the step or resume"
     "#]].assert_eq(&things.render_state("one").await?);
     assert_eq!(gate.refused(), 1, "the request must not be resent");
     things.world.stop().await

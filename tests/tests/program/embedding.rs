@@ -37,7 +37,7 @@ fn the_embedding_example_completes_and_is_short() -> Result<()> {
     check(
         "embed",
         &resources,
-        expect!["every object has been configured"],
+        expect!["the host has configured every object"],
     )?;
 
     let text = fs::read_to_string(guests::workspace().join("examples/embed.rs"))?;

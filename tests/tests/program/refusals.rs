@@ -118,22 +118,22 @@ fn a_damaged_file_is_reported_with_a_remedy_and_left_unchanged() -> Result<()> {
     sandbox.settle()?;
     let garbage = |bytes: &mut Vec<u8>| *bytes = b"no store at all\n".repeat(4096);
     expect![[r#"
-        error: data/cluster.redb is damaged or is not a store file: I/O error: Not a redb database: magic number mismatch. Restore it from a copy, or move it elsewhere to start with an empty store
-        error: data/config.redb is damaged or is not a store file: I/O error: Not a redb database: magic number mismatch. Restore it from a copy, or move it elsewhere to start with an empty store
-        error: data/secrets.redb is damaged or is not a store file: I/O error: Not a redb database: magic number mismatch. Restore it from a copy, or move it elsewhere to start with an empty store
+        error: data/cluster.redb is damaged or is not a store file: I/O error: Not a redb database: magic number mismatch. Restore it from a backup, or move it elsewhere to start with an empty store
+        error: data/config.redb is damaged or is not a store file: I/O error: Not a redb database: magic number mismatch. Restore it from a backup, or move it elsewhere to start with an empty store
+        error: data/secrets.redb is damaged or is not a store file: I/O error: Not a redb database: magic number mismatch. Restore it from a backup, or move it elsewhere to start with an empty store
     "#]].assert_eq(&errors_after_damage(&sandbox, garbage)?);
     let halved = |bytes: &mut Vec<u8>| bytes.truncate(bytes.len() / 2 / 4096 * 4096);
     expect![[r#"
-        error: data/cluster.redb is damaged or is not a store file: DB corrupted: File truncated below stored layout: file_len=N, layout_len=N. Restore it from a copy, or move it elsewhere to start with an empty store
-        error: data/config.redb is damaged or is not a store file: DB corrupted: File truncated below stored layout: file_len=N, layout_len=N. Restore it from a copy, or move it elsewhere to start with an empty store
-        error: data/secrets.redb is damaged or is not a store file: DB corrupted: File truncated below stored layout: file_len=N, layout_len=N. Restore it from a copy, or move it elsewhere to start with an empty store
+        error: data/cluster.redb is damaged or is not a store file: DB corrupted: File truncated below stored layout: file_len=N, layout_len=N. Restore it from a backup, or move it elsewhere to start with an empty store
+        error: data/config.redb is damaged or is not a store file: DB corrupted: File truncated below stored layout: file_len=N, layout_len=N. Restore it from a backup, or move it elsewhere to start with an empty store
+        error: data/secrets.redb is damaged or is not a store file: DB corrupted: File truncated below stored layout: file_len=N, layout_len=N. Restore it from a backup, or move it elsewhere to start with an empty store
     "#]].assert_eq(&errors_after_damage(&sandbox, halved)?);
     // Keep the header and corrupt everything after it.
     let flipped = |bytes: &mut Vec<u8>| bytes.iter_mut().skip(4096).for_each(|byte| *byte ^= 0xff);
     expect![[r#"
-        error: data/cluster.redb is damaged or is not a store file: internal error: entered unreachable code. Restore it from a copy, or move it elsewhere to start with an empty store
-        error: data/config.redb is damaged or is not a store file: internal error: entered unreachable code. Restore it from a copy, or move it elsewhere to start with an empty store
-        error: data/secrets.redb is damaged or is not a store file: internal error: entered unreachable code. Restore it from a copy, or move it elsewhere to start with an empty store
+        error: data/cluster.redb is damaged or is not a store file: internal error: entered unreachable code. Restore it from a backup, or move it elsewhere to start with an empty store
+        error: data/config.redb is damaged or is not a store file: internal error: entered unreachable code. Restore it from a backup, or move it elsewhere to start with an empty store
+        error: data/secrets.redb is damaged or is not a store file: internal error: entered unreachable code. Restore it from a backup, or move it elsewhere to start with an empty store
     "#]].assert_eq(&errors_after_damage(&sandbox, flipped)?);
     sandbox.settle()?;
     Ok(())
@@ -223,7 +223,7 @@ fn a_wrong_secret_store_key_is_refused() -> Result<()> {
     check_refused(
         sandbox.host("").env("CONFIGURATOR_SECRET_KEY", other),
         expect![[r#"
-            error: data/secrets.redb was sealed with another key; provide the original key
+            error: data/secrets.redb was encrypted with another key; provide the original key
         "#]],
     );
     check_refused(
@@ -261,7 +261,7 @@ fn a_missing_secret_store_key_is_generated_and_reused() -> Result<()> {
     check_refused(
         run(),
         expect![[r#"
-            error: data/secrets.redb is sealed with the key from new.key, which is missing; restore the key, or move the store elsewhere to start with an empty one
+            error: data/secrets.redb is encrypted with the key from new.key, which is missing; restore the key, or move the store elsewhere to start with an empty one
         "#]],
     );
     Ok(())

@@ -242,7 +242,7 @@ async fn a_move_does_not_start_when_a_check_fails() -> Result<()> {
         json!({}),
         |migration| migration.cloud.occupy("vpc-new", "10.0.2.12"),
         "PreFailed",
-        expect![[r#"{"PreFlight":"the target network already uses 10.0.2.12"}"#]],
+        expect![[r#"{"PreFlight":"the target network already uses 10.0.2.12; release these addresses, or set spec.keepIps to false"}"#]],
     )
     .await?;
     check_failed(

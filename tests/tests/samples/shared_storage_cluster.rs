@@ -152,11 +152,11 @@ async fn an_interrupted_flow_resumes_at_the_failed_step() -> Result<()> {
             InitMeta: done
             PrepareStorage: done, progress {"message":"1 are ready","percent":100}
             UpdateRunningStatus: done
-          Upgrading: fatal, error {"code":"IMAGE_PULL_FAILED","message":"the image registry.example.org/shared-db:2.0.0 of the Pod db-ro-0 cannot be pulled"}
+          Upgrading: fatal, error {"code":"IMAGE_PULL_FAILED","message":"the kubelet cannot pull the image registry.example.org/shared-db:2.0.0 of the Pod db-ro-0; push it, or correct spec.version"}
             CheckVersion: done
-            RebuildPods: fatal, error {"code":"IMAGE_PULL_FAILED","message":"the image registry.example.org/shared-db:2.0.0 of the Pod db-ro-0 cannot be pulled"}
+            RebuildPods: fatal, error {"code":"IMAGE_PULL_FAILED","message":"the kubelet cannot pull the image registry.example.org/shared-db:2.0.0 of the Pod db-ro-0; push it, or correct spec.version"}
               Plan: done
-              RebuildRoPods: fatal, error {"code":"IMAGE_PULL_FAILED","message":"the image registry.example.org/shared-db:2.0.0 of the Pod db-ro-0 cannot be pulled"}, guidance "The image of a Pod cannot be pulled. Push it, or correct `spec.version`, delete the Pod, then resume.\n", progress {"message":"0 of 2 recreated","percent":0}
+              RebuildRoPods: fatal, error {"code":"IMAGE_PULL_FAILED","message":"the kubelet cannot pull the image registry.example.org/shared-db:2.0.0 of the Pod db-ro-0; push it, or correct spec.version"}, guidance "The image of a Pod cannot be pulled. Push it, or correct `spec.version`, delete the Pod, then resume.\n", progress {"message":"0 of 2 recreated","percent":0}
     "#]].assert_eq(&clusters.machine.rendered("db").await?);
     clusters
         .infrastructure

@@ -300,7 +300,7 @@ async fn a_sealed_store_opens_with_its_own_key_only_and_holds_no_plain_text() ->
             .err()
             .unwrap()
             .to_string()
-            .contains("was sealed with another key")
+            .contains("was encrypted with another key")
     );
     let again = EmbeddedSecretStore::open(&file, &key).await?;
     assert_eq!(

@@ -121,12 +121,12 @@ too-slow: {readyWhen: object.status.ready, stages: [{qps: 1, seconds: 1}], minSa
         folder.test(ARGUMENTS).args("--record runs"),
         expect![[r#"
             ? few-samples TIME
-              Inconclusive: there are 3 samples, expected at least 20
+              Inconclusive: there are 3 samples, expected at least 20; lengthen the load, or lower load.minSamples
               repeat it with --seed 1
               replay it with: configurator replay runs/shop_few-samples
               3 samples, latency p50 2000 ms, p99 2000 ms, max 2000 ms
             ? misspelt-configurator TIME
-              Inconclusive: errorPercent was not measured
+              Inconclusive: errorPercent has no measurements; check load.configurators and load.stages, or remove the threshold
               repeat it with --seed 1
               replay it with: configurator replay runs/shop_misspelt-configurator
               1 samples, latency p50 0 ms, p99 0 ms, max 0 ms
@@ -144,7 +144,7 @@ too-slow: {readyWhen: object.status.ready, stages: [{qps: 1, seconds: 1}], minSa
               replay it with: configurator replay runs/shop_no-ready-object
               2 samples, latency p50 2000 ms, p99 2000 ms, max 2000 ms
             ? no-window TIME
-              Inconclusive: throughput.p50 was not measured
+              Inconclusive: throughput.p50 has no measurements; check load.configurators and load.stages, or remove the threshold
               repeat it with --seed 1
               replay it with: configurator replay runs/shop_no-window
               1 samples, latency p50 0 ms, p99 0 ms, max 0 ms

@@ -79,7 +79,7 @@ fn topology(input: &Input, cluster: &Cluster, name: &str) -> Result<Topology, Ha
         read_result(input, CLUSTER_DEFINITION.plural)?.objects()?;
     let Some(definition) = all.into_iter().find(|one| one.metadata.name == name) else {
         return Err(missing(format!(
-            "the ClusterDefinition {name} does not exist"
+            "the ClusterDefinition {name} does not exist; create it, or correct spec.clusterDef"
         )));
     };
     check_available(&CLUSTER_DEFINITION, &definition)?;

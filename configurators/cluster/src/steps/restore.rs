@@ -143,12 +143,14 @@ fn plan(input: &Input, cluster: &Cluster) -> Result<Output, HandlerError> {
 fn targets(input: &Input, group: &Group, name: &str) -> Result<Vec<String>, HandlerError> {
     let Some(found) = read_result(input, &group.name)?.found()? else {
         return Err(missing(format!(
-            "the Backup {name} does not exist in the namespace of the Cluster"
+            "the Backup {name} does not exist in the namespace of the Cluster; correct the annotation {RESTORE_FROM}"
         )));
     };
     let Backup { status, .. } = serde_json::from_str(found)?;
     if status.phase != "Completed" {
-        return Err(missing(format!("the Backup {name} is not completed")));
+        return Err(missing(format!(
+            "the Backup {name} is not completed; wait for it, or use another Backup"
+        )));
     }
     if status.targets.is_empty() {
         return Err(missing(format!(

@@ -15,7 +15,7 @@ use configurator_sdk::Handler;
 type Result<T> = std::result::Result<T, Box<dyn std::error::Error>>;
 
 configurator_sdk::module! {
-    handlers: [Handler::new("play", player::handle).description("Plays the next Stage that matches an object.")],
+    handlers: [Handler::new("play", player::handle).description("Runs the next Stage that matches an object.")],
 }
 
 #[cfg(test)]

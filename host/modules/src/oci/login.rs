@@ -35,7 +35,7 @@ pub enum LoginError {
     Malformed(String),
     /// The configuration delegates the login to a credential helper.
     #[error(
-        "the login for {registry} is stored in the credential helper docker-credential-{program}, which is unsupported"
+        "the login for {registry} is stored in the credential helper docker-credential-{program}, which is unsupported; put the credentials under `auths`"
     )]
     CredentialHelper {
         /// The registry.
@@ -229,7 +229,7 @@ mod tests {
             text,
             "example.com/a",
             expect![
-                "the login for example.com is stored in the credential helper docker-credential-desktop, which is unsupported"
+                "the login for example.com is stored in the credential helper docker-credential-desktop, which is unsupported; put the credentials under `auths`"
             ],
         );
         check(text, "other.com/a", expect!["no login"]);

@@ -219,7 +219,10 @@ impl World<'_> {
                 name: name.to_owned(),
             },
             None => {
-                return Err(format!("uid-of({reference}): the scenario has no such object").into());
+                return Err(format!(
+                    "uid-of({reference}): the scenario has no such object; add it under `objects`"
+                )
+                .into());
             }
         };
         Ok(self

@@ -29,8 +29,8 @@ pub enum OpenSecretsError {
     /// Reading or writing the file failed.
     #[error(transparent)]
     Read(#[from] StoreError),
-    /// The file was sealed with another key.
-    #[error("{store} was sealed with another key; provide the original key")]
+    /// The file was encrypted with another key.
+    #[error("{store} was encrypted with another key; provide the original key")]
     WrongKey {
         /// The path of the file.
         store: String,
@@ -74,7 +74,7 @@ impl EmbeddedSecretStore {
     /// Opens or creates the file.
     ///
     /// # Errors
-    /// Fails if the file is corrupt, locked by another process, unreadable, or sealed with another key.
+    /// Fails if the file is corrupt, locked by another process, unreadable, or encrypted with another key.
     pub async fn open(path: &Path, key: &SealingKey) -> Result<Self, OpenSecretsError> {
         Self::from_store(Store::open(path, StoreOptions::default())?, key).await
     }
@@ -82,7 +82,7 @@ impl EmbeddedSecretStore {
     /// Creates a secret store on an open store that holds no other data.
     ///
     /// # Errors
-    /// Fails if the store cannot be read or written, or was sealed with another key.
+    /// Fails if the store cannot be read or written, or was encrypted with another key.
     pub async fn from_store(store: Store, key: &SealingKey) -> Result<Self, OpenSecretsError> {
         let this = Self::without_key_check(store, key);
         match this.store.get(CHECK_KEY.as_bytes())? {
@@ -127,7 +127,7 @@ impl EmbeddedSecretStore {
     fn unseal(&self, name: &str, sealed: &str) -> Result<Vec<u8>, String> {
         self.cipher.open(name, sealed).ok_or_else(|| {
             format!(
-                "the secret {name:?} cannot be unsealed: it was sealed with another key or altered"
+                "the secret {name:?} cannot be decrypted: it was encrypted with another key or altered"
             )
         })
     }

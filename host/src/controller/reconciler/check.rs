@@ -55,7 +55,7 @@ pub(super) async fn check(
             Refusal::temporary(
                 "NamespaceUnknown",
                 format!(
-                    "the namespace {} cannot be read; the host retries: {}",
+                    "the host cannot read the namespace {} and will retry: {}",
                     key.namespace,
                     objects::describe_error(&error)
                 ),

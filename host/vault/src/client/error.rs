@@ -41,7 +41,7 @@ pub enum VaultError {
     #[error("vault: `timeout_seconds` must be at least 1")]
     Timeout,
     /// The client cannot read the CA file.
-    #[error("vault: the CA file {path} cannot be read: {source}", path = path.display())]
+    #[error("vault: cannot read the CA file {path}: {source}; set `ca` to a readable PEM file", path = path.display())]
     ReadCa {
         /// The file.
         path: PathBuf,

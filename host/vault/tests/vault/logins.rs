@@ -251,8 +251,8 @@ async fn a_wrong_credential_makes_the_store_unavailable_until_it_is_corrected() 
     actual += &render(&by_token.get("a").await.unwrap_err(), &names);
     actual += &render(&by_token.probe().await.unwrap_err(), &names);
     expect![[r#"
-        SecretstoreUnavailable: the credential for Vault in FILE cannot be read: No such file or directory (os error 2)
-        SecretstoreUnavailable: the credential for Vault in FILE is empty
+        SecretstoreUnavailable: cannot read the credential for Vault in FILE: No such file or directory (os error 2); check the file's path and permissions
+        SecretstoreUnavailable: the credential for Vault in FILE is empty; provide a valid credential
         SecretstoreUnavailable: the Vault login at auth/approle: Vault at URL responds with 500: invalid secret id; check the role, its credential, and the setting `auth.mount`
         SecretstoreUnavailable: the Vault login at auth/approle: Vault at URL responds with 500: invalid secret id; check the role, its credential, and the setting `auth.mount`
         SecretstoreUnavailable: the Vault login at auth/elsewhere: Vault at URL responds with 403: permission denied; check the role, its credential, and the setting `auth.mount`

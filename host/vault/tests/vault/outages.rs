@@ -142,7 +142,7 @@ async fn the_store_follows_a_redirect_from_a_standby_to_the_active_node() -> Res
     check_use(&proxied_store).await?;
     expect![[r#"
         SecretstoreUnavailable: the Vault login at auth/approle: Vault at PROXY redirects requests, but not to an active node
-        SecretstoreUnavailable: the Vault login at auth/approle: Vault at PROXY is a standby, and the active node at STANDBY is not trusted with the token: use https, or list it in `addresses`
+        SecretstoreUnavailable: the Vault login at auth/approle: Vault at PROXY is a standby, and the host does not trust the active node at STANDBY with the token; use https, or list it in `addresses`
     "#]].assert_eq(&actual);
 
     // The active node steps down. Until the other node takes over, every fault must report the store as unavailable.

@@ -188,7 +188,7 @@ async fn invalid_options_are_refused_and_nothing_is_sent() -> Result<()> {
     check(
         &|options| options.ca = Some("/nowhere.pem".into()),
         expect![
-            "vault: the CA file /nowhere.pem cannot be read: No such file or directory (os error 2)"
+            "vault: cannot read the CA file /nowhere.pem: No such file or directory (os error 2); set `ca` to a readable PEM file"
         ],
     );
     check(

@@ -92,7 +92,7 @@ pub async fn memory(figures: &mut Vec<(String, f64)>) -> Result<()> {
         &format!("each of {} idle members", OWNERS * FEW_MEMBERS),
         &format!("{bytes:.0} bytes of heap"),
     );
-    figures.push(("graph bytes of our own per idle member".into(), bytes));
+    figures.push(("graph bytes of overhead per idle member".into(), bytes));
     host.world.kill().await
 }
 

@@ -26,7 +26,7 @@ pub(crate) fn misbehave(misbehavior: &Misbehavior) -> Output {
         Misbehavior::Panic => {
             #[allow(clippy::panic, reason = "the test needs this panic")]
             {
-                panic!("it was told to panic")
+                panic!("the script requested a panic")
             }
         }
         Misbehavior::Loop => loop {

@@ -38,9 +38,9 @@ fn a_result_key_is_used_once() {
             one group of many: ok
             a duplicate name: ResourceGeneric: the output is invalid: two requests are named "a"
             a duplicate name in two groups: ResourceGeneric: the output is invalid: two requests are named "a"
-            a request named like a later group: ResourceGeneric: the output is invalid: the request "g" has the name of the group that the request "a" is in
-            a request named like an earlier group: ResourceGeneric: the output is invalid: the request "g" has the name of the group that the request "a" is in
-            a request named like its own group: ResourceGeneric: the output is invalid: the request "g" has the name of the group that the request "g" is in
+            a request named like a later group: ResourceGeneric: the output is invalid: the request "g" has the same name as the group of the request "a"; rename the request or the group
+            a request named like an earlier group: ResourceGeneric: the output is invalid: the request "g" has the same name as the group of the request "a"; rename the request or the group
+            a request named like its own group: ResourceGeneric: the output is invalid: the request "g" has the same name as the group of the request "g"; rename the request or the group
         "#]],
     );
 }
