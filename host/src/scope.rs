@@ -79,7 +79,7 @@ mod tests {
     use super::HostScope;
 
     #[test]
-    fn configurators_are_chosen_by_the_labels_of_their_namespace() {
+    fn configurators_are_selected_by_the_labels_of_their_namespace() {
         let gold = BTreeMap::from([("tier".to_owned(), "gold".to_owned())]);
         let none = BTreeMap::new();
         let selector = Selector::from(Expression::Equal("tier".into(), "gold".into()));

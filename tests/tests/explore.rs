@@ -94,7 +94,7 @@ fn check(spec: &str, expected: Expect) {
 #[test]
 fn a_robust_handler_has_no_findings() -> Result<()> {
     let simulator = simulator()?;
-    for name in ["a-pod-appears", "someone-else-was-faster"] {
+    for name in ["a-pod-appears", "runs-restart-after-a-conflict"] {
         let file = format!("configurators/pod-config/scenarios/{name}.yaml");
         let mut scenario = Scenario::read(&guests::workspace().join(file))?;
         scenario.modules.push(guests::folder()?);

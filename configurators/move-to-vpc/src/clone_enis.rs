@@ -109,7 +109,7 @@ fn build_plan(cloud: &Cloud<'_>) -> Result<Result<Plan, Box<Output>>, HandlerErr
             instance: instance.id.clone(),
             subnet: target_subnet(&instance.subnet_id)?,
             ip: instance
-                .first_ip()
+                .primary_ip()
                 .filter(|_| spec.keep_ips)
                 .map(str::to_owned),
             interfaces: interfaces.collect::<Result<_, HandlerError>>()?,

@@ -38,7 +38,7 @@ pub fn initialize(input: &Input) -> Result<Output, HandlerError> {
     }
     let instances = instances.iter().map(|instance| {
         let details =
-            json!({"state": "Pending", "vpcId": instance.vpc_id, "ip": instance.first_ip()});
+            json!({"state": "Pending", "vpcId": instance.vpc_id, "ip": instance.primary_ip()});
         (instance.id.as_str(), details)
     });
     let instances: BTreeMap<&str, Value> = instances.collect();

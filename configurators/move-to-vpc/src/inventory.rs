@@ -92,7 +92,7 @@ impl Instance {
     }
 
     /// Returns the address of the primary interface.
-    pub fn first_ip(&self) -> Option<&str> {
+    pub fn primary_ip(&self) -> Option<&str> {
         let first = self.interfaces.iter().find(|interface| interface.is_first);
         first.map(|interface| interface.ip.as_str())
     }

@@ -503,11 +503,11 @@ pub(crate) async fn bind(server: &Arc<Inner>, call: &Call, name: &str) -> Result
 
 /// Returns the response to a POST that stores no object of its own.
 pub(crate) fn created() -> Result<VerbResponse> {
-    let mut reply = VerbResponse::value(
+    let mut response = VerbResponse::value(
         &json!({"kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Success", "code": 201}),
     )?;
-    reply.code = StatusCode::CREATED;
-    Ok(reply)
+    response.code = StatusCode::CREATED;
+    Ok(response)
 }
 
 /// Decodes the configuration of an apply, which must include its kind and version. Its fields are validated against the schema later.

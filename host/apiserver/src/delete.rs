@@ -227,11 +227,11 @@ impl Deletion {
     }
 
     /// Adds the warning that Kubernetes gives when a client deletes a Job without a policy.
-    fn warn(&self, resource: &Resource, mut reply: VerbResponse) -> VerbResponse {
+    fn warn(&self, resource: &Resource, mut response: VerbResponse) -> VerbResponse {
         if self.propagation == Propagation::Unspecified && resource.is("batch", "jobs") {
-            reply.warnings.push(JOB_WARNING.to_owned());
+            response.warnings.push(JOB_WARNING.to_owned());
         }
-        reply
+        response
     }
 
     fn write_action(
@@ -319,8 +319,8 @@ pub(crate) async fn by_name(server: &Arc<Inner>, call: &Call, name: &str) -> Res
         let value = object::parse_stored(&outcome.object)?;
         return VerbResponse::value(&Status::success(resource, name, object::uid(&value)));
     }
-    let reply = VerbResponse::ok(call.output.object(resource, &outcome.object)?);
-    Ok(deletion.warn(resource, reply))
+    let response = VerbResponse::ok(call.output.object(resource, &outcome.object)?);
+    Ok(deletion.warn(resource, response))
 }
 
 pub(crate) async fn delete(

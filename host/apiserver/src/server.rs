@@ -258,7 +258,7 @@ async fn handle(
 async fn dispatch(server: &Arc<Inner>, method: &Method, call: &Call) -> Result<VerbResponse> {
     let name = call.path.name.as_deref();
     let subresource = call.path.subresource.as_deref();
-    let mut reply = match (method.as_str(), name, subresource) {
+    let mut response = match (method.as_str(), name, subresource) {
         ("GET", None, None) => list(server, call).await.map(VerbResponse::ok)?,
         ("GET", Some(name), None) => get(server, call, name)?,
         ("GET", Some(name), Some("status")) if call.resource.status => get(server, call, name)?,
@@ -302,9 +302,9 @@ async fn dispatch(server: &Arc<Inner>, method: &Method, call: &Call) -> Result<V
         .as_ref()
         .and_then(|custom| custom.deprecation.clone())
     {
-        reply.warnings.push(deprecation);
+        response.warnings.push(deprecation);
     }
-    Ok(reply)
+    Ok(response)
 }
 
 /// Returns a list. Scans and encodes a large list in the background.

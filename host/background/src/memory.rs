@@ -53,8 +53,8 @@ fn available(read: &impl Fn(&Path) -> Option<String>) -> u64 {
         .lines()
         .filter_map(|group| limit_of(group, read))
         .min();
-    let machine = read(Path::new("/proc/meminfo")).and_then(|text| machine_memory(&text));
-    [limit, machine]
+    let physical = read(Path::new("/proc/meminfo")).and_then(|text| physical_memory(&text));
+    [limit, physical]
         .into_iter()
         .flatten()
         .min()
@@ -83,7 +83,7 @@ fn limit_of(group: &str, read: &impl Fn(&Path) -> Option<String>) -> Option<u64>
 }
 
 /// Returns the total memory in `/proc/meminfo`, in bytes.
-fn machine_memory(text: &str) -> Option<u64> {
+fn physical_memory(text: &str) -> Option<u64> {
     let total = text
         .lines()
         .find_map(|line| line.strip_prefix("MemTotal:"))?;
@@ -109,7 +109,7 @@ mod tests {
 
     #[test]
     fn the_smallest_limit_applies() {
-        let machine = (
+        let physical = (
             "/proc/meminfo",
             "MemTotal:       8388608 kB\nMemFree: 1 kB\n",
         );

@@ -227,7 +227,7 @@ fn stored_login(reference: &Reference) -> anyhow::Result<Option<Login>> {
         let Ok(text) = fs::read(&file) else {
             continue;
         };
-        match Login::of(&text, reference.registry(), reference.repository()) {
+        match Login::from_docker_config(&text, reference.registry(), reference.repository()) {
             Ok(None) => {}
             Ok(login) => return Ok(login),
             Err(error @ LoginError::CredentialHelper { .. }) => bail!(

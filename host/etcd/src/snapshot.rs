@@ -108,7 +108,7 @@ impl Snapshot {
                     Some(Compare::mod_revision(key, CompareOp::Equal, revision))
                 }
                 Read::First { prefix: layer, .. } => {
-                    if is_dropped(layer, writes) {
+                    if is_layer_deleted(layer, writes) {
                         return None;
                     }
                     let witness = self
@@ -140,7 +140,7 @@ pub fn revision_of(response: &TxnResponse) -> i64 {
     response.header().map_or(0, |header| header.revision())
 }
 
-fn is_dropped(layer: &str, writes: &[Write]) -> bool {
+fn is_layer_deleted(layer: &str, writes: &[Write]) -> bool {
     writes
         .iter()
         .any(|write| matches!(write, Write::DeletePrefix(dropped) if dropped == layer))

@@ -259,9 +259,9 @@ impl Guard {
         let class = AddressClass::of(address);
         let is_permitted = match &self.options.egress {
             EgressPolicy::Anywhere => true,
-            EgressPolicy::Public(inner) => {
+            EgressPolicy::Public(internal_hosts) => {
                 class == AddressClass::Public
-                    || inner
+                    || internal_hosts
                         .iter()
                         .any(|host| host.permits(&self.authority, address))
             }

@@ -212,14 +212,14 @@ fn take_fields(
 }
 
 /// Removes the fields that this manager applied last time and that no manager owns now.
-fn prune(root: &Node, merged: Value, last_applied: &FieldSet, claimed: &FieldSet) -> Value {
+fn prune(root: &Node, merged: Value, last_applied: &FieldSet, owned: &FieldSet) -> Value {
     let empty = || Value::Object(Map::new());
     let keep = Entry {
         member: true,
-        children: claimed.clone(),
+        children: owned.clone(),
     };
     let last_applied = root.with_named_parents(last_applied);
-    let claimed = root.with_named_parents(claimed);
+    let owned = root.with_named_parents(owned);
     let all = root.with_named_parents(&root.field_set(&merged));
     let remove =
         |value: Value, set: &FieldSet| root.without(value, set, Some(&keep)).unwrap_or_else(empty);
@@ -228,11 +228,11 @@ fn prune(root: &Node, merged: Value, last_applied: &FieldSet, claimed: &FieldSet
     let without_last = remove(merged.clone(), &last_applied);
     let kept = root
         .with_named_parents(&root.field_set(&without_last))
-        .union(&claimed);
+        .union(&owned);
     let with_claimed = remove(merged.clone(), &all.clone().difference(&kept));
     let kept = root
         .with_named_parents(&root.field_set(&with_claimed))
-        .union(&claimed);
+        .union(&owned);
     remove(merged, &all.difference(&kept).intersection(&last_applied))
 }
 

@@ -254,14 +254,14 @@ impl Sink for FaultySink {
         let result = match self.script.next(scope) {
             Some(Injection::Fault(fault)) => Err(fault),
             Some(Injection::Response(InjectedResponse::Empty)) => {
-                let reply = self.inner.execute(operation, scope).await;
-                reply.map(|reply| SinkResponse {
+                let response = self.inner.execute(operation, scope).await;
+                response.map(|response| SinkResponse {
                     query_objects: Vec::new(),
-                    http_response: reply.http_response.map(|response| HttpResponse {
+                    http_response: response.http_response.map(|http| HttpResponse {
                         body: Vec::new(),
-                        ..response
+                        ..http
                     }),
-                    changed: reply.changed,
+                    changed: response.changed,
                 })
             }
             Some(Injection::Response(InjectedResponse::Conflicting)) => {
@@ -277,7 +277,7 @@ impl Sink for FaultySink {
             Operation::Http(http) if matches!(http.method.as_str(), "PUT" | "DELETE") => false,
             // Extensions must be idempotent too, and a scripted response always reports a change.
             Operation::Extension(_) => false,
-            _ => result.as_ref().is_ok_and(|reply| reply.changed),
+            _ => result.as_ref().is_ok_and(|response| response.changed),
         };
         self.script.record_request(operation, scope, has_changed);
         result
@@ -315,25 +315,26 @@ impl Sink for ScriptedHttp {
                 "not an HTTP request",
             ));
         };
-        let matches = |reply: &ScriptedHttpResponse| {
-            glob::matches(&reply.method, &request.method) && glob::matches(&reply.url, &request.url)
+        let matches = |response: &ScriptedHttpResponse| {
+            glob::matches(&response.method, &request.method)
+                && glob::matches(&response.url, &request.url)
         };
-        let Some(reply) = self.responses.next(matches) else {
+        let Some(response) = self.responses.next(matches) else {
             let message = format!(
                 "the scenario has no response for {} {}; add one under `http`",
                 request.method, request.url
             );
             return Err(Fault::new(FaultKind::ResourceGeneric, message));
         };
-        let headers = reply
+        let headers = response
             .headers
             .iter()
             .map(|(name, value)| (name.to_lowercase(), value.clone()))
             .collect();
         let response = HttpResponse {
-            status: reply.status,
+            status: response.status,
             headers,
-            body: reply.body.clone().into_bytes(),
+            body: response.body.clone().into_bytes(),
         };
         Ok(SinkResponse {
             query_objects: Vec::new(),

@@ -16,7 +16,7 @@ fn address(host: &Running) -> Result<String> {
 }
 
 #[test]
-fn the_host_is_ready_when_every_object_has_been_configured() -> Result<()> {
+fn the_host_is_ready_when_every_object_has_been_processed() -> Result<()> {
     let sandbox = Sandbox::new()?;
     let server = Server::start()?;
     sandbox.write("asking.yaml", &http_configurator(server.address))?;

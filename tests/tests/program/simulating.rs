@@ -35,7 +35,7 @@ fn every_scenario_passes() -> Result<()> {
         ✓ a-pod-appears TIME A Pod takes its configuration from Node, Namespace, workload and itself
         ✓ a-pod-is-deleted TIME Deleting a Pod removes its ConfigMap and its keys, even across a host restart
         ✓ a-run-is-repeated TIME A restart of the host runs every Pod again and changes nothing
-        ✓ someone-else-was-faster TIME A conflict restarts the run from the root phase
+        ✓ runs-restart-after-a-conflict TIME A conflict restarts the run from the root phase
         ✓ the-config-store-is-unavailable TIME An outage parks the run until the store is available again, and consumes no attempt
         5 passed, 0 failed
     "#]].assert_eq(&mask_durations(&sandbox.program("simulate", ARGUMENTS).succeeds()?));
@@ -161,7 +161,7 @@ fn an_unreadable_or_unplayable_scenario_does_not_block_others() -> Result<()> {
             | ^ unknown field `surprise`, expected one of description, configurator, modules, workloads, maxCallsPerInstant, seed, start, limit, manifests, objects, config, secrets, http, extensions, faults, steps, expect
         ✗ c-has-no-world TIME A Pod takes its configuration from Node, Namespace, workload and itself
           scenarios/c-has-no-world.yaml: cannot apply Nomespace "shop": the API has no kind Nomespace in v1
-        ✓ someone-else-was-faster TIME A conflict restarts the run from the root phase
+        ✓ runs-restart-after-a-conflict TIME A conflict restarts the run from the root phase
         2 passed, 2 failed"#]]
     .assert_eq(&outputs[0]);
     Ok(())

@@ -74,7 +74,7 @@ fn basic_login() -> Login {
 
 fn identity_login(registry: &str) -> Login {
     let text = format!(r#"{{"auths": {{"{registry}": {{"identitytoken": "{SECRET}"}}}}}}"#);
-    Login::of(text.as_bytes(), registry, "team/a")
+    Login::from_docker_config(text.as_bytes(), registry, "team/a")
         .unwrap()
         .unwrap()
 }

@@ -244,7 +244,7 @@ fn value(table: &Table, scalar: &Scalar, wire: Wire<'_>, depth: usize) -> Result
                 .map(|(value, _)| value)
                 .map_err(|status| status.message)
         }
-        Scalar::Texts => {
+        Scalar::Strings => {
             let mut items = Vec::new();
             for_each_field(bytes, |number, wire| {
                 if let (1, Wire::Bytes(text)) = (number, wire) {

@@ -326,8 +326,8 @@ fn put_value(table: &Table, scalar: &Scalar, value: &Value, number: u32, out: &m
         (Scalar::Parameter, Value::Object(parameter)) => {
             put_parameter(table, parameter, number, out);
         }
-        (Scalar::Texts, Value::String(text)) => put_texts(number, 1, [text.as_str()], out),
-        (Scalar::Texts, Value::Array(items)) => put_texts(number, 1, texts(items), out),
+        (Scalar::Strings, Value::String(text)) => put_texts(number, 1, [text.as_str()], out),
+        (Scalar::Strings, Value::Array(items)) => put_texts(number, 1, texts(items), out),
         (Scalar::SchemaOrTexts, Value::Array(items)) => put_texts(number, 2, texts(items), out),
         (Scalar::Schemas | Scalar::SchemaOrTexts, Value::Object(schema)) => {
             put_nested(number, out, |message| put_schema(schema, 1, message));

@@ -41,7 +41,7 @@ pub(super) enum Scalar {
     /// A message that wraps JSON.
     Raw,
     /// A message that contains only a list of strings.
-    Texts,
+    Strings,
     /// A JSON schema, or a list of them.
     Schemas,
     /// A JSON schema, or a boolean.
@@ -123,7 +123,7 @@ fn read_field(line: &str) -> Option<Field> {
         "quantity" => Scalar::Quantity,
         "intstr" => Scalar::IntOrString,
         "raw" => Scalar::Raw,
-        "items" => Scalar::Texts,
+        "items" => Scalar::Strings,
         "schemas" => Scalar::Schemas,
         "schema-or-bool" => Scalar::SchemaOrBoolean,
         "schema-or-texts" => Scalar::SchemaOrTexts,

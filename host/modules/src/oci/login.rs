@@ -84,7 +84,7 @@ impl Login {
     ///
     /// # Errors
     /// Fails if the configuration is malformed, or delegates the login to a credential helper.
-    pub fn of(
+    pub fn from_docker_config(
         configuration: &[u8],
         registry: &str,
         repository: &str,
@@ -189,7 +189,8 @@ mod tests {
 
     fn check(configuration: &str, reference: &str, expected: Expect) {
         let (registry, repository) = reference.split_once('/').unwrap();
-        let actual = match Login::of(configuration.as_bytes(), registry, repository) {
+        let actual = match Login::from_docker_config(configuration.as_bytes(), registry, repository)
+        {
             Ok(Some(Login(Credentials::User { name, password }))) => format!("{name} {password}"),
             Ok(Some(Login(Credentials::Identity(token)))) => format!("identity {token}"),
             Ok(_) => "no login".to_owned(),
@@ -265,7 +266,7 @@ mod tests {
             r#""s3cret""#,
             "s3cret",
         ] {
-            let error = Login::of(text.as_bytes(), "a.com", "a").unwrap_err();
+            let error = Login::from_docker_config(text.as_bytes(), "a.com", "a").unwrap_err();
             let actual = format!("{error} {error:?}");
             assert!(
                 !actual.contains("s3cret") && !actual.contains("7373"),

@@ -135,7 +135,8 @@ impl Registries {
         let text = data
             .get(LOGINS_KEY)
             .ok_or_else(|| refused(&format!("has no {LOGINS_KEY}")))?;
-        let login = Login::of(&text.0, reference.registry(), reference.repository());
+        let login =
+            Login::from_docker_config(&text.0, reference.registry(), reference.repository());
         login
             .map_err(|error| refused(&format!("cannot be used: {error}")))?
             .ok_or_else(|| refused(&format!("has no login for {}", reference.registry())))

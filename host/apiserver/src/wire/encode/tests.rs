@@ -73,7 +73,7 @@ fn random_value(
         Scalar::IntOrString if byte % 2 == 0 => json!(number),
         Scalar::IntOrString => json!(format!("{number}%")),
         Scalar::Raw => json!({"a": [number, "é"]}),
-        Scalar::Texts => json!(["one", format!("{number}")]),
+        Scalar::Strings => json!(["one", format!("{number}")]),
         Scalar::Schemas if byte % 2 == 0 => json!([schema()?]),
         Scalar::SchemaOrTexts if byte % 2 == 0 => json!(["one", "two"]),
         Scalar::SchemaOrBoolean if byte % 2 == 0 => json!(byte % 4 == 0),

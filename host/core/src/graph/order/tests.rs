@@ -38,7 +38,7 @@ fn check(nodes: &[&str], expected: Expect) {
                 waves.join(" | ")
             };
             format!(
-                "{}\nmade: {}\ndeleted: {}",
+                "{}\ncreated: {}\ndeleted: {}",
                 labels(order.sorted()),
                 waves(order.waves()),
                 waves(order.deletion_waves())
@@ -78,21 +78,21 @@ fn empty_graphs_several_roots_and_duplicate_edges_can_be_ordered() {
         &[],
         expect![[r#"
 
-        made: 
+        created: 
         deleted: "#]],
     );
     check(
         &["c", "b", "a"],
         expect![[r#"
         c b a
-        made: c b a
+        created: c b a
         deleted: c b a"#]],
     );
     check(
         &["b: a a", "a"],
         expect![[r#"
         a b
-        made: a | b
+        created: a | b
         deleted: b | a"#]],
     );
 }
@@ -118,7 +118,7 @@ fn a_graph_with_a_unique_order_is_sorted_as_in_kubeblocks() {
         ],
         expect![[r#"
             4 5 1 10 12 11 9 6 0 3 2 7 8
-            made: 4 | 5 | 1 | 10 | 12 | 11 | 9 | 6 | 0 | 3 | 2 | 7 | 8
+            created: 4 | 5 | 1 | 10 | 12 | 11 | 9 | 6 | 0 | 3 | 2 | 7 | 8
             deleted: 8 | 7 | 2 | 3 | 0 | 6 | 9 | 11 | 12 | 10 | 1 | 5 | 4"#]],
     );
 }
@@ -130,14 +130,14 @@ fn ties_are_broken_as_in_kro() {
         &["A: F B", "B: F", "C", "D", "E", "F"],
         expect![[r#"
         C D E F B A
-        made: C D E F | B | A
+        created: C D E F | B | A
         deleted: A C D E | B | F"#]],
     );
     check(
         &["A: B C", "B: D", "C: D", "D", "E: F A", "F"],
         expect![[r#"
             D B C A F E
-            made: D F | B C | A | E
+            created: D F | B C | A | E
             deleted: E | A F | B C | D"#]],
     );
     // The deletion layers of kro.
@@ -145,14 +145,14 @@ fn ties_are_broken_as_in_kro() {
         &["A", "B: A", "C: A", "D: B C"],
         expect![[r#"
         A B C D
-        made: A | B C | D
+        created: A | B C | D
         deleted: D | B C | A"#]],
     );
     check(
         &["A", "B: A", "C: A", "D: B", "E"],
         expect![[r#"
         A B C D E
-        made: A E | B C | D
+        created: A E | B C | D
         deleted: C D E | B | A"#]],
     );
 }

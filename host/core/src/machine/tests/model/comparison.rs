@@ -228,7 +228,12 @@ impl Comparison {
         );
         let mut expected = format!(
             "phase {} halted {} unfinished {:?} then {:?} signals {:?} checking {:?}\n",
-            spec.phase, spec.halted, spec.unfinished, spec.then, spec.signals, spec.checking,
+            spec.phase,
+            spec.halted,
+            spec.unfinished,
+            spec.deferred_phase,
+            spec.signals,
+            spec.checking,
         );
         for phase in PHASES {
             for (path, node) in Spec::all(&self.machine, phase) {

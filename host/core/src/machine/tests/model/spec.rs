@@ -50,7 +50,7 @@ pub struct Spec {
     pub leaves: BTreeMap<String, Leaf>,
     groups: BTreeMap<String, Group>,
     pub unfinished: Option<String>,
-    pub then: Option<String>,
+    pub deferred_phase: Option<String>,
     pub halted: bool,
     interrupted: bool,
     next: Option<String>,
@@ -232,7 +232,7 @@ impl Spec {
                     self.unfinished = None;
                 }
                 self.idle(machine, &path);
-                let to = self.then.take().or_else(|| on_done.clone());
+                let to = self.deferred_phase.take().or_else(|| on_done.clone());
                 if !self.follow(machine, to, now) {
                     return;
                 }
@@ -319,7 +319,7 @@ impl Spec {
         {
             match new.when_unfinished {
                 WhenUnfinished::Finish => {
-                    self.then = Some(to.to_owned());
+                    self.deferred_phase = Some(to.to_owned());
                     self.reopen(machine, &phase, None, now);
                     return self.go_to(machine, &phase);
                 }
@@ -361,7 +361,7 @@ impl Spec {
                 if let Some(phase) = self.unfinished.take() {
                     self.idle(machine, &phase);
                 }
-                self.then = None;
+                self.deferred_phase = None;
                 self.signals.clear();
                 false
             }
