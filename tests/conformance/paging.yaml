@@ -33,7 +33,7 @@ cases:
   - {GET: "{list}?limit=1&labelSelector=odd%3D1&continue={p.metadata.continue}", as: q}
   - {GET: "{list}?limit=1&labelSelector=odd%3D1&continue={q.metadata.continue}"}
 - name: Later pages use the snapshot of the first page
-  left_out: the embedded API still shows an object that was deleted after the first page. The object has the resource version of its deletion
+  left_out: the embedded API shows an object that was deleted after the first page. The object has the resource version of its deletion
   steps:
   - {POST: "{secrets}", body: {metadata: {name: a}}}
   - {POST: "{secrets}", body: {metadata: {name: b}}}

@@ -88,8 +88,13 @@ pub fn ips_not_occupied(input: &Input) -> Result<Output, HandlerError> {
             .map(|interface| interface.ip.as_str())
             .filter(|ip| addresses.iter().any(|taken| taken == ip));
         let taken: Vec<&str> = taken.collect();
-        Ok((!taken.is_empty())
-            .then(|| format!("the target network already uses {}; release these addresses, or set spec.keepIps to false", taken.join(", "))))
+        Ok((!taken.is_empty()).then(|| {
+            format!(
+                "the target network already uses {}; \
+                release these addresses, or set spec.keepIps to false",
+                taken.join(", ")
+            )
+        }))
     })
 }
 

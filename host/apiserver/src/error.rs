@@ -16,7 +16,8 @@ pub enum OpenServerError {
     Store(#[from] StoreError),
     /// The store contains data that is not an object of this API.
     #[error(
-        "the store contains data that is not an API object: {0}. Restore the file from a backup, or move it elsewhere to start with an empty store"
+        "the store contains data that is not an API object: {0}. \
+         Restore the file from a backup, or move it elsewhere to start with an empty store"
     )]
     Damaged(String),
 }

@@ -129,7 +129,8 @@ fn sealing_key(settings: &Settings, sealed: &Path) -> anyhow::Result<SealingKey>
     };
     if sealed.exists() && !file.exists() {
         anyhow::bail!(
-            "{} is encrypted with the key from {}, which is missing; restore the key, or move the store elsewhere to start with an empty one",
+            "{} is encrypted with the key from {}, which is missing; \
+             restore the key, or move the store elsewhere to start with an empty one",
             sealed.display(),
             file.display()
         );

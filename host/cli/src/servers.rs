@@ -96,7 +96,8 @@ pub fn check(settings: &Settings) -> anyhow::Result<()> {
     );
     anyhow::ensure!(
         !settings.namespace_defaults || !settings.is_cluster(),
-        "--namespace-defaults applies to the embedded API, but this host uses a cluster. A cluster creates its own namespace defaults; remove the flag"
+        "--namespace-defaults applies to the embedded API, but this host uses a cluster. A cluster creates its own namespace defaults; \
+         remove the flag"
     );
     anyhow::ensure!(
         !settings.workloads || !settings.is_cluster(),

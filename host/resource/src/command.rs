@@ -30,8 +30,10 @@ use super::machine::RecoverFromSpec;
 #[serde(rename_all = "camelCase")]
 #[x_kube(
     validation = Rule::new("self == oldSelf").message("a Command cannot be changed: create another one"),
-    validation = Rule::new("self.verb != 'Signal' || has(self.signal)").message("the verb Signal needs a signal name; set spec.signal.name").field_path(".signal"),
-    validation = Rule::new("self.verb != 'Skip' || has(self.skip)").message("the verb Skip needs a node and a reason; set spec.skip").field_path(".skip")
+    validation = Rule::new("self.verb != 'Signal' || has(self.signal)")
+        .message("the verb Signal needs a signal name; set spec.signal.name").field_path(".signal"),
+    validation = Rule::new("self.verb != 'Skip' || has(self.skip)")
+        .message("the verb Skip needs a node and a reason; set spec.skip").field_path(".skip")
 )]
 pub struct CommandSpec {
     /// The Configurator that runs the object's machine.

@@ -106,7 +106,8 @@ fn describe(notice: &MachineNotice) -> Option<(bool, &'static str, String)> {
         }
         MachineNotice::OutcomeUnknown { path } => {
             let message = format!(
-                "the outcome of the requests of {path} is unknown, and the host may send them only once; check the server, then skip the step or resume"
+                "the outcome of the requests of {path} is unknown, and the host may send them only once; \
+                 check the server, then skip the step or resume"
             );
             (true, "OutcomeUnknown", message)
         }

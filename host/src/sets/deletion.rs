@@ -84,7 +84,8 @@ impl SetRun<'_> {
             self.publisher.publish(HostEvent::warning(
                 self.subject(member),
                 "SetKept",
-                "the object is being deleted, but its termination policy is DoNotTerminate. The object and its members remain. To delete them, change the policy".to_owned(),
+                "the object is being deleted, but its termination policy is DoNotTerminate. The object and its members remain. \
+                 To delete them, change the policy".to_owned(),
             ));
         }
         if let AttemptEnd::Complete = outcome {

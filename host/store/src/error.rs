@@ -5,7 +5,8 @@ use std::sync::Arc;
 #[derive(Debug, thiserror::Error)]
 pub enum OpenError {
     /// The file exists, but it is damaged or is not a store file.
-    #[error("{path} is damaged or is not a store file: {cause}. Restore it from a backup, or move it elsewhere to start with an empty store", path = path.display())]
+    #[error("{path} is damaged or is not a store file: {cause}. \
+        Restore it from a backup, or move it elsewhere to start with an empty store", path = path.display())]
     Damaged {
         /// The file.
         path: PathBuf,
@@ -43,7 +44,8 @@ pub enum StoreError {
         cause: Arc<str>,
     },
     /// Reading or writing failed.
-    #[error("cannot read or write {path}: {cause}. The store wrote nothing. Check the disk; the store tries to open the file again by itself", path = path.display())]
+    #[error("cannot read or write {path}: {cause}. The store wrote nothing. Check the disk; \
+        the store tries to open the file again by itself", path = path.display())]
     Io {
         /// The file.
         path: PathBuf,

@@ -5,7 +5,7 @@ use crate::suite::Topic;
 const HEAD: &str = "\
 # Conformance of the embedded API
 
-A test generates this page from the cases in `tests/conformance/`. Each case runs against the embedded API and against a real kube-apiserver.
+A test generates this page from the cases in `tests/conformance/`. Each case runs against the embedded API and a real kube-apiserver.
 It passes if the status codes, warnings and bodies match. That includes the reasons, messages and details of errors, every field of an
 object, and the order of events. If a step selects parts of a response, the test compares only those parts.
 

@@ -35,7 +35,8 @@ pub enum LoginError {
     Malformed(String),
     /// The configuration delegates the login to a credential helper.
     #[error(
-        "the login for {registry} is stored in the credential helper docker-credential-{program}, which is unsupported; put the credentials under `auths`"
+        "the login for {registry} is stored in the credential helper docker-credential-{program}, which is unsupported; \
+         put the credentials under `auths`"
     )]
     CredentialHelper {
         /// The registry.

@@ -228,7 +228,8 @@ impl NodeState {
 
     /// Marks the node as failed permanently because the outcome of its requests is unknown.
     pub(in crate::machine) fn fail_with_unknown_outcome(&mut self, now: Timestamp) {
-        const MESSAGE: &str = "the outcome of its requests is unknown, and the host may send them only once; check the server, then skip the step or resume";
+        const MESSAGE: &str = "the outcome of its requests is unknown, and the host may send them only once; \
+            check the server, then skip the step or resume";
         self.leaf.is_unknown = true;
         self.fail_permanently(NodeError::new(MESSAGE), now);
     }
