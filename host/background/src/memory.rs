@@ -126,13 +126,13 @@ mod tests {
         let v1_mount = "/sys/fs/cgroup/memory/memory.limit_in_bytes";
         let table: &[(&[(&str, &str)], u64)] = &[
             (&[], 1024),
-            (&[machine], 8192),
-            (&[machine, v2], 8192),
-            (&[machine, v2, (group_limit, "1073741824\n")], 1024),
-            (&[machine, v2, (group_limit, "max\n")], 8192),
+            (&[physical], 8192),
+            (&[physical, v2], 8192),
+            (&[physical, v2, (group_limit, "1073741824\n")], 1024),
+            (&[physical, v2, (group_limit, "max\n")], 8192),
             (
                 &[
-                    machine,
+                    physical,
                     v2,
                     (group_limit, "max\n"),
                     (parent_limit, "536870912\n"),
@@ -141,22 +141,22 @@ mod tests {
             ),
             (
                 &[
-                    machine,
+                    physical,
                     v2,
                     (group_limit, "268435456\n"),
                     (parent_limit, "536870912\n"),
                 ],
                 256,
             ),
-            (&[machine, v2, (group_limit, "99999999999999\n")], 8192),
+            (&[physical, v2, (group_limit, "99999999999999\n")], 8192),
             // The path names the group as the node sees it, but only the container's own group is mounted.
-            (&[machine, v2, (mount, "1073741824\n")], 1024),
-            (&[machine, container, (mount, "1073741824\n")], 1024),
-            (&[machine, v1, (v1_limit, "1073741824\n")], 1024),
-            (&[machine, v1, (v1_mount, "1073741824\n")], 1024),
-            (&[machine, v1, (v1_limit, "9223372036854771712\n")], 8192),
+            (&[physical, v2, (mount, "1073741824\n")], 1024),
+            (&[physical, container, (mount, "1073741824\n")], 1024),
+            (&[physical, v1, (v1_limit, "1073741824\n")], 1024),
+            (&[physical, v1, (v1_mount, "1073741824\n")], 1024),
+            (&[physical, v1, (v1_limit, "9223372036854771712\n")], 8192),
             (&[v1, (v1_limit, "9223372036854771712\n")], 1024),
-            (&[machine, ("/proc/self/cgroup", "nonsense\n")], 8192),
+            (&[physical, ("/proc/self/cgroup", "nonsense\n")], 8192),
             (&[("/proc/meminfo", "MemTotal: much\n")], 1024),
         ];
         for (files, expected) in table {
