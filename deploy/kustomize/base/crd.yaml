@@ -541,7 +541,9 @@ spec:
                                 description: A human-readable description.
                                 type: string
                               flow:
-                                description: The name of a flow in `spec.machine.flows`, or of a Flow resource.
+                                description: >-
+                                  The name of a flow in `spec.machine.flows`, or of a Flow or ClusterFlow
+                                  resource.
                                 nullable: true
                                 type: string
                               handler:
@@ -655,7 +657,9 @@ spec:
                                 description: A human-readable description.
                                 type: string
                               flow:
-                                description: The name of a flow in `spec.machine.flows`, or of a Flow resource.
+                                description: >-
+                                  The name of a flow in `spec.machine.flows`, or of a Flow or ClusterFlow
+                                  resource.
                                 nullable: true
                                 type: string
                               handler:
@@ -813,7 +817,9 @@ spec:
                             type: object
                           type: array
                         flow:
-                          description: The name of a flow in `spec.machine.flows`, or of a Flow resource.
+                          description: >-
+                            The name of a flow in `spec.machine.flows`, or of a Flow or ClusterFlow
+                            resource.
                           nullable: true
                           type: string
                         handler:
@@ -856,7 +862,9 @@ spec:
                                 description: A human-readable description.
                                 type: string
                               flow:
-                                description: The name of a flow in `spec.machine.flows`, or of a Flow resource.
+                                description: >-
+                                  The name of a flow in `spec.machine.flows`, or of a Flow or ClusterFlow
+                                  resource.
                                 nullable: true
                                 type: string
                               handler:
@@ -1017,7 +1025,9 @@ spec:
                                 description: A human-readable description.
                                 type: string
                               flow:
-                                description: The name of a flow in `spec.machine.flows`, or of a Flow resource.
+                                description: >-
+                                  The name of a flow in `spec.machine.flows`, or of a Flow or ClusterFlow
+                                  resource.
                                 nullable: true
                                 type: string
                               handler:
@@ -1257,8 +1267,8 @@ spec:
                       interval:
                         default: 300s
                         description: |-
-                          The interval at which the host checks whether the tag has moved. The minimum is `1s`. The host does not check a reference that
-                          contains a digest.
+                          The interval at which the host checks whether the tag has moved. The minimum is `1s`. The host does not check a module that you pin
+                          by digest.
                         type: string
                       pullSecret:
                         description: >-
@@ -1373,8 +1383,8 @@ spec:
                         interval:
                           default: 300s
                           description: |-
-                            The interval at which the host checks whether the tag has moved. The minimum is `1s`. The host does not check a reference that
-                            contains a digest.
+                            The interval at which the host checks whether the tag has moved. The minimum is `1s`. The host does not check a module that you pin
+                            by digest.
                           type: string
                         pullSecret:
                           description: >-
@@ -1808,7 +1818,9 @@ spec:
                     type: object
                   namespaces:
                     default: []
-                    description: The namespaces to watch. An empty list selects all namespaces.
+                    description: |-
+                      The namespaces to watch. In a ClusterConfigurator, an empty list selects all namespaces. A Configurator watches only its own
+                      namespace.
                     items:
                       type: string
                     type: array
@@ -1881,7 +1893,9 @@ spec:
             nullable: true
             properties:
               canary:
-                description: The canary in progress, if any.
+                description: >-
+                  The canary in progress, if any. A canary is a new module that handles some of
+                  the objects, while the stable module handles the rest.
                 nullable: true
                 properties:
                   awaits:
@@ -1975,9 +1989,9 @@ spec:
                 properties:
                   delayed:
                     default: 0
-                    description: >-
-                      The number of objects that are delayed because a server temporarily refused a
-                      request. The host retries these objects without limit.
+                    description: |-
+                      The number of objects that are delayed because a server temporarily refused a request or did not respond. The host retries these
+                      objects without limit.
                     format: int64
                     minimum: 0.0
                     type: integer
@@ -1997,12 +2011,12 @@ spec:
                 type: object
               delayed:
                 description: |-
-                  Objects that are delayed because a server temporarily refused a request. The list has at most 50 items, and ends with the newest
-                  refusal.
+                  Objects that are delayed because a server temporarily refused a request or did not respond. The list has at most 50 items, and ends
+                  with the newest refusal.
                 items:
                   description: |-
-                    An object that is delayed because a server temporarily refused a request or did not respond. The host retries it with increasing backoff.
-                    These retries do not count as attempts.
+                    An object that is delayed because a server temporarily refused a request or did not respond. The host retries it with increasing
+                    backoff. These retries do not count as attempts.
                   properties:
                     kind:
                       description: The kind of fault.
@@ -2129,9 +2143,9 @@ spec:
                       properties:
                         delayed:
                           default: 0
-                          description: >-
-                            The number of objects that are delayed because a server temporarily refused a
-                            request. The host retries these objects without limit.
+                          description: |-
+                            The number of objects that are delayed because a server temporarily refused a request or did not respond. The host retries these
+                            objects without limit.
                           format: int64
                           minimum: 0.0
                           type: integer
@@ -2165,12 +2179,12 @@ spec:
                       type: object
                     delayed:
                       description: |-
-                        This host's objects that are delayed because a server temporarily refused a request. The list has at most 50 items, and ends with
-                        the newest refusal.
+                        This host's objects that are delayed because a server temporarily refused a request or did not respond. The list has at most 50
+                        items, and ends with the newest refusal.
                       items:
                         description: |-
-                          An object that is delayed because a server temporarily refused a request or did not respond. The host retries it with increasing backoff.
-                          These retries do not count as attempts.
+                          An object that is delayed because a server temporarily refused a request or did not respond. The host retries it with increasing
+                          backoff. These retries do not count as attempts.
                         properties:
                           kind:
                             description: The kind of fault.
@@ -2285,7 +2299,7 @@ spec:
                       - message
                       type: object
                     shards:
-                      description: The number of shards that the host holds.
+                      description: The number of shards (subsets of the objects) that the host holds.
                       format: int64
                       maximum: 65535.0
                       minimum: 0.0
@@ -2897,7 +2911,9 @@ spec:
                                 description: A human-readable description.
                                 type: string
                               flow:
-                                description: The name of a flow in `spec.machine.flows`, or of a Flow resource.
+                                description: >-
+                                  The name of a flow in `spec.machine.flows`, or of a Flow or ClusterFlow
+                                  resource.
                                 nullable: true
                                 type: string
                               handler:
@@ -3011,7 +3027,9 @@ spec:
                                 description: A human-readable description.
                                 type: string
                               flow:
-                                description: The name of a flow in `spec.machine.flows`, or of a Flow resource.
+                                description: >-
+                                  The name of a flow in `spec.machine.flows`, or of a Flow or ClusterFlow
+                                  resource.
                                 nullable: true
                                 type: string
                               handler:
@@ -3169,7 +3187,9 @@ spec:
                             type: object
                           type: array
                         flow:
-                          description: The name of a flow in `spec.machine.flows`, or of a Flow resource.
+                          description: >-
+                            The name of a flow in `spec.machine.flows`, or of a Flow or ClusterFlow
+                            resource.
                           nullable: true
                           type: string
                         handler:
@@ -3212,7 +3232,9 @@ spec:
                                 description: A human-readable description.
                                 type: string
                               flow:
-                                description: The name of a flow in `spec.machine.flows`, or of a Flow resource.
+                                description: >-
+                                  The name of a flow in `spec.machine.flows`, or of a Flow or ClusterFlow
+                                  resource.
                                 nullable: true
                                 type: string
                               handler:
@@ -3373,7 +3395,9 @@ spec:
                                 description: A human-readable description.
                                 type: string
                               flow:
-                                description: The name of a flow in `spec.machine.flows`, or of a Flow resource.
+                                description: >-
+                                  The name of a flow in `spec.machine.flows`, or of a Flow or ClusterFlow
+                                  resource.
                                 nullable: true
                                 type: string
                               handler:
@@ -3613,8 +3637,8 @@ spec:
                       interval:
                         default: 300s
                         description: |-
-                          The interval at which the host checks whether the tag has moved. The minimum is `1s`. The host does not check a reference that
-                          contains a digest.
+                          The interval at which the host checks whether the tag has moved. The minimum is `1s`. The host does not check a module that you pin
+                          by digest.
                         type: string
                       pullSecret:
                         description: >-
@@ -3729,8 +3753,8 @@ spec:
                         interval:
                           default: 300s
                           description: |-
-                            The interval at which the host checks whether the tag has moved. The minimum is `1s`. The host does not check a reference that
-                            contains a digest.
+                            The interval at which the host checks whether the tag has moved. The minimum is `1s`. The host does not check a module that you pin
+                            by digest.
                           type: string
                         pullSecret:
                           description: >-
@@ -4164,7 +4188,9 @@ spec:
                     type: object
                   namespaces:
                     default: []
-                    description: The namespaces to watch. An empty list selects all namespaces.
+                    description: |-
+                      The namespaces to watch. In a ClusterConfigurator, an empty list selects all namespaces. A Configurator watches only its own
+                      namespace.
                     items:
                       type: string
                     type: array
@@ -4237,7 +4263,9 @@ spec:
             nullable: true
             properties:
               canary:
-                description: The canary in progress, if any.
+                description: >-
+                  The canary in progress, if any. A canary is a new module that handles some of
+                  the objects, while the stable module handles the rest.
                 nullable: true
                 properties:
                   awaits:
@@ -4331,9 +4359,9 @@ spec:
                 properties:
                   delayed:
                     default: 0
-                    description: >-
-                      The number of objects that are delayed because a server temporarily refused a
-                      request. The host retries these objects without limit.
+                    description: |-
+                      The number of objects that are delayed because a server temporarily refused a request or did not respond. The host retries these
+                      objects without limit.
                     format: int64
                     minimum: 0.0
                     type: integer
@@ -4353,12 +4381,12 @@ spec:
                 type: object
               delayed:
                 description: |-
-                  Objects that are delayed because a server temporarily refused a request. The list has at most 50 items, and ends with the newest
-                  refusal.
+                  Objects that are delayed because a server temporarily refused a request or did not respond. The list has at most 50 items, and ends
+                  with the newest refusal.
                 items:
                   description: |-
-                    An object that is delayed because a server temporarily refused a request or did not respond. The host retries it with increasing backoff.
-                    These retries do not count as attempts.
+                    An object that is delayed because a server temporarily refused a request or did not respond. The host retries it with increasing
+                    backoff. These retries do not count as attempts.
                   properties:
                     kind:
                       description: The kind of fault.
@@ -4485,9 +4513,9 @@ spec:
                       properties:
                         delayed:
                           default: 0
-                          description: >-
-                            The number of objects that are delayed because a server temporarily refused a
-                            request. The host retries these objects without limit.
+                          description: |-
+                            The number of objects that are delayed because a server temporarily refused a request or did not respond. The host retries these
+                            objects without limit.
                           format: int64
                           minimum: 0.0
                           type: integer
@@ -4521,12 +4549,12 @@ spec:
                       type: object
                     delayed:
                       description: |-
-                        This host's objects that are delayed because a server temporarily refused a request. The list has at most 50 items, and ends with
-                        the newest refusal.
+                        This host's objects that are delayed because a server temporarily refused a request or did not respond. The list has at most 50
+                        items, and ends with the newest refusal.
                       items:
                         description: |-
-                          An object that is delayed because a server temporarily refused a request or did not respond. The host retries it with increasing backoff.
-                          These retries do not count as attempts.
+                          An object that is delayed because a server temporarily refused a request or did not respond. The host retries it with increasing
+                          backoff. These retries do not count as attempts.
                         properties:
                           kind:
                             description: The kind of fault.
@@ -4641,7 +4669,7 @@ spec:
                       - message
                       type: object
                     shards:
-                      description: The number of shards that the host holds.
+                      description: The number of shards (subsets of the objects) that the host holds.
                       format: int64
                       maximum: 65535.0
                       minimum: 0.0
@@ -4769,7 +4797,9 @@ spec:
                       description: A human-readable description.
                       type: string
                     flow:
-                      description: The name of a flow in `spec.machine.flows`, or of a Flow resource.
+                      description: >-
+                        The name of a flow in `spec.machine.flows`, or of a Flow or ClusterFlow
+                        resource.
                       nullable: true
                       type: string
                     handler:
@@ -4883,7 +4913,9 @@ spec:
                       description: A human-readable description.
                       type: string
                     flow:
-                      description: The name of a flow in `spec.machine.flows`, or of a Flow resource.
+                      description: >-
+                        The name of a flow in `spec.machine.flows`, or of a Flow or ClusterFlow
+                        resource.
                       nullable: true
                       type: string
                     handler:
@@ -5062,7 +5094,9 @@ spec:
                       description: A human-readable description.
                       type: string
                     flow:
-                      description: The name of a flow in `spec.machine.flows`, or of a Flow resource.
+                      description: >-
+                        The name of a flow in `spec.machine.flows`, or of a Flow or ClusterFlow
+                        resource.
                       nullable: true
                       type: string
                     handler:
@@ -5176,7 +5210,9 @@ spec:
                       description: A human-readable description.
                       type: string
                     flow:
-                      description: The name of a flow in `spec.machine.flows`, or of a Flow resource.
+                      description: >-
+                        The name of a flow in `spec.machine.flows`, or of a Flow or ClusterFlow
+                        resource.
                       nullable: true
                       type: string
                     handler:
@@ -5469,10 +5505,10 @@ spec:
             - message: "a Command cannot be changed: create another one"
               rule: self == oldSelf
             - fieldPath: .signal
-              message: Signal needs a signal
+              message: the verb Signal needs a signal name; set spec.signal.name
               rule: self.verb != 'Signal' || has(self.signal)
             - fieldPath: .skip
-              message: Skip needs a node and a reason
+              message: the verb Skip needs a node and a reason; set spec.skip
               rule: self.verb != 'Skip' || has(self.skip)
           status:
             description: The outcome of a Command.
@@ -6113,7 +6149,7 @@ spec:
             properties:
               conditions:
                 default: []
-                description: "The conditions: `Ready`, and `Held` while an undo is in effect."
+                description: "The conditions: `Ready`, and `Held` while `configurator undo` holds the set at an earlier revision."
                 items:
                   description: A condition of a set.
                   properties:
@@ -6208,7 +6244,9 @@ spec:
                 type: integer
               state:
                 default: ""
-                description: "The state of the set: Progressing, Ready, Failed, Unconfirmed, Suspended, Drifted, Deleting or Kept."
+                description: |-
+                  The state of the set: Progressing, Ready, Failed, Unconfirmed, Suspended, Drifted, Deleting or Kept. Unconfirmed means that a large
+                  prune needs your confirmation. Kept means that the termination policy blocks the deletion.
                 type: string
               waitingFor:
                 default: ""
