@@ -38,6 +38,8 @@ struct FaultyApi {
     omits_namespace: watch::Sender<bool>,
     /// An API with outdated objects. It serves the new watches that accept data of any age.
     stale_replica: watch::Sender<Option<ApiServer>>,
+    /// True while the stale replica serves all new watches, like a cache that ignores the requested version.
+    ignores_version: watch::Sender<bool>,
     /// True while the API refuses lists that are not part of a watch.
     refuses_lists: watch::Sender<bool>,
     /// Ends the open watches with an error event that has this status code.
@@ -54,6 +56,7 @@ impl FaultyApi {
             lags: Default::default(),
             stale_replica: Default::default(),
             omits_namespace: Default::default(),
+            ignores_version: Default::default(),
             refuses_lists: Default::default(),
             interrupts: Default::default(),
         };
@@ -71,7 +74,7 @@ impl FaultyApi {
                 *request.uri_mut() = uri.replace("=handled", "=absent").parse().unwrap();
             }
             if is_watch
-                && uri.contains("resourceVersion=0")
+                && (uri.contains("resourceVersion=0") || *faults.ignores_version.borrow())
                 && let Some(replica) = &*faults.stale_replica.borrow()
             {
                 server = replica.clone();
@@ -107,6 +110,15 @@ impl FaultyApi {
         });
         servers.cluster = Client::new(front, "default").into();
         Ok(Self { servers, ..api })
+    }
+
+    /// Adds a stale replica whose only object has this name, and is in the namespace `two`.
+    async fn add_stale_replica(&self, name: &str) -> Result<()> {
+        let replica = StoreLocation::default().open().await?;
+        apply(&replica.cluster.client, &namespace("two")).await?;
+        create(&replica.cluster.client, "two", name).await?;
+        self.stale_replica.send_replace(replica.server);
+        Ok(())
     }
 
     async fn start_host(&self, sharding: Option<Sharding>) -> Result<World> {
@@ -277,15 +289,43 @@ async fn a_missed_deletion_runs_once_a_list_confirms_it() -> Result<()> {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_predecessor_on_a_stale_replica_does_not_replace_an_object() -> Result<()> {
+async fn a_predecessor_in_a_listing_does_not_replace_an_object() -> Result<()> {
     let api = FaultyApi::open().await?;
     let world = api.start_settled_host().await?;
-    let replica = StoreLocation::default().open().await?;
-    apply(&replica.cluster.client, &namespace("two")).await?;
-    create(&replica.cluster.client, "two", "web").await?;
-    api.stale_replica.send_replace(replica.server);
+    api.add_stale_replica("web").await?;
+    api.ignores_version.send_replace(true);
     api.interrupts.send_replace(410);
     assert_no_deletion(&world).await?;
+    world.stop().await
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_listing_does_not_show_the_deleted_objects_of_a_stale_replica() -> Result<()> {
+    let api = FaultyApi::open().await?;
+    let world = api.start_settled_host().await?;
+    api.add_stale_replica("deleted").await?;
+    api.interrupts.send_replace(410);
+    assert_no_deletion(&world).await?;
+    // If the host had seen the object, the next listing would start a deletion run.
+    api.stale_replica.send_replace(None);
+    api.interrupts.send_replace(410);
+    assert_no_deletion(&world).await?;
+    world.stop().await
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_object_that_was_recreated_during_an_outage_counts_as_deleted() -> Result<()> {
+    let api = FaultyApi::open().await?;
+    let world = api.start_settled_host().await?;
+    api.refuses.send_replace(true);
+    api.interrupts.send_replace(410);
+    assert_no_deletion(&world).await?;
+    let config_maps = world.objects("v1", "ConfigMap", "two").await?;
+    config_maps.delete("web", &Default::default()).await?;
+    create(&world.client, "two", "web").await?;
+    api.refuses.send_replace(false);
+    tokio::time::sleep(LONG).await;
+    assert!(has_key(&world, "basic/two-deleted").await?);
     world.stop().await
 }
 

@@ -1,9 +1,10 @@
 //! Completes the listing of a watch, and decides which objects count as deleted.
 //!
-//! The listing of a watch does not prove that an object is gone. It may come from a caching proxy, and the worker skips objects
+//! The listing of a watch does not prove that an object is gone. It may come from a cache that lags behind, and the worker skips objects
 //! that it cannot read. Deletion phases destroy data, so the worker confirms each absence with a second, consistent list.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::future::ready;
 use std::pin::pin;
 use std::time::Duration;
 
@@ -93,6 +94,44 @@ impl Worker {
             }
         }
         Ok(())
+    }
+
+    /// Returns whether the worker must ignore an event, because another object with the same name still exists. A lagging cache, such as
+    /// that of a shared watch, can show a deleted predecessor.
+    ///
+    /// If the check fails, the worker also ignores the event, and lists again later.
+    pub(super) async fn is_predecessor(&mut self, scope: &str, object: &LazyObject) -> bool {
+        let key = object.key();
+        let known = self.queue.known(&key).map(|(uid, _)| uid);
+        let Some(known) = known.filter(|uid| *uid != object.uid()).map(str::to_owned) else {
+            return false;
+        };
+        // Use a list, because the ServiceAccount may lack the verb `get`.
+        let name = key
+            .name
+            .replace('\\', "\\\\")
+            .replace(',', "\\,")
+            .replace('=', "\\=");
+        let by_name = format!("metadata.name={name}");
+        let watch = self.own_watch(&self.parts.context.resource, &key.namespace, ("", &by_name));
+        let exists = watch
+            .pages()
+            .try_any(|page| ready(page.iter().any(|found| found.uid() == known)));
+        match Box::pin(self.bounded(exists)).await {
+            Ok(false) => return false,
+            Ok(true) => {}
+            Err(error) => self.on_unconfirmed(scope, error),
+        }
+        self.queue.mark_listed(&key);
+        true
+    }
+
+    /// Reports that the worker could not confirm a deletion, and schedules a new listing.
+    pub(super) fn on_unconfirmed(&mut self, scope: &str, error: String) {
+        if !self.stop.is_cancelled() {
+            tracing::warn!(configurator = %self.parts.configurator.key, error, "cannot confirm deletions; the host retries");
+            self.watch_states.on_unconfirmed(scope, error, self.now());
+        }
     }
 
     /// Makes a read fail when the worker stops or [`READ_TIMEOUT`] expires.

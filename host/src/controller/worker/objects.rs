@@ -212,7 +212,7 @@ impl Worker {
             }
         };
         if let Event::InitApply(object) | Event::Apply(object) | Event::Delete(object) = &event
-            && self.excludes(object)
+            && (self.excludes(object) || self.is_predecessor(scope, object).await)
         {
             return;
         }
@@ -252,11 +252,7 @@ impl Worker {
                     is_listing_complete = true;
                     actions
                 }
-                Err(_) if self.stop.is_cancelled() => return,
-                Err(error) => {
-                    tracing::warn!(configurator = %self.parts.configurator.key, error, "cannot confirm deletions; the host retries");
-                    return self.watch_states.on_unconfirmed(scope, error, self.now());
-                }
+                Err(error) => return self.on_unconfirmed(scope, error),
             },
         };
         self.execute(actions).await;
