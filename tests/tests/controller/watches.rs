@@ -342,5 +342,10 @@ async fn objects_do_not_count_as_deleted_while_the_watch_of_namespaces_lags() ->
     let world = api.start_host(None).await?;
     until_reason(&world, "both", "Ready", "Running").await?;
     assert_no_deletion(&world).await?;
+
+    let config_maps = world.objects("v1", "ConfigMap", "two").await?;
+    config_maps.delete("web", &Default::default()).await?;
+    let has_run = || has_key(&world, "basic/two-deleted");
+    world.until("the deletion has run", has_run).await?;
     world.stop().await
 }

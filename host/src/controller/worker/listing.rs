@@ -89,6 +89,10 @@ impl Worker {
                     absent.remove(object.uid());
                     self.watch_states.on_omitted(object.uid());
                     self.queue.mark_listed(&key);
+                    // The worker ignores the events of this object until the watch of Namespaces catches up.
+                    if self.excludes(&object) {
+                        self.watch_states.schedule_relist(self.now());
+                    }
                 }
                 selected_namespaces.insert(key.namespace, is_selected);
             }

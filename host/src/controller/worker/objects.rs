@@ -80,7 +80,7 @@ impl Worker {
     }
 
     /// Returns whether the object is in a namespace that the Configurator excludes or does not select.
-    fn excludes(&self, object: &LazyObject) -> bool {
+    pub(super) fn excludes(&self, object: &LazyObject) -> bool {
         let namespace = object.meta().namespace.as_deref();
         let selected = self.parts.namespaces.as_ref();
         namespace.is_some_and(|namespace| {
