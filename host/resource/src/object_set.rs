@@ -255,7 +255,7 @@ pub struct MemberStatus {
     pub object: String,
     /// The name of the member's entry.
     pub entry: String,
-    /// The state of the member: Unknown, Blocked, Writing, Waiting or Failed. A member without an entry is Held, Deleting, Blocked or
+    /// The state of the member: Unknown, Blocked, Writing, Waiting or Failed. A member without an entry is Deferred, Deleting, Blocked or
     /// Failed.
     pub state: String,
     /// The entry that must be ready first, or the member that the host must delete first. Empty if this member waits for neither.

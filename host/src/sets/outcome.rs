@@ -73,7 +73,7 @@ pub(super) fn counts(state: &PlannedState<'_>) -> MemberCounts {
         let count = match state {
             RemovalState::Blocked { .. } => &mut counts.blocked,
             RemovalState::Failed(_) => &mut counts.failed,
-            RemovalState::Held | RemovalState::Busy | RemovalState::Waiting(_) => {
+            RemovalState::Deferred | RemovalState::Busy | RemovalState::Waiting(_) => {
                 &mut counts.deleting
             }
         };

@@ -134,7 +134,7 @@ fn of_removals<'a>(
             _ => String::new(),
         };
         let (state, reason) = match state {
-            RemovalState::Held => ("Held", String::new()),
+            RemovalState::Deferred => ("Deferred", String::new()),
             RemovalState::Busy => ("Deleting", String::new()),
             RemovalState::Blocked { by } => ("Blocked", format!("waits for the deletion of {by}")),
             RemovalState::Waiting(reason) => ("Deleting", reason.clone()),

@@ -204,7 +204,7 @@ impl<'a> Line<'a> {
         let (style, mark) = match self.state {
             "Ready" => (GOOD, "✓"),
             "Failed" => (BAD, "✗"),
-            "Blocked" | "Held" => (FAINT, "·"),
+            "Blocked" | "Deferred" => (FAINT, "·"),
             "Unknown" => (WAITING, "?"),
             "Deleting" => (WAITING, "−"),
             _ => (WAITING, "▶"),

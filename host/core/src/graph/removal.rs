@@ -12,7 +12,7 @@ use crate::time::Timestamp;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum RemovalState {
     /// The member remains until all entries are ready, or until a confirmation or a promotion allows more pruning.
-    Held,
+    Deferred,
     /// An action for the member is in flight or about to start.
     Busy,
     /// The host deletes the member after another member is gone.
@@ -77,7 +77,7 @@ impl<'a> Removal<'a> {
         self.sort();
         let members = self.members.iter();
         members
-            .map(|(key, ..)| ((*key).clone(), RemovalState::Held))
+            .map(|(key, ..)| ((*key).clone(), RemovalState::Deferred))
             .collect()
     }
 

@@ -147,7 +147,7 @@ fn a_kind_that_is_not_served_is_awaited_only_if_its_definition_is_an_entry() {
             remove widgets
             failed
               widget: failed: the API server does not serve the kind of Widget.shop.example other/widget; install its CustomResourceDefinition
-              - widgets: Held
+              - widgets: Deferred
         "#]],
     );
     // If the server no longer serves a kind, its objects count as deleted.

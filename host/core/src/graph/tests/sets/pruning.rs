@@ -52,7 +52,7 @@ fn nothing_is_pruned_while_an_entry_fails() {
             confirm new
             failed
               new: failed: crashes
-              - old: Held
+              - old: Deferred
         "#]],
     );
 }
@@ -67,12 +67,12 @@ fn a_large_prune_waits_for_a_confirmation() {
         expect![[r#"
         remove b c d e f g
         prunes 6 of 7 after a confirmation
-          - b: Held
-          - c: Held
-          - d: Held
-          - e: Held
-          - f: Held
-          - g: Held
+          - b: Deferred
+          - c: Deferred
+          - d: Deferred
+          - e: Deferred
+          - f: Deferred
+          - g: Deferred
     "#]],
     );
     server.pruning = Pruning::Confirmed;
@@ -117,7 +117,7 @@ fn a_canary_becomes_ready_without_pruning() {
         create c
         confirm c
         ready
-          - b: Held
+          - b: Deferred
     "#]],
     );
     server.pruning = Pruning::Confirmed;
@@ -205,9 +205,9 @@ fn members_are_kept_according_to_their_entries_and_the_policy() {
         server.delete(),
         expect![[r#"
         refused
-          - backup: Held
-          - config: Held
-          - web: Held
+          - backup: Deferred
+          - config: Deferred
+          - web: Deferred
     "#]],
     );
 }
