@@ -15,8 +15,9 @@ use configurator_simulator::scenario::Scenario;
 use schemars::generate::SchemaSettings;
 use schemars::transform::{RecursiveTransform, Transform as _};
 use schemars::{JsonSchema, Schema};
-use serde_json::Value;
+use serde_json::{Value, json};
 
+use crate::listing::{Listing, OutputArgs, Row};
 use crate::manifests;
 use crate::settings::Settings;
 
@@ -27,11 +28,13 @@ pub const FOLDER: &str = ".schemas";
 #[derive(Args)]
 pub struct SchemaArgs {
     /// Kind of file. Default: list the kinds.
-    #[arg(value_enum, ignore_case = true)]
+    #[arg(value_enum, ignore_case = true, conflicts_with = "output")]
     kind: Option<FileKind>,
     /// Write the schema to KIND.json in this folder. Without a kind, write all schemas.
-    #[arg(long, value_name = "DIR")]
+    #[arg(long, value_name = "DIR", conflicts_with = "output")]
     dir: Option<PathBuf>,
+    #[command(flatten)]
+    output: OutputArgs,
 }
 
 /// A kind of file that has a schema. A variant for a Kubernetes resource is named after the resource's kind.
@@ -100,12 +103,25 @@ fn derive_schema<T: JsonSchema>() -> Schema {
 pub fn schema(args: &SchemaArgs) -> Result<ExitCode> {
     let all = FileKind::value_variants();
     match (args.kind, &args.dir) {
-        (None, None) => all.iter().try_for_each(|kind| print(&(kind.name() + "\n"))),
+        (None, None) => listing(all).print(args.output),
         (None, Some(folder)) => all.iter().try_for_each(|kind| kind.write(folder)),
         (Some(kind), None) => print(&kind.json()?),
         (Some(kind), Some(folder)) => kind.write(folder),
     }?;
     Ok(ExitCode::SUCCESS)
+}
+
+fn listing(kinds: &[FileKind]) -> Listing<2> {
+    let row = |kind: &FileKind| Row {
+        name: kind.name(),
+        cells: [kind.name(), kind.file_name()],
+        item: json!({"name": kind.name(), "file": kind.file_name()}),
+    };
+    Listing {
+        header: ["KIND", "FILE"],
+        wide_columns: 1,
+        rows: kinds.iter().map(row).collect(),
+    }
 }
 
 fn print(text: &str) -> Result<()> {

@@ -21,7 +21,7 @@ fn schemas() -> Result<BTreeMap<String, Value>> {
     let write = Program::new("schema").arg("--dir").arg(folder.path());
     write.succeeds()?;
     let mut schemas = BTreeMap::new();
-    for name in Program::new("schema").succeeds()?.lines() {
+    for name in Program::new("schema").args("-o name").succeeds()?.lines() {
         let text = fs::read_to_string(folder.path().join(format!("{name}.json")))?;
         schemas.insert(name.to_owned(), serde_json::from_str(&text)?);
     }
@@ -106,7 +106,7 @@ fn each_listed_schema_is_printed_and_has_only_standard_keywords() -> Result<()> 
         HostPolicy
         CModule
     "#]]
-    .assert_eq(&Program::new("schema").succeeds()?);
+    .assert_eq(&Program::new("schema").args("-o name").succeeds()?);
     for (name, schema) in schemas()? {
         let printed = Program::new("schema").arg(name.to_lowercase()).succeeds()?;
         assert_eq!(serde_json::from_str::<Value>(&printed)?, schema, "{name}");
