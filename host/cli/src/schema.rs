@@ -12,6 +12,7 @@ use anyhow::{Context as _, Result};
 use clap::{Args, ValueEnum};
 use configurator_build::CManifest;
 use configurator_simulator::scenario::Scenario;
+use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use schemars::generate::SchemaSettings;
 use schemars::transform::{RecursiveTransform, Transform as _};
 use schemars::{JsonSchema, Schema};
@@ -50,6 +51,7 @@ enum FileKind {
     ConfiguratorPolicy,
     IntegrationTest,
     LoadTest,
+    CustomResourceDefinition,
     Scenario,
     Settings,
     HostPolicy,
@@ -69,6 +71,7 @@ impl FileKind {
     fn json(self) -> Result<String> {
         let mut schema = match self {
             Self::BareFlow => resource::bare_flow()?,
+            Self::CustomResourceDefinition => definition_schema(),
             Self::Scenario => derive_schema::<Scenario>(),
             Self::Settings => derive_schema::<Settings>(),
             Self::HostPolicy => resource::host_policy()?,
@@ -94,6 +97,20 @@ impl FileKind {
 fn derive_schema<T: JsonSchema>() -> Schema {
     let generator = SchemaSettings::draft07().into_generator();
     generator.into_root_schema_for::<T>()
+}
+
+/// Returns the schema of a CustomResourceDefinition.
+fn definition_schema() -> Schema {
+    let mut schema = derive_schema::<CustomResourceDefinition>();
+    // k8s-openapi declares types such as `JSON` and `JSONSchemaPropsOrBool` as objects, although they also accept other values.
+    if let Some(Value::Object(types)) = schema.get_mut("definitions") {
+        for (name, subschema) in types {
+            if name.ends_with(".JSON") || name.contains(".JSONSchemaPropsOr") {
+                *subschema = Value::Bool(true);
+            }
+        }
+    }
+    schema
 }
 
 /// Lists the kinds, prints one schema, or writes schemas into a folder.
@@ -132,7 +149,7 @@ fn print(text: &str) -> Result<()> {
     }
 }
 
-/// Writes the schemas of a new module's Configurator and scenarios into [`FOLDER`], and names the schema in the first line of each file.
+/// Writes the schemas of a new module's manifests and scenarios into [`FOLDER`], and names the schema in the first line of each file.
 ///
 /// # Errors
 /// Fails if a file cannot be read or written.
@@ -145,6 +162,11 @@ pub fn add_to_module(module: &Path) -> Result<()> {
     };
     kind.write(&module.join(FOLDER))?;
     prepend_comment(&declaration, ".", kind)?;
+    let definition = module.join("crd.yaml");
+    if definition.exists() {
+        FileKind::CustomResourceDefinition.write(&module.join(FOLDER))?;
+        prepend_comment(&definition, ".", FileKind::CustomResourceDefinition)?;
+    }
     FileKind::Scenario.write(&module.join(FOLDER))?;
     for scenario in Scenario::files(&module.join("scenarios"))? {
         prepend_comment(&scenario, "..", FileKind::Scenario)?;

@@ -13,7 +13,11 @@ use expect_test::expect;
 use serde_json::{Value, json};
 
 /// The API versions of the resources that have a schema.
-const API_VERSIONS: [&str; 2] = ["configurator.dev/v1alpha1", "infra.testplane.io/v1alpha1"];
+const API_VERSIONS: [&str; 3] = [
+    "apiextensions.k8s.io/v1",
+    "configurator.dev/v1alpha1",
+    "infra.testplane.io/v1alpha1",
+];
 
 /// Returns all schemas by name, as `--dir` writes them.
 fn schemas() -> Result<BTreeMap<String, Value>> {
@@ -101,6 +105,7 @@ fn each_listed_schema_is_printed_and_has_only_standard_keywords() -> Result<()> 
         ConfiguratorPolicy
         IntegrationTest
         LoadTest
+        CustomResourceDefinition
         Scenario
         Settings
         HostPolicy
@@ -181,8 +186,14 @@ fn the_files_of_a_new_module_name_schemas_that_accept_them() -> Result<()> {
     let folder = tempfile::tempdir()?;
     let new = Program::new("new").args("python greeter");
     new.folder(folder.path()).succeeds()?;
-    for name in ["configurator.yaml", "scenarios/a-namespace-appears.yaml"] {
-        let file = folder.path().join("greeter").join(name);
+    let new = Program::new("new").args("python flow --template machine");
+    new.folder(folder.path()).succeeds()?;
+    for name in [
+        "greeter/configurator.yaml",
+        "greeter/scenarios/a-namespace-appears.yaml",
+        "flow/crd.yaml",
+    ] {
+        let file = folder.path().join(name);
         let text = fs::read_to_string(&file)?;
         let comment = text.lines().next().unwrap();
         let path = comment.strip_prefix("# yaml-language-server: $schema=");
