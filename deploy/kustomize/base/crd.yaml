@@ -6199,7 +6199,7 @@ spec:
                       type: string
                     state:
                       description: |-
-                        The state of the member: Unknown, Blocked, Writing, Waiting or Failed. A member without an entry is Held, Deleting, Blocked or
+                        The state of the member: Unknown, Blocked, Writing, Waiting or Failed. A member without an entry is Deferred, Deleting, Blocked or
                         Failed.
                       type: string
                     waitsFor:
