@@ -292,8 +292,8 @@ async fn deleting_a_folder_fails_if_a_response_does_not_come_from_vault() -> Res
             addresses: vec![proxy.url.clone()],
             ..vault.options(VaultAuth::token(&token))
         })?;
-        store.create("team/a", document("1")).await?;
-        let fault = store.delete_all("team/").await.unwrap_err();
+        store.create("namespaces/team/a", document("1")).await?;
+        let fault = store.delete_all("namespaces/team/").await.unwrap_err();
         assert_eq!(fault.kind, FaultKind::SecretstoreUnavailable, "{fault}");
     }
     Ok(())
