@@ -1,4 +1,4 @@
-//! Runs IntegrationTests. `docs/testing.md` describes the resource.
+//! Runs IntegrationTests. `docs/how-to/testing.md` describes the resource.
 
 mod round;
 mod running;

@@ -1,4 +1,4 @@
-//! Runs LoadTests. `docs/testing.md` describes the resource.
+//! Runs LoadTests. `docs/how-to/testing.md` describes the resource.
 
 mod checks;
 mod generator;

@@ -88,7 +88,7 @@ impl Threshold {
         };
         match (is_known, self.min.or(self.max)) {
             (false, _) => Err(format!(
-                "unknown metric {metric:?}; docs/load-testing.md lists the metrics"
+                "unknown metric {metric:?}; docs/how-to/load-testing.md lists the metrics"
             )),
             (true, None) => Err(format!("the threshold of {metric} needs min or max")),
             (true, Some(_)) => Ok(()),

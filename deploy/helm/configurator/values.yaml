@@ -8,7 +8,7 @@ imagePullSecrets: []
 replicas: 2
 
 # The number of shards that the replicas split the objects into. With 1, one replica works and the others stand by. Sharding needs
-# etcd.endpoints and settings.vault. With 0, every replica handles every object, so replicas must be 1. See docs/scale.md.
+# etcd.endpoints and settings.vault. With 0, every replica handles every object, so replicas must be 1. See docs/explanation/scale.md.
 shards: 16
 
 # The config store. Without endpoints, it is kept in the replica's memory. Use that only for experiments, with
@@ -19,18 +19,18 @@ etcd:
   # A Secret with ca.crt, tls.crt and tls.key, as cert-manager writes it.
   tlsSecret: ""
 
-# Tables and fields of the settings file that no other value sets. docs/settings.md lists all of them. For example:
+# Tables and fields of the settings file that no other value sets. docs/reference/settings.md lists all of them. For example:
 #   log: info,configurator=debug
 #   vault: {addresses: ["https://vault.vault.svc:8200"], auth: {method: kubernetes, role: configurator}}
 # The secret store is Vault. Without Vault, secrets are kept in the replica's memory. Use that only for experiments.
 settings:
-  # These must add up to less than resources.limits.memory. See docs/program.md for the formula.
+  # These must add up to less than resources.limits.memory. See docs/reference/program.md for the formula.
   guest_memory: 256Mi
   response_memory: 128Mi
   parallel_compilations: 2
   compile_memory: 640Mi
 
-# The host's policy, which limits all Configurators. If it is empty, the host has no policy. docs/program.md describes the fields. For example:
+# The host's policy, which limits all Configurators. If it is empty, the host has no policy. docs/reference/program.md describes the fields. For example:
 #   modules: {registries: [ghcr.io/team/*]}
 policy: {}
 

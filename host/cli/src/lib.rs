@@ -326,6 +326,6 @@ mod tests {
             [The program](program.md) explains the commands.\n"
                 .to_owned();
         document(&mut command, &mut page);
-        expect_test::expect_file!["../../../docs/commands.md"].assert_eq(&page);
+        expect_test::expect_file!["../../../docs/reference/commands.md"].assert_eq(&page);
     }
 }

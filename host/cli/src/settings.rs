@@ -1,6 +1,6 @@
 //! The settings of `configurator run`. In order of increasing precedence, they come from defaults, a file, the environment and flags.
 //!
-//! `docs/settings.md` is generated from the doc comments of the fields, so their links are relative to `docs`.
+//! `docs/reference/settings.md` is generated from the doc comments of the fields, so their links are relative to `docs`.
 
 mod names;
 

@@ -1,6 +1,6 @@
 //! A validated Configurator declaration, which is the input to the decisions of this crate.
 //!
-//! `docs/glossary.md` defines the terms, such as chain, machine, desired set and memento.
+//! `docs/reference/glossary.md` defines the terms, such as chain, machine, desired set and memento.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

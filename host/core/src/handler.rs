@@ -1,6 +1,6 @@
 //! Module descriptions, and the inputs and outputs of handlers. The types mirror `wit/handler.wit`.
 //!
-//! An *entry* is one invocation of a handler, including all its attempts. The *guest* is the running module. `docs/glossary.md` defines the
+//! An *entry* is one invocation of a handler, including all its attempts. The *guest* is the running module. `docs/reference/glossary.md` defines the
 //! other terms, such as flow and pipeline.
 
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};

@@ -3,7 +3,7 @@
 //! An object is never in two runs at once, and its newest version wins. The queue returns its decisions as [`Action`]s, and takes the time
 //! as an argument. An executing run holds one of the Configurator's `concurrency` *slots*.
 //!
-//! `docs/glossary.md` defines the other terms, such as chain, sink, member and settled.
+//! `docs/reference/glossary.md` defines the other terms, such as chain, sink, member and settled.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

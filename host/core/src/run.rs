@@ -1,5 +1,5 @@
 //! One pass of one object, or of a batch, through the phases of a chain. In a machine, a run is one entry, which is one invocation of a
-//! leaf's handler. `docs/glossary.md` defines these terms.
+//! leaf's handler. `docs/reference/glossary.md` defines these terms.
 //!
 //! A [`Run`] is a state machine. The caller executes each [`Step`] and passes the result back, until the run finishes. A run persists
 //! nothing.

@@ -152,7 +152,7 @@ pub struct InjectedFault {
     /// The total number of failures. Unlimited if absent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub times: Option<u32>,
-    /// The kind of fault, as listed in `docs/fault-kinds.md`. Set either this or `answer`.
+    /// The kind of fault, as listed in `docs/reference/fault-kinds.md`. Set either this or `answer`.
     #[serde(
         default,
         deserialize_with = "fault_kind",

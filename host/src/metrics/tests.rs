@@ -1,4 +1,4 @@
-//! The table of `docs/metrics.md` is generated from the registry.
+//! The table of `docs/reference/metrics.md` is generated from the registry.
 
 use configurator_guest::options::GuestOptions;
 
@@ -73,7 +73,7 @@ fn the_reference_page_lists_every_metric() {
         let is_encoded = encoded.contains(&format!("# HELP configurator_{name} "));
         assert!(is_encoded, "add a sample of {name} to sampled_metrics");
     }
-    let page = expect_test::expect_file!["../../../docs/metrics.md"];
+    let page = expect_test::expect_file!["../../../docs/reference/metrics.md"];
     let current = page.data();
     let (introduction, _) = current.split_once(TABLE_RULE).unwrap();
     let rows = String::from_iter(encoded.split("# HELP ").skip(1).map(row));

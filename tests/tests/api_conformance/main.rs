@@ -83,7 +83,7 @@ fn the_page_lists_every_case_once() {
         assert!(names.insert(&case.name), "{:?} is listed twice", case.name);
     }
     assert!(names.len() >= 300, "only {} cases", names.len());
-    expect_file![workspace().join("docs/conformance.md")].assert_eq(&page::page(&topics));
+    expect_file![workspace().join("docs/appendix/conformance.md")].assert_eq(&page::page(&topics));
 }
 
 /// Runs the topics whose `controllers` flag matches, and returns the failures.

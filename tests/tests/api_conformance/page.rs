@@ -1,4 +1,4 @@
-//! Generates `docs/conformance.md` from the cases.
+//! Generates `docs/appendix/conformance.md` from the cases.
 
 use crate::suite::Topic;
 

@@ -78,7 +78,7 @@ async fn prepare_vault(cluster: &Cluster) -> Result<()> {
         "create clusterrolebinding vault --clusterrole system:auth-delegator --serviceaccount default:vault",
         "",
     );
-    let page = tutorial::page("docs/vault.md")?;
+    let page = tutorial::page("docs/how-to/vault.md")?;
     let policy = json!({"policy": tutorial::blocks(&page, "hcl")});
     let config = json!({
         "kubernetes_host": info.kubernetes.url,

@@ -1,4 +1,4 @@
-//! The first tutorial of each language, followed by the changes in a running host that `docs/languages.md` describes.
+//! The first tutorial of each language, followed by the changes in a running host that `docs/how-to/languages.md` describes.
 
 use std::fs;
 use std::path::PathBuf;
@@ -97,7 +97,7 @@ fn check(setup: &LanguageSetup) -> Result<()> {
     }
     ensure!(!inspected.contains("-dirty"), "{inspected}");
 
-    let commands = tutorial::blocks(&tutorial::page("docs/languages.md")?, "sh");
+    let commands = tutorial::blocks(&tutorial::page("docs/how-to/languages.md")?, "sh");
     let (dev, other_terminal) = commands.split_once('\n').context("no commands")?;
     let flags = dev.strip_prefix("configurator dev").context("no `dev`")?;
     let dev = walkthrough.program("dev");

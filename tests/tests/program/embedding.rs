@@ -71,7 +71,7 @@ fn the_custom_sink_executes_the_granted_requests_of_a_handler() -> Result<()> {
 fn the_custom_sink_is_short_and_its_page_shows_it_in_full() -> Result<()> {
     let text = fs::read_to_string(guests::workspace().join("examples/custom-sink.rs"))?;
     assert!(text.lines().count() <= 80);
-    let page = fs::read_to_string(guests::workspace().join("docs/extensions.md"))?;
+    let page = fs::read_to_string(guests::workspace().join("docs/how-to/extensions.md"))?;
     assert!(page.contains(&text), "copy the example into the page");
     Ok(())
 }

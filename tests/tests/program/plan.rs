@@ -1,4 +1,4 @@
-//! `configurator plan` and `configurator undo`, on the Cluster of `docs/plan.md`.
+//! `configurator plan` and `configurator undo`, on the Cluster of `docs/how-to/plan.md`.
 
 use std::os::unix::fs::PermissionsExt as _;
 

@@ -75,7 +75,7 @@ fn metrics_count_runs_calls_and_requests() -> Result<()> {
     let kind = "content-type: application/openmetrics-text; version=1.0.0; charset=utf-8";
     assert!(response.head.contains(kind), "{}", response.head);
     assert!(response.body.ends_with("# EOF\n"), "{}", response.body);
-    // Call durations differ between runs. `docs/metrics.md` is the snapshot of the help texts.
+    // Call durations differ between runs. `docs/reference/metrics.md` is the snapshot of the help texts.
     let mut lines: Vec<&str> = response
         .body
         .lines()

@@ -157,5 +157,5 @@ fn the_documented_fields_of_configurators_policies_and_sets_match_their_schemas(
             }
         }
     }
-    check_generated("docs/fields.md", [BEGIN, END], &generated);
+    check_generated("docs/reference/fields.md", [BEGIN, END], &generated);
 }

@@ -84,6 +84,6 @@ fn the_documented_settings_match_their_schema() -> Result<()> {
         help: Program::new("run").arg("--help").succeeds()?,
     };
     let generated = reference.table("", &reference.schema);
-    check_generated("docs/settings.md", MARKERS, &generated);
+    check_generated("docs/reference/settings.md", MARKERS, &generated);
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! Runs the commands of `docs/tenancy.md` against a real control plane.
+//! Runs the commands of `docs/how-to/tenancy.md` against a real control plane.
 
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -44,7 +44,7 @@ async fn a_team_gets_its_namespace_in_ten_steps() -> Result<()> {
     let module = "disruption_budget.wasm";
     std::fs::copy(guests::folder()?.join(module), folder.join(module))?;
 
-    let page = std::fs::read_to_string(guests::workspace().join("docs/tenancy.md"))?;
+    let page = std::fs::read_to_string(guests::workspace().join("docs/how-to/tenancy.md"))?;
     let steps = steps(&page);
     ensure!(steps.len() == 10, "{steps:#?}");
     let (install, others) = steps.split_first().context("the page has no steps")?;

@@ -223,7 +223,7 @@ fault: {steps: [{name: a, fault: {configurators: [c], target: http, do: watch-cu
           spec.steps[0].waitSecnods: unknown field
         ✓ suite.yaml fine
         ✗ suite.yaml function
-          expectations: unknown function "Redy"; docs/testing.md lists the functions
+          expectations: unknown function "Redy"; docs/how-to/testing.md lists the functions
         exit status: 1
     "#]],
     );
@@ -248,7 +248,7 @@ metric: {TARGET, load: {manifest: {$Map, metadata: {name: m}}, stages: [{qps: 1,
           spec.durationSecnods: unknown field
         ✓ suite.yaml fine
         ✗ suite.yaml metric
-          load: unknown metric "latency"; docs/load-testing.md lists the metrics
+          load: unknown metric "latency"; docs/how-to/load-testing.md lists the metrics
         exit status: 1
     "#]],
     );

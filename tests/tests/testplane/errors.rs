@@ -18,7 +18,7 @@ async fn an_unknown_function_invalid_params_or_a_refused_write_fail_at_once() {
 steps: [{name: a, resource: {manifest: {$Map, metadata: {name: a}}}, expectations: {allOf: [{function: IsFine}]}}]
 "#;
     check(spec, expect![[r#"
-        Failed Error InvalidSpec after 0 s: a: unknown function "IsFine"; docs/testing.md lists the functions
+        Failed Error InvalidSpec after 0 s: a: unknown function "IsFine"; docs/how-to/testing.md lists the functions
     "#]]).await;
     let spec = r#"
 steps: [{name: a, resource: {manifest: {$Map, metadata: {name: a}}}, expectations: {allOf: [{function: FieldEquals, params: {path: a, vlaue: 1}}]}}]

@@ -131,7 +131,7 @@ too-slow: {readyWhen: object.status.ready, stages: [{qps: 1, seconds: 1}], minSa
               replay it with: configurator replay runs/shop_misspelt-configurator
               1 samples, latency p50 0 ms, p99 0 ms, max 0 ms
             ! misspelt-metric TIME
-              Error: load: unknown metric "latency.p99"; docs/load-testing.md lists the metrics
+              Error: load: unknown metric "latency.p99"; docs/how-to/load-testing.md lists the metrics
               repeat it with --seed 1
               replay it with: configurator replay runs/shop_misspelt-metric
             ✗ never-ready TIME

@@ -405,7 +405,7 @@ async fn errors_in_a_step_are_found_before_the_first_write() {
     }
     expect![[r#"
         b: the step waits for 100 s, but its timeout is 10 s; raise timeoutSeconds
-        b: unknown function "Redy"; docs/testing.md lists the functions
+        b: unknown function "Redy"; docs/how-to/testing.md lists the functions
         b: a selector needs exactly one of name, labelSelector and annotationSelector
     "#]]
     .assert_eq(&messages);

@@ -58,9 +58,9 @@ fn the_protocol_page_has_the_digest_of_the_current_contract() {
         .flat_map(|file| fs::read(file).unwrap())
         .collect();
     let digest = Digest::of(&contract).to_string();
-    let page = fs::read_to_string(workspace().join("docs/protocol.md")).unwrap();
+    let page = fs::read_to_string(workspace().join("docs/reference/protocol.md")).unwrap();
     assert!(
         page.contains(&digest),
-        "wit/ has changed: bring docs/protocol.md up to date, and write {digest} at its end"
+        "wit/ has changed: bring docs/reference/protocol.md up to date, and write {digest} at its end"
     );
 }

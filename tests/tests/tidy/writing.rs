@@ -24,7 +24,7 @@ const ALLOWED: [&str; 2] = [
     // A frozen copy of an earlier version.
     "tests/compat",
     // Generated from the names of test cases.
-    "docs/conformance.md",
+    "docs/appendix/conformance.md",
 ];
 
 /// The extensions of the files whose prose the lint reads.

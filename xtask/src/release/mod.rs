@@ -1,4 +1,4 @@
-//! `cargo xtask release`. `docs/releasing.md` describes the artifacts.
+//! `cargo xtask release`. `docs/appendix/releasing.md` describes the artifacts.
 
 mod archive;
 mod chart;

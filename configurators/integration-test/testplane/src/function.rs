@@ -116,7 +116,7 @@ impl Function {
         match Self::find(name, params) {
             Some(found) => found.map_err(|error| format!("invalid params of {name}: {error}")),
             None => Err(format!(
-                "unknown function {name:?}; docs/testing.md lists the functions"
+                "unknown function {name:?}; docs/how-to/testing.md lists the functions"
             )),
         }
     }

@@ -2,7 +2,7 @@
 //!
 //! A host reads the fence *before* it gains permission to write. Before its first write, the host *raises* the fence. To do so, it
 //! atomically replaces the value that it read with a value that names itself. A host that has lost the permission therefore never replaces
-//! a fence that a later holder raised. Fences do not depend on clocks or on another server's versions. `docs/scale.md` explains why this is
+//! a fence that a later holder raised. Fences do not depend on clocks or on another server's versions. `docs/explanation/scale.md` explains why this is
 //! safe.
 
 use std::collections::BTreeMap;

@@ -1,4 +1,4 @@
-// The example of docs/embedded.md.
+// The example of docs/how-to/embedded.md.
 package example
 
 import (
