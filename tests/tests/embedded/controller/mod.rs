@@ -1,0 +1,14 @@
+//! Controller behavior for objects and runs that the scenarios in virtual time do not cover.
+
+
+mod failures;
+mod finalizers;
+mod fixture;
+mod misbehavior;
+mod parameters;
+mod readiness;
+mod response_memory;
+mod selection;
+mod shutdown;
+mod throttling;
+mod watches;

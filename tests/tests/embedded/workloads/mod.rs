@@ -1,0 +1,13 @@
+//! The simulated workloads, compared with the real kube-controller-manager and KWOK (Kubernetes WithOut Kubelet).
+
+
+mod applications;
+mod case;
+mod comparison;
+mod databases;
+mod kubelet;
+mod mirror;
+mod precedence;
+mod related;
+mod stages;
+mod summary;

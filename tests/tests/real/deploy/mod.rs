@@ -1,0 +1,11 @@
+//! Tests `deploy/` and `configurator rbac`: their output, whether a real cluster accepts it, and whether it is sufficient.
+//!
+//! `cargo xtask test` installs Helm. kubectl must be on the PATH.
+
+mod chart;
+mod cluster;
+mod kustomize;
+mod least_privilege;
+mod node;
+mod production;
+mod rbac;

@@ -1,0 +1,13 @@
+//! Modules from OCI registries and from ConfigMaps. The tests use a real registry and a mock.
+
+mod config_maps;
+mod copies;
+mod fixture;
+mod guard;
+mod logins;
+mod mock_registry;
+mod policies;
+mod program;
+mod signatures;
+mod storm;
+mod tags;
