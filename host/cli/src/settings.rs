@@ -1,6 +1,6 @@
 //! The settings of `configurator run`. In order of increasing precedence, they come from defaults, a file, the environment and flags.
 //!
-//! `docs/reference/settings.md` is generated from the doc comments of the fields, so their links are relative to `docs`.
+//! `docs/reference/settings.md` is generated from the doc comments of the fields, so their links are relative to `docs/reference`.
 
 mod names;
 
@@ -43,12 +43,12 @@ pub struct Settings {
     /// Create the ServiceAccount `default` and the ConfigMap `kube-root-ca.crt` in each namespace of the embedded API. You cannot combine
     /// this setting with `kubeconfig`.
     pub namespace_defaults: bool,
-    /// [Simulate Nodes and workloads](workloads.md) on the embedded API. Implies `namespace_defaults`. You cannot combine this setting with
-    /// `kubeconfig`.
+    /// [Simulate Nodes and workloads](../how-to/workloads.md) on the embedded API. Implies `namespace_defaults`. You cannot combine this
+    /// setting with `kubeconfig`.
     pub workloads: bool,
     /// The address of the [metrics](metrics.md) and [health](program.md#health) endpoints.
     pub metrics_listen: Option<SocketAddr>,
-    /// The Unix socket for [`plan` and `undo`](plan.md#reach-the-host). Defaults to `admin.sock` in `data_dir`, if that is set.
+    /// The Unix socket for [`plan` and `undo`](../how-to/plan.md#reach-the-host). Defaults to `admin.sock` in `data_dir`, if that is set.
     pub admin_socket: Option<PathBuf>,
     /// The folders to search for modules, in order, as a list or a colon-separated string. The host then searches the folders of manifests
     /// that contain a Configurator. If both lists are empty, it searches the current folder.
@@ -63,17 +63,17 @@ pub struct Settings {
     pub in_cluster: bool,
     /// The settings for using [etcd](program.md#etcd) as the config store.
     pub etcd: EtcdSettings,
-    /// The settings for [sharing objects](scale.md) with other hosts.
+    /// The settings for [sharing objects](../explanation/scale.md) with other hosts.
     pub sharding: ShardingSettings,
     /// The namespaces whose Configurators this host runs. Default: all. If set, the host runs no ClusterConfigurators. Requires
-    /// `sharding.shards` and `sharding.name`. See [groups of hosts](scale.md#groups-of-hosts).
+    /// `sharding.shards` and `sharding.name`. See [groups of hosts](../explanation/scale.md#groups-of-hosts).
     #[serde(deserialize_with = "list")]
     #[schemars(schema_with = "crate::schema::settings::list")]
     pub namespaces: Vec<String>,
     /// A label selector, such as `tier=gold,stage in (test,live),!old`. The host runs only the ClusterConfigurators that match it, and the
     /// Configurators in namespaces that match it. Default: all. Requires `sharding.shards` and `sharding.name`.
     pub selector: Option<String>,
-    /// The settings for using [Vault](vault.md) as the secret store.
+    /// The settings for using [Vault](../how-to/vault.md) as the secret store.
     #[serde(default, skip_serializing)]
     #[schemars(schema_with = "crate::schema::settings::vault")]
     pub vault: Option<VaultOptions>,
@@ -87,16 +87,17 @@ pub struct Settings {
     /// The folder for [copies of modules](modules.md#sources), which the host uses when a source is unavailable. Defaults to
     /// `~/.cache/configurator/copies`.
     pub module_copies: Option<PathBuf>,
-    /// The folder in which the host [records every run](recordings.md) for replay. If unset, the host records only Configurators that
-    /// request it, in the data folder.
+    /// The folder in which the host [records every run](../how-to/recordings.md) for replay. If unset, the host records only Configurators
+    /// that request it, in the data folder.
     pub record: Option<PathBuf>,
     /// The maximum size of the recordings folder. New recordings evict the oldest.
     pub max_recordings_size: ByteSize,
     /// The number of seconds after which the host removes a recording. An idle host may remove it up to ten minutes late.
     pub max_recording_age_seconds: u64,
-    /// Let tests [inject faults](faults.md) into the requests of Configurators. Implies `allow_measurements`.
+    /// Let tests [inject faults](../how-to/faults.md) into the requests of Configurators. Implies `allow_measurements`.
     pub allow_faults: bool,
-    /// Let tests count the requests of Configurators and [measure load](load-testing.md). Configurators then do not share watches.
+    /// Let tests count the requests of Configurators and [measure load](../how-to/load-testing.md). Configurators then do not share
+    /// watches.
     pub allow_measurements: bool,
     /// The policy file. It sets the upper bound on all capabilities, in the format of `spec.capabilities`, and the rules for modules. If
     /// unset, only a Configurator's own capabilities apply. See [the policy](program.md#the-policy).
@@ -127,7 +128,7 @@ pub struct Settings {
     /// new one with the same name. 0 disables retention.
     pub state_retention_seconds: u64,
     /// The number of seconds for which the host keeps a
-    /// [partition that it finds without its Namespace](tenancy.md#partitions-without-a-namespace). 0 deletes it immediately.
+    /// [partition that it finds without its Namespace](../how-to/tenancy.md#partitions-without-a-namespace). 0 deletes it immediately.
     pub partition_grace_seconds: u64,
     /// The log format: `text` for people, or `json` for programs.
     pub log_format: LogFormat,

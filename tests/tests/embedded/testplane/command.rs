@@ -149,8 +149,8 @@ fn first_example(page: &str) -> String {
 #[test]
 fn the_documented_fault_and_load_examples_pass() {
     let folder = Folder::new();
-    folder.write("lost.yaml", &first_example("faults.md"));
-    folder.write("rollouts.yaml", &first_example("load-testing.md"));
+    folder.write("lost.yaml", &first_example("how-to/faults.md"));
+    folder.write("rollouts.yaml", &first_example("how-to/load-testing.md"));
     let configurator =
         guests::workspace().join("configurators/disruption-budget/configurator.yaml");
     check(
@@ -169,7 +169,7 @@ fn the_documented_fault_and_load_examples_pass() {
 
 #[test]
 fn the_first_example_of_the_documentation_tests_a_configurator() -> Result<()> {
-    let example = first_example("testing.md");
+    let example = first_example("how-to/testing.md");
     let folder = Folder::new();
     std::fs::write(folder.path().join("budget.yaml"), example)?;
     let configurator =

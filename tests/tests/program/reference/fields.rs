@@ -17,7 +17,7 @@ type Section<'a> = (&'a str, &'a str, &'a str);
 #[track_caller]
 fn check(page: &str, sections: &[Section<'_>]) {
     let generated: String = sections.iter().map(section).collect();
-    check_generated(&format!("docs/{page}"), [BEGIN, END], &generated);
+    check_generated(&format!("docs/reference/{page}"), [BEGIN, END], &generated);
 }
 
 /// Returns the JSON pointer of an object in the schema.
