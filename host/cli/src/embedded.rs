@@ -10,7 +10,7 @@ use configurator_host::clock::{Clock as _, SystemClock};
 use configurator_host::sinks::configstore::EmbeddedConfigStore;
 use configurator_host::sinks::secretstore::{EmbeddedSecretStore, SealingKey};
 use configurator_host::workloads;
-use configurator_store::{Store, StoreOptions};
+use configurator_store::{Store, StoreOptions, format};
 use kube::Client;
 
 use crate::settings::{Settings, user_folder};
@@ -105,13 +105,20 @@ pub fn client(server: &ApiServer) -> Client {
     Client::new(server.clone(), "default")
 }
 
-/// Creates the data folder with owner-only access, because it holds the token and the key of the API.
+/// Creates the data folder with owner-only access, because it holds the token and the key of the API. Checks the format version of an
+/// existing folder, and records it in an empty one.
 fn make_folder(folder: &Path) -> anyhow::Result<()> {
+    format::check_folder(folder)?;
     std::fs::DirBuilder::new()
         .recursive(true)
         .mode(0o700)
         .create(folder)
-        .with_context(|| format!("cannot create the data folder {}", folder.display()))
+        .with_context(|| format!("cannot create the data folder {}", folder.display()))?;
+    if std::fs::read_dir(folder).is_ok_and(|mut files| files.next().is_none()) {
+        let version = format!("{}\n", format::VERSION);
+        write_private(&folder.join(format::MARKER), &version)?;
+    }
+    Ok(())
 }
 
 /// Returns the key of the store at `sealed`. Generates a missing key, unless the store already exists.

@@ -61,6 +61,10 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
     let stop = CancellationToken::new();
     let is_cluster = settings.is_cluster();
     servers::check(settings)?;
+    // A host without embedded stores still writes its socket and its recordings to the data folder.
+    if let Some(folder) = &settings.data_dir {
+        configurator_store::format::check_folder(folder)?;
+    }
     let objects = manifests::read(&args.files)?;
     let config_store: Arc<dyn ConfigStore> = match servers::etcd(&settings.etcd)? {
         Some(store) => Arc::new(store),

@@ -23,6 +23,7 @@ use configurator_core::layers::{MAX_READS, Read, Write};
 use configurator_sinks::configstore::{
     Condition, ConfigStore, ConfigTransaction, Fence, TransactionOutcome,
 };
+use configurator_store::format;
 use etcd_client::{Compare, CompareOp, GetOptions, KvClient, Txn, TxnOp, TxnResponse};
 use tokio::time::Instant;
 
@@ -219,6 +220,29 @@ impl EtcdConfigStore {
         Ok(committed.succeeded)
     }
 
+    /// Creates these keys if none of them exists. Otherwise writes nothing, and returns those that exist.
+    async fn create_all(&self, entries: &[(&str, &str)]) -> Result<StoredValues, Fault> {
+        let (mut absent, mut puts, mut reads) = (Vec::new(), Vec::new(), Vec::new());
+        for &(key, value) in entries {
+            absent.push(Compare::version(self.key(key), CompareOp::Equal, 0));
+            puts.push(TxnOp::put(self.key(key), value, None));
+            reads.push(Read::Key(key.to_owned()));
+        }
+        let response = self
+            .send_with_retry(|mut client| {
+                let txn = Txn::new()
+                    .when(absent.clone())
+                    .and_then(puts.clone())
+                    .or_else(snapshot::read_operations(&self.prefix, &reads));
+                async move { client.txn(txn).await }
+            })
+            .await?;
+        Ok(match response.succeeded() {
+            true => StoredValues::new(),
+            false => self.snapshot(&reads, &response).stored,
+        })
+    }
+
     async fn send(&self, commits: &[Arc<Commit>]) -> Result<TxnResponse, CommitError> {
         let client = self.connection.client().await;
         let mut client = client.map_err(|fault| CommitError {
@@ -299,7 +323,7 @@ impl ConfigStore for EtcdConfigStore {
             for pair in page.kvs() {
                 let key = text(pair.key());
                 let key = key.strip_prefix(&self.prefix).unwrap_or(&key).to_owned();
-                if key != OWNER {
+                if key != OWNER && key != format::MARKER {
                     found.push((key, text(pair.value())));
                 }
             }
@@ -339,21 +363,20 @@ impl ConfigStore for EtcdConfigStore {
     }
 
     async fn claim(&self, owner: &str) -> Result<(), Fault> {
-        let key = self.key(OWNER);
-        let response = self
-            .send_with_retry(|mut client| {
-                let txn = Txn::new()
-                    .when([Compare::version(key.as_str(), CompareOp::Equal, 0)])
-                    .and_then([TxnOp::put(key.as_str(), owner, None)])
-                    .or_else([TxnOp::get(key.as_str(), None)]);
-                async move { client.txn(txn).await }
-            })
-            .await?;
-        if response.succeeded() {
-            return Ok(());
+        let version = format::VERSION.to_string();
+        let entries = [(OWNER, owner), (format::MARKER, version.as_str())];
+        let mut found = self.create_all(&entries).await?;
+        if let Some(marker) = found.get(format::MARKER) {
+            let place = format!("the config store under {:?}", self.prefix);
+            format::check(marker, &place).map_err(|error| {
+                Fault::new(FaultKind::ConfigstoreUnavailable, error.to_string())
+            })?;
+            // An operator deletes the owner to move the keys to another cluster.
+            if !found.contains_key(OWNER) {
+                found = self.create_all(&[(OWNER, owner)]).await?;
+            }
         }
-        let found = Snapshot::new(&self.prefix, &[Read::Key(OWNER.into())], &response);
-        match found.stored.get(OWNER) {
+        match found.get(OWNER) {
             Some(found) if found != owner => Err(Fault::new(
                 FaultKind::ConfigstoreUnavailable,
                 format!(

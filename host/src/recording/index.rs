@@ -96,8 +96,12 @@ impl Index {
     /// has no entry from its file.
     ///
     /// # Errors
-    /// Fails if the folder cannot be read.
+    /// Fails if the folder cannot be read, or has a newer format version.
     pub fn read(folder: &Path) -> Result<Self, ReadError> {
+        configurator_store::format::check_folder(folder).map_err(|error| ReadError {
+            path: folder.to_owned(),
+            reason: error.to_string(),
+        })?;
         let text = fs::read_to_string(folder.join(INDEX)).unwrap_or_default();
         let listed = text
             .lines()

@@ -54,6 +54,12 @@ pub struct ReadError {
     reason: String,
 }
 
+/// The field that every version of a recording has.
+#[derive(serde::Deserialize)]
+struct Versioned {
+    version: u32,
+}
+
 impl Recording {
     /// Returns the recordings under a folder, in order. If `path` is a file, returns only that file.
     ///
@@ -94,15 +100,16 @@ impl Recording {
             reason,
         };
         let text = fs::read(path).map_err(|error| failed(error.to_string()))?;
-        let recording: Self = serde_json::from_slice(&text)
-            .map_err(|error| failed(format!("it is not a recording: {error}")))?;
-        if recording.version != VERSION {
+        // Another version may have other fields, so read the version first.
+        if let Ok(Versioned { version }) = serde_json::from_slice(&text)
+            && version != VERSION
+        {
             return Err(failed(format!(
-                "it has version {}, but this program reads version {VERSION}; use the release that recorded it",
-                recording.version
+                "it has version {version}, but this program reads version {VERSION}; use the release that recorded it"
             )));
         }
-        Ok(recording)
+        serde_json::from_slice(&text)
+            .map_err(|error| failed(format!("it is not a recording: {error}")))
     }
 
     /// Repeats the calls of the main module, each with its recorded input and in a fresh instance, and returns those whose output differs.

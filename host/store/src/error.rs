@@ -27,6 +27,9 @@ pub enum OpenError {
         /// The error from the operating system.
         source: std::io::Error,
     },
+    /// The file's folder has a format that this program cannot read.
+    #[error(transparent)]
+    Format(#[from] crate::format::FormatError),
 }
 
 /// An error from a store operation. A failed transaction is guaranteed to have written nothing, unless the error is

@@ -36,6 +36,7 @@
 
 mod error;
 mod file;
+pub mod format;
 mod memory;
 mod options;
 mod read;
@@ -71,9 +72,12 @@ impl Store {
     /// Opens the file at `path`, and creates it if it does not exist. Its directory must exist.
     ///
     /// # Errors
-    /// Fails if the file is damaged, another process holds it, or the store cannot read or write it. Each [`OpenError`] explains what to
-    /// do.
+    /// Fails if the file is damaged, another process holds it, or the store cannot read or write it. Also fails if its directory has a
+    /// newer [format version](mod@format). Each [`OpenError`] explains what to do.
     pub fn open(path: &Path, options: StoreOptions) -> Result<Self, OpenError> {
+        if let Some(folder) = path.parent() {
+            format::check_folder(folder)?;
+        }
         let file = file::File::open(path, options)?;
         Ok(Self {
             engine: Engine::File(Arc::new(file)),

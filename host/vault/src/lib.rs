@@ -16,6 +16,7 @@ use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_sinks::random::random;
 use configurator_sinks::secretstore::{Secret, SecretStore, version_conflict};
+use configurator_store::format::{self, FormatError};
 use configurator_tasks::clock::{Clock, SystemClock};
 use reqwest::Method;
 use serde::Deserialize;
@@ -116,6 +117,14 @@ struct Field {
     json: String,
 }
 
+/// The field that holds the format version of a secret. The store omits it for version 2, because a host of the first release would
+/// take it for a part of the value.
+#[derive(Deserialize)]
+struct FormatField {
+    #[serde(rename = "configurator.dev/format-version")]
+    version: String,
+}
+
 impl VaultSecretStore {
     /// Creates a store with these options. It contacts no server until the first request.
     ///
@@ -179,6 +188,9 @@ impl VaultSecretStore {
                 let Some(StoredSecret { data, metadata }) = stored.data else {
                     return Err(failed(response.unreadable()));
                 };
+                check_format(data).map_err(|error| {
+                    Fault::new(FaultKind::ResourceGeneric, format!("{subject}: {error}"))
+                })?;
                 Ok(Lookup::Secret(Secret {
                     version: metadata.version,
                     value: value_of(data).map_err(|error| {
@@ -495,6 +507,14 @@ fn refusal(subject: &str, response: &VaultResponse) -> Fault {
         fault.message += "; allow this request in a Vault policy for the host's token";
     }
     fault
+}
+
+/// Checks the format version among the fields of a secret. The store reads a secret before it changes it, so this also guards writes.
+fn check_format(data: &RawValue) -> Result<(), FormatError> {
+    match serde_json::from_str(data.get()) {
+        Ok(FormatField { version }) => format::check(&version, "the secret"),
+        Err(_) => Ok(()),
+    }
 }
 
 /// Extracts the value from the fields of a secret.
