@@ -12,7 +12,7 @@ object, and the order of events. If a step selects parts of a response, the test
 The test masks times, ages, uids, resource versions, `continue` tokens and the random suffixes of generated names. Equal values get the same
 mask. The comparison ignores the order of two lists, which varies on a real server: the causes of an error, and managed fields that
 were written within the same second.
-`cargo test -p configurator-tests --test api_conformance` runs the cases. `UPDATE_EXPECT=1` rewrites this page.
+The module `api_conformance` of the test program `real` runs the cases. `UPDATE_EXPECT=1` rewrites this page.
 
 ";
 
@@ -33,13 +33,6 @@ pub fn page(topics: &[Topic]) -> String {
             topic.cases.len() - differing
         );
         text.push_str(&row);
-    }
-    text.push_str("\n## Cases that agree\n");
-    for topic in topics {
-        text.push_str(&format!("\n### {}\n\n", topic.topic));
-        for case in topic.cases.iter().filter(|case| case.left_out.is_none()) {
-            text.push_str(&format!("- {}\n", case.name));
-        }
     }
     text.push_str("\n## Known differences\n");
     for topic in topics {
