@@ -18,3 +18,5 @@ pub mod work;
 pub mod budget;
 
 pub mod memory;
+
+pub mod platform;

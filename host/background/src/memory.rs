@@ -2,6 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
+use crate::platform;
+
 /// The memory size to assume if neither a limit nor the computer's memory is known, in bytes.
 const FALLBACK_MEMORY: u64 = 1 << 30;
 /// The mount point of control groups.
@@ -43,18 +45,18 @@ impl Share {
 #[must_use]
 pub fn available_memory() -> u64 {
     let read = |path: &Path| std::fs::read_to_string(path).ok();
-    available(&read)
+    available(&read, platform::physical_memory())
 }
 
-/// Works like [`available_memory`], but reads the system's files through `read`.
-fn available(read: &impl Fn(&Path) -> Option<String>) -> u64 {
+/// Works like [`available_memory`], but reads the system's files through `read`. `fallback` is the computer's memory if no file has it.
+fn available(read: &impl Fn(&Path) -> Option<String>, fallback: Option<u64>) -> u64 {
     let groups = read(Path::new("/proc/self/cgroup")).unwrap_or_default();
     let limit = groups
         .lines()
         .filter_map(|group| limit_of(group, read))
         .min();
     let physical = read(Path::new("/proc/meminfo")).and_then(|text| physical_memory(&text));
-    [limit, physical]
+    [limit, physical.or(fallback)]
         .into_iter()
         .flatten()
         .min()
@@ -104,7 +106,7 @@ mod tests {
             let file = files.iter().find(|(name, _)| *name == path);
             file.map(|(_, text)| (*text).to_owned())
         };
-        available(&read) >> 20
+        available(&read, None) >> 20
     }
 
     #[test]
@@ -162,6 +164,11 @@ mod tests {
         for (files, expected) in table {
             assert_eq!(mebibytes(files), *expected, "{files:?}");
         }
+    }
+
+    #[test]
+    fn a_system_without_proc_has_the_memory_of_the_computer() {
+        assert_eq!(available(&|_| None, Some(16 * GIB)), 16 * GIB);
     }
 
     #[test]

@@ -8,6 +8,8 @@
 //! Without the feature `languages`, the crate has only what this workspace needs to build its own modules: the Rust toolchain and the
 //! encoding of components.
 
+#[cfg(feature = "languages")]
+pub mod builtin;
 pub mod component;
 pub mod error;
 pub mod language;

@@ -186,15 +186,10 @@ impl BuildContext<'_> {
         Ok(folder)
     }
 
-    /// Writes an intermediate file. Leaves an identical file untouched, so that compilers that compare timestamps do not rebuild.
+    /// Writes an intermediate file.
     pub(crate) fn write(&self, name: &str, content: &[u8]) -> Result<PathBuf, BuildError> {
         let path = self.work.join(name);
-        if let Some(parent) = path.parent() {
-            fs::create_dir_all(parent).map_err(BuildError::file("create", parent))?;
-        }
-        if !fs::read(&path).is_ok_and(|old| old == content) {
-            fs::write(&path, content).map_err(BuildError::file("write", &path))?;
-        }
+        write_if_changed(&path, content)?;
         Ok(path)
     }
 
@@ -204,8 +199,19 @@ impl BuildContext<'_> {
     }
 }
 
+/// Writes a file and creates its folder. Leaves an identical file untouched, so that compilers that compare timestamps do not rebuild.
+pub(crate) fn write_if_changed(path: &Path, content: &[u8]) -> Result<(), BuildError> {
+    if let Some(parent) = path.parent() {
+        fs::create_dir_all(parent).map_err(BuildError::file("create", parent))?;
+    }
+    if !fs::read(path).is_ok_and(|old| old == content) {
+        fs::write(path, content).map_err(BuildError::file("write", path))?;
+    }
+    Ok(())
+}
+
 /// Locks the work folder. Builds of the same source folder share it, so they must run one at a time.
-fn lock_work_folder(
+pub(crate) fn lock_work_folder(
     work: &Path,
     progress: &mut dyn FnMut(Progress<'_>),
 ) -> Result<File, BuildError> {

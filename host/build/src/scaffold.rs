@@ -35,10 +35,10 @@ struct Examples;
 #[exclude = "*/target/*"]
 #[exclude = "*.lock"]
 #[exclude = "*/package-lock.json"]
-struct Sdks;
+pub(crate) struct Sdks;
 
 /// The manifest that crates of this workspace inherit from.
-const WORKSPACE: &str = include_str!("../../../Cargo.toml");
+pub(crate) const WORKSPACE: &str = include_str!("../../../Cargo.toml");
 /// The folder of the SDK inside a new module.
 const SDK: &str = "sdk";
 /// The name of the module in the files of a template.
@@ -211,7 +211,7 @@ strip = true
 }
 
 /// Returns the relative path and the content of each file below an embedded folder.
-fn embedded<E: Embed>(folder: &str) -> Vec<(String, Vec<u8>)> {
+pub(crate) fn embedded<E: Embed>(folder: &str) -> Vec<(String, Vec<u8>)> {
     let files = E::iter().filter_map(|path| {
         let name = path.strip_prefix(folder)?.strip_prefix('/')?;
         Some((name.to_owned(), E::get(&path)?.data.into_owned()))

@@ -82,8 +82,13 @@ pub(super) fn work_folder() -> PathBuf {
 
 /// Runs a build, and prints its steps and the compiler output.
 pub(super) fn run_with_progress(build: &Build) -> Result<BuiltModule, BuildError> {
+    with_progress(|progress| build.run(progress))
+}
+
+/// Calls `build` with a callback that prints steps and compiler output.
+pub(super) fn with_progress<T>(build: impl FnOnce(&mut dyn FnMut(Progress<'_>)) -> T) -> T {
     let spinner = progress::spinner("building".into());
-    build.run(&mut |progress| {
+    build(&mut |progress| {
         let print = || match progress {
             Progress::Step(step) => anstream::eprintln!("{FAINT}…{FAINT:#} {step}"),
             Progress::Output(line) => anstream::eprintln!("  {line}"),

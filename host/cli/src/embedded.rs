@@ -9,7 +9,6 @@ use configurator_background::work::Background;
 use configurator_host::clock::{Clock as _, SystemClock};
 use configurator_host::sinks::configstore::EmbeddedConfigStore;
 use configurator_host::sinks::secretstore::{EmbeddedSecretStore, SealingKey};
-use configurator_host::workloads;
 use configurator_store::{Store, StoreOptions, format};
 use kube::Client;
 
@@ -69,29 +68,6 @@ fn api_options(settings: &Settings, background: Background) -> ApiServerOptions 
     options.background = background;
     options.namespace_defaults = settings.namespace_defaults || settings.workloads;
     options
-}
-
-/// Checks that one of the module folders contains the workloads module. Falls back to the output folder of `cargo xtask guests`.
-///
-/// # Errors
-/// Fails if no folder contains the module.
-pub fn find_workloads(folders: &mut Vec<PathBuf>) -> anyhow::Result<()> {
-    let has_module = |folder: &PathBuf| folder.join(workloads::MODULE).is_file();
-    if folders.iter().any(has_module) {
-        return Ok(());
-    }
-    folders.push(built_modules().filter(has_module).with_context(|| {
-        format!(
-            "--workloads needs the module {}: build it with `cargo xtask guests workloads stages`, or name its folder with --modules",
-            workloads::MODULE
-        )
-    })?);
-    Ok(())
-}
-
-/// Returns the output folder of `cargo xtask guests`.
-pub fn built_modules() -> Option<PathBuf> {
-    user_folder("XDG_CACHE_HOME", ".cache").map(|cache| cache.join("guests"))
 }
 
 /// Creates a `Background` from the settings.

@@ -2,6 +2,7 @@
 
 mod admin;
 mod build;
+mod builtin_modules;
 mod cache;
 mod configurators;
 mod connection;

@@ -27,7 +27,9 @@ use self::components::{builder, module_sources, recorder, test_support};
 use crate::settings::{LogFormat, Settings};
 use crate::signals::StopSignals;
 use crate::terminal::{FAINT, GOOD, NAME};
-use crate::{admin, embedded, load_spinner, manifests, policy, probes, servers, telemetry};
+use crate::{
+    admin, builtin_modules, embedded, load_spinner, manifests, policy, probes, servers, telemetry,
+};
 
 /// The initial backoff before retrying an unusable cluster. It doubles after each attempt.
 const FIRST_BACKOFF: Duration = Duration::from_millis(250);
@@ -117,7 +119,7 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
         module_folders.push(PathBuf::from("."));
     }
     if settings.workloads {
-        embedded::find_workloads(&mut module_folders)?;
+        builtin_modules::provide(&mut module_folders, &[workloads::MODULE], "--workloads")?;
     }
     let client = cluster.client.clone();
     let modules = ModuleDirectory::of(module_folders);

@@ -8,13 +8,14 @@ use anyhow::Context as _;
 use clap::Args;
 use configurator_guest::functions::CompiledFunctions;
 use configurator_guest::options::GuestOptions;
+use configurator_host::workloads;
+use configurator_simulator::Simulator;
 use configurator_simulator::explore::{Exploration, ExplorationReport};
-use configurator_simulator::scenario::Scenario;
-use configurator_simulator::{Simulator, SimulatorError};
+use configurator_simulator::scenario::{ConfiguratorSource, Scenario};
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 
 use crate::terminal::{BAD, FAINT, GOOD, WAITING};
-use crate::{guest, load_spinner, progress};
+use crate::{builtin_modules, guest, load_spinner, progress};
 
 /// Run scenarios.
 #[derive(Args)]
@@ -201,12 +202,14 @@ impl ScenarioRunner {
         update: bool,
         exploration: Option<&Exploration>,
         result: &mut ScenarioResult,
-    ) -> Result<bool, SimulatorError> {
+    ) -> anyhow::Result<bool> {
         let mut scenario = Scenario::read(file)?;
         scenario.modules.extend(self.modules.iter().cloned());
         result.description.clone_from(&scenario.description);
         if scenario.workloads {
             result.description += &format!(" (seed {})", scenario.seed);
+            // A failed scenario shows only the outermost message.
+            provide_workloads(&mut scenario).map_err(|error| anyhow::anyhow!("{error:#}"))?;
         }
         let outcome = self.simulator.play(&scenario)?;
         let is_changed = update && outcome.accept(&scenario)?;
@@ -224,6 +227,21 @@ impl ScenarioRunner {
         }
         Ok(is_changed)
     }
+}
+
+/// Adds the folders with the modules of the workloads, after all folders that the simulator searches.
+fn provide_workloads(scenario: &mut Scenario) -> anyhow::Result<()> {
+    let manifest = match &scenario.configurator {
+        ConfiguratorSource::File(file) => file.with_file_name("."),
+        ConfiguratorSource::Manifest(_) => PathBuf::from("."),
+    };
+    let folders = scenario.modules.iter().chain([&manifest]);
+    let folders = folders.map(|folder| std::path::absolute(scenario.resolve_path(folder)));
+    let mut folders = folders.collect::<Result<Vec<_>, _>>()?;
+    let files = [workloads::MODULE, workloads::STAGES_MODULE];
+    builtin_modules::provide(&mut folders, &files, "`workloads: true`")?;
+    scenario.modules = folders;
+    Ok(())
 }
 
 fn print(result: &ScenarioResult, is_changed: bool) {

@@ -5,17 +5,17 @@
 //! folder's descriptor, so an attacker cannot swap a file after a check. A checksum detects damaged files, and each file records the digest
 //! of its module. The host never runs a file that fails a check, and compiles the module again instead.
 
-use std::fs::File;
+use std::fs::{File, Metadata};
 use std::hash::{Hash, Hasher};
 use std::io::Write;
-use std::os::fd::{AsRawFd, OwnedFd};
-use std::os::unix::fs::{DirBuilderExt, FileExt};
+use std::os::unix::fs::{DirBuilderExt, FileExt, MetadataExt};
 use std::panic::resume_unwind;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::thread;
 
-use rustix::fs::{AtFlags, FileType, Mode, OFlags, Stat};
+use configurator_background::platform::descriptor_path;
+use rustix::fs::{AtFlags, Mode, OFlags};
 use rustix::io::Errno;
 use twox_hash::XxHash3_128;
 use wasmtime::Engine;
@@ -102,7 +102,7 @@ pub(crate) enum EntryError {
 
 /// An open cache folder that has passed the trust checks.
 pub(crate) struct ModuleCache {
-    folder: OwnedFd,
+    folder: File,
     path: PathBuf,
     max_size: u64,
     /// A hash that distinguishes engines with incompatible machine code.
@@ -125,8 +125,9 @@ impl ModuleCache {
         let flags = OFlags::RDONLY | OFlags::DIRECTORY | OFlags::NOFOLLOW | OFlags::CLOEXEC;
         let folder =
             rustix::fs::open(path, flags, Mode::empty()).map_err(|errno| unusable(errno.into()))?;
-        let stat = rustix::fs::fstat(&folder).map_err(|errno| unusable(errno.into()))?;
-        check_owner(&stat).map_err(|reason| CacheError::Untrusted {
+        let folder = File::from(folder);
+        let metadata = folder.metadata().map_err(unusable)?;
+        check_owner(&metadata).map_err(|reason| CacheError::Untrusted {
             path: path.into(),
             reason,
         })?;
@@ -185,7 +186,7 @@ impl ModuleCache {
         let Some(file) = self.open_verified(name, source)? else {
             return Ok(None);
         };
-        let component = deserialize(engine, &file)?;
+        let component = deserialize(engine, &file, descriptor_path(&file))?;
         // The time of last use determines the eviction order. A failure to set it is not worth a warning.
         let _ = file.set_modified(now());
         Ok(Some(component))
@@ -201,11 +202,11 @@ impl ModuleCache {
             Err(Errno::LOOP) => return Err(TrustViolation::NotRegularFile.into()),
             Err(errno) => return Err(EntryError::Io(errno.into())),
         };
-        let stat = rustix::fs::fstat(&file).map_err(std::io::Error::from)?;
-        if !FileType::from_raw_mode(stat.st_mode).is_file() {
+        let metadata = file.metadata()?;
+        if !metadata.is_file() {
             return Err(TrustViolation::NotRegularFile.into());
         }
-        check_owner(&stat)?;
+        check_owner(&metadata)?;
         check_code(&file, source)?;
         Ok(Some(file))
     }
@@ -275,7 +276,7 @@ impl ModuleCache {
             files.push(CachedFile {
                 name: name.into(),
                 size: u64::try_from(stat.st_size).unwrap_or(0),
-                last_used: (stat.st_mtime, stat.st_mtime_nsec),
+                last_used: (stat.st_mtime, stat.st_mtime_nsec.into()),
             });
         }
         Ok(files)
@@ -367,18 +368,19 @@ impl CacheFolder {
 struct CachedFile {
     name: String,
     size: u64,
-    last_used: (i64, u64),
+    /// Seconds and nanoseconds. The system's type for nanoseconds is signed on macOS, and unsigned on Linux.
+    last_used: (i64, i128),
 }
 
-fn check_owner(stat: &Stat) -> Result<(), TrustViolation> {
+fn check_owner(metadata: &Metadata) -> Result<(), TrustViolation> {
     let user = rustix::process::geteuid().as_raw();
-    if stat.st_uid != user {
+    if metadata.uid() != user {
         return Err(TrustViolation::Owner {
-            owner: stat.st_uid,
+            owner: metadata.uid(),
             user,
         });
     }
-    let mode = stat.st_mode & 0o7777;
+    let mode = metadata.mode() & 0o7777;
     if mode & 0o022 != 0 {
         return Err(TrustViolation::Writable { mode });
     }
@@ -458,18 +460,34 @@ fn checksum(parts: impl IntoIterator<Item = u128>) -> [u8; 16] {
     hasher.finish_128().to_le_bytes()
 }
 
+/// Maps a verified file through the path of its descriptor. Without such a path, copies the code from the descriptor. Neither way uses the
+/// file's name, so the code comes from the file that passed the checks.
 #[allow(
     unsafe_code,
     reason = "machine code cannot be validated; this module checks its origin instead"
 )]
-fn deserialize(engine: &Engine, file: &File) -> Result<Component, EntryError> {
-    // Use the descriptor instead of the name, so that the mapped file is the one that passed the checks.
-    let path = format!("/proc/self/fd/{}", file.as_raw_fd());
+fn deserialize(
+    engine: &Engine,
+    file: &File,
+    descriptor: Option<PathBuf>,
+) -> Result<Component, EntryError> {
     // SAFETY: this module's `write` created the file. The file and its folder belong to this process's user, who could also modify the
     // process itself, and no other user can write to them. The checksum matches, and the name contains the engine's compatibility hash.
     // The host never writes files in place, so the mapping does not change.
-    unsafe { Component::deserialize_file(engine, path) }
-        .map_err(|error| EntryError::Refused(format!("{error:#}")))
+    let component = unsafe {
+        match descriptor {
+            Some(path) => Component::deserialize_file(engine, path),
+            None => Component::deserialize(engine, read_code(file)?),
+        }
+    };
+    component.map_err(|error| EntryError::Refused(format!("{error:#}")))
+}
+
+fn read_code(file: &File) -> std::io::Result<Vec<u8>> {
+    let size = usize::try_from(file.metadata()?.len()).map_err(std::io::Error::other)?;
+    let mut code = vec![0; size.saturating_sub(TRAILER_SIZE)];
+    file.read_exact_at(&mut code, 0)?;
+    Ok(code)
 }
 
 #[allow(
@@ -497,6 +515,25 @@ impl Hasher for HashInput {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_verified_file_is_loaded_with_and_without_a_descriptor_path() {
+        let folder = tempfile::tempdir().unwrap();
+        let engine = engine(&GuestOptions::default(), 1).unwrap();
+        let cache = ModuleCache::open(&folder.path().join("cache"), u64::MAX, &engine).unwrap();
+        let text = r#"(component (core module $m) (export "verified" (core module $m)))"#;
+        let bytes = wat::parse_str(text).unwrap();
+        let source = Digest::of(&bytes);
+        cache.put(&source, &Component::from_binary(&engine, &bytes).unwrap());
+        let name = cache.name(&source);
+        let file = cache.open_verified(&name, &source).unwrap().unwrap();
+        std::fs::rename(cache.path.join(&name), cache.path.join("moved")).unwrap();
+        std::fs::write(cache.path.join(&name), "another file").unwrap();
+        for descriptor in [descriptor_path(&file), None] {
+            let component = deserialize(&engine, &file, descriptor).unwrap();
+            assert!(component.get_export_index(None, "verified").is_some());
+        }
+    }
 
     #[test]
     fn old_files_are_evicted_before_a_write() {

@@ -10,6 +10,7 @@ use std::path::PathBuf;
 use std::process::{Command, ExitStatus, Stdio};
 use std::time::Duration;
 
+use configurator_background::platform::limit_memory;
 use rustix::process::{Resource, Rlimit, nice, setrlimit};
 use wasmtime::Engine;
 use wasmtime::component::Component;
@@ -198,7 +199,7 @@ pub fn compile(arguments: &[u64]) -> std::io::Result<u8> {
         setrlimit(resource, limit)
     };
     limit(Resource::Core, 0, 0)?;
-    limit(Resource::Data, *memory, *memory)?;
+    limit_memory(*memory)?;
     // The soft limit sends SIGXCPU, and the hard limit sends SIGKILL.
     limit(Resource::Cpu, *seconds, seconds.saturating_add(1))?;
     let _ = nice(NICENESS);

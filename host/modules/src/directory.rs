@@ -159,8 +159,6 @@ fn read(path: &Path) -> Result<ModuleBytes, SourceError> {
 
 #[cfg(test)]
 mod tests {
-    use rustix::fs::{CWD, FileType, Mode, mknodat};
-
     use super::*;
 
     async fn check(folder: &Path, file: &str, expected: &str) {
@@ -184,7 +182,8 @@ mod tests {
         std::fs::write(path_of("module.wasm"), b"bytes").unwrap();
         check(folder.path(), "module.wasm", "5 bytes").await;
         let pipe = path_of("pipe.wasm");
-        mknodat(CWD, &pipe, FileType::Fifo, Mode::RUSR | Mode::WUSR, 0).unwrap();
+        let created = std::process::Command::new("mkfifo").arg(pipe).status();
+        assert!(created.unwrap().success());
         check(folder.path(), "pipe.wasm", "it is a pipe or a device").await;
         std::fs::create_dir(path_of("folder.wasm")).unwrap();
         check(folder.path(), "folder.wasm", "it is a folder").await;

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context as _;
+use configurator_background::platform::own_program;
 use configurator_guest::code_size::CodeLimits;
 use configurator_guest::compiler::{Compiler, CompilerLimits, CompilerProcess};
 use configurator_guest::functions::CompiledFunctions;
@@ -26,14 +27,6 @@ use crate::guest::default_module_cache;
 use crate::servers::RegistrySettings;
 use crate::settings::{Settings, user_folder};
 use crate::terminal::Terminal;
-
-/// Returns the path of this executable. On Linux, the path stays valid even after another version replaces the file.
-fn own_program() -> std::io::Result<PathBuf> {
-    match cfg!(target_os = "linux") {
-        true => Ok("/proc/self/exe".into()),
-        false => std::env::current_exe(),
-    }
-}
 
 /// Returns a host builder configured from the settings.
 pub(super) fn builder(

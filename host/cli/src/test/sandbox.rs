@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use anyhow::{Context as _, ensure};
+use anyhow::Context as _;
 use configurator_apiserver::ApiServerOptions;
 use configurator_background::memory::available_memory;
 use configurator_core::document::Document;
@@ -38,7 +38,7 @@ use super::case::{Case, Control};
 use super::mutation::Mutator;
 use super::options::{Environment, Options};
 use super::suite::Suite;
-use crate::embedded;
+use crate::builtin_modules;
 use crate::guest::default_module_cache;
 
 /// The start of virtual time: 2026-01-01.
@@ -113,7 +113,7 @@ impl Sandbox {
     /// Starts the engine, compiles the modules, and applies the setup.
     ///
     /// # Errors
-    /// Fails if a required built-in module is missing from the module folders, a secret file is unreadable, or the API rejects an object.
+    /// Fails if a required built-in module is unavailable, a secret file is unreadable, or the API rejects an object.
     pub async fn new(
         options: &Options,
         suite: &Suite,
@@ -126,16 +126,12 @@ impl Sandbox {
                 .iter()
                 .map(|manifest| manifest.file.with_file_name(".")),
         );
-        folders.extend(embedded::built_modules());
         let built_in = suite.cases.iter().map(|case| case.kind.module);
         let built_in = built_in.chain((!options.no_workloads).then_some(workloads::MODULE));
-        let mut files = BTreeSet::from_iter(built_in.map(str::to_owned));
-        for module in &files {
-            ensure!(
-                folders.iter().any(|folder| folder.join(module).is_file()),
-                "cannot find the module {module}: build it with `cargo xtask guests integration-test load-test workloads`, or specify its folder with --modules"
-            );
-        }
+        let built_in = Vec::from_iter(BTreeSet::from_iter(built_in));
+        builtin_modules::provide(&mut folders, &built_in, "the test")?;
+        folders.extend(builtin_modules::checkout_folder());
+        let mut files = BTreeSet::from_iter(built_in.into_iter().map(str::to_owned));
         for configurator in configurators
             .iter()
             .filter_map(|one| one.configurator().ok())

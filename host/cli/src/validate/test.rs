@@ -21,7 +21,7 @@ use configurator_schema::Schema;
 
 use super::schema_errors;
 use crate::manifests::{self, Manifest};
-use crate::{embedded, replay};
+use crate::{builtin_modules, replay};
 
 /// A test checker that loads the controller for each kind of test on first use.
 pub struct Checker {
@@ -38,9 +38,8 @@ struct Controller {
 
 impl Checker {
     pub fn new(folders: &[PathBuf]) -> Self {
-        let folders = folders.iter().cloned().chain(embedded::built_modules());
         Self {
-            folders: folders.collect(),
+            folders: folders.to_vec(),
             controllers: HashMap::new(),
         }
     }
@@ -82,6 +81,8 @@ impl Checker {
 
 impl Controller {
     fn load(kind: TestKind, folders: &[PathBuf]) -> anyhow::Result<Self> {
+        let mut folders = folders.to_vec();
+        builtin_modules::provide(&mut folders, &[kind.module], "validating a test")?;
         let file = folders
             .iter()
             .map(|folder| folder.join(kind.module))

@@ -149,13 +149,22 @@ fn create_key_file(
 mod tests {
     use std::cell::RefCell;
     use std::io;
-    use std::os::fd::AsRawFd as _;
+    use std::os::unix::fs::MetadataExt as _;
 
     use super::*;
 
     /// Returns the path of an open file, relative to `folder`.
     fn path_of(file: &fs::File, folder: &Path) -> String {
-        let path = fs::read_link(format!("/proc/self/fd/{}", file.as_raw_fd())).unwrap();
+        let inode = file.metadata().unwrap().ino();
+        let mut pending = vec![folder.to_owned()];
+        let path = loop {
+            let path = pending.pop().unwrap();
+            if path.metadata().unwrap().ino() == inode {
+                break path;
+            }
+            let entries = fs::read_dir(path).into_iter().flatten();
+            pending.extend(entries.map(|entry| entry.unwrap().path()));
+        };
         let path = path.strip_prefix(folder).unwrap().display().to_string();
         path.replace(&std::process::id().to_string(), "PID")
     }

@@ -3,6 +3,7 @@
 use std::sync::{Arc, Mutex};
 
 use async_trait::async_trait;
+use configurator_background::platform::resident_memory;
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::fault::Fault;
 use configurator_core::request::ObjectRef;
@@ -64,18 +65,9 @@ impl Measurements {
             "requests": Vec::from_iter(counts.map(|(class, count)| RequestCount { class, count })),
             "queueDepth": depth.unwrap_or_default(),
             "cpuMillis": cpu.tv_sec * 1_000 + cpu.tv_nsec / 1_000_000,
-            "memoryBytes": resident_bytes().unwrap_or_default(),
+            "memoryBytes": resident_memory().unwrap_or_default(),
         })
     }
-}
-
-/// Returns the resident memory of the process, or `None` on systems other than Linux.
-fn resident_bytes() -> Option<u64> {
-    let status = std::fs::read_to_string("/proc/self/status").ok()?;
-    let line = status
-        .lines()
-        .find_map(|line| line.strip_prefix("VmRSS:"))?;
-    Some(line.split_whitespace().next()?.parse::<u64>().ok()? << 10)
 }
 
 #[async_trait]
