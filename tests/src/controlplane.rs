@@ -1,14 +1,18 @@
-//! Real servers on loopback: etcd, a Kubernetes control plane and Vault. `cargo xtask controlplane --build` builds them.
+//! Real servers on loopback: etcd, a Kubernetes control plane and Vault. `cargo xtask ci` installs them.
 
+use std::env;
+use std::fs::File;
+use std::hash::{BuildHasher as _, RandomState};
 use std::path::PathBuf;
 use std::process::Stdio;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use configurator_etcd::{EtcdConfigStore, EtcdOptions};
 use configurator_host::cluster::{self, Cluster};
+use configurator_host::sinks::configstore::EmbeddedConfigStore;
+use configurator_host::sinks::secretstore::{EmbeddedSecretStore, SealingKey};
 use configurator_vault::{VaultAuth, VaultOptions, VaultSecretStore};
 use etcd_client::{Certificate, ConnectOptions, Identity, TlsOptions};
 use kube::Client;
@@ -20,6 +24,11 @@ use tokio::process::{Child, ChildStdin, ChildStdout, Command};
 use tokio::sync::{Mutex, OnceCell};
 
 use crate::world::Servers;
+
+/// The variable in which xtask names the server programs. The launcher reads it too.
+const PROGRAMS_VARIABLE: &str = "TEST_SERVER_PROGRAMS";
+/// The variable in which xtask describes the servers that all tests share.
+const SHARED_VARIABLE: &str = "TEST_SHARED_SERVERS";
 
 /// The response timeout for an etcd member.
 pub const RESPONSE_TIMEOUT: Duration = Duration::from_secs(1);
@@ -42,9 +51,15 @@ struct Pipe {
 /// The servers to start.
 #[derive(Debug, Clone)]
 pub struct ControlPlaneOptions {
-    /// The number of members of the config store's etcd: 1 or 3.
+    /// True if the Kubernetes API runs.
+    pub kubernetes: bool,
+    /// True if kube-controller-manager runs with the API.
+    pub controllers: bool,
+    /// The number of members of the config store's etcd: 0, 1 or 3.
     pub stores: u8,
-    /// True if the secret store has a second node.
+    /// True if Vault runs.
+    pub vault: bool,
+    /// True if the secret store has a second node. Only the Vault that is built from source supports this.
     pub standby: bool,
     /// True if KWOK (Kubernetes WithOut Kubelet) runs, so that Pods become ready.
     pub kwok: bool,
@@ -55,7 +70,10 @@ pub struct ControlPlaneOptions {
 impl Default for ControlPlaneOptions {
     fn default() -> Self {
         Self {
+            kubernetes: true,
+            controllers: true,
             stores: 1,
+            vault: true,
             standby: false,
             kwok: false,
             audit: true,
@@ -63,7 +81,31 @@ impl Default for ControlPlaneOptions {
     }
 }
 
-/// The connection details of the servers. Certificate and key paths refer to PEM files.
+impl ControlPlaneOptions {
+    /// Only the Kubernetes API, without controllers or an audit log.
+    pub const API: Self = Self {
+        kubernetes: true,
+        controllers: false,
+        stores: 0,
+        vault: false,
+        standby: false,
+        kwok: false,
+        audit: false,
+    };
+    /// Only the Kubernetes API and its controllers.
+    pub const CLUSTER: Self = Self {
+        controllers: true,
+        ..Self::API
+    };
+    /// Only Vault.
+    pub const VAULT: Self = Self {
+        kubernetes: false,
+        vault: true,
+        ..Self::API
+    };
+}
+
+/// The connection details of the servers. Certificate and key paths refer to PEM files. A server that does not run has empty details.
 #[derive(Debug, Clone, Deserialize)]
 pub struct ConnectionInfo {
     /// The folder with all files. The control plane deletes it when it stops.
@@ -152,17 +194,36 @@ impl ConnectionInfo {
         Ok(cluster::connect(&config)?)
     }
 
-    /// Returns the API, a separate config store and the secret store.
+    /// Returns the API, a separate config store and a separate secret store. A store whose server does not run is in memory.
     ///
     /// # Errors
     /// Fails if the kubeconfig or a certificate cannot be read.
     pub async fn servers(&self) -> Result<Servers> {
+        let vault = VaultOptions {
+            prefix: unique_name("tests"),
+            ..self.vault_options()
+        };
         Ok(Servers {
             cluster: self.cluster().await?,
             server: None,
-            config: Arc::new(self.config_store()),
-            secrets: Arc::new(VaultSecretStore::new(self.vault_options())?),
+            config: match self.store.endpoints.is_empty() {
+                true => Arc::new(EmbeddedConfigStore::memory()),
+                false => Arc::new(self.config_store()),
+            },
+            secrets: match self.vault.url.is_empty() {
+                true => Arc::new(EmbeddedSecretStore::memory(&SealingKey::random()?)),
+                false => Arc::new(VaultSecretStore::new(vault)?),
+            },
         })
+    }
+
+    /// Waits until no other test of any process holds the lock with this name on these servers. Dropping the file releases the lock.
+    ///
+    /// # Errors
+    /// Fails if the file cannot be created or locked.
+    pub async fn lock(&self, name: &str) -> Result<File> {
+        let file = File::create(self.dir.join(format!("{name}.lock")))?;
+        Ok(tokio::task::spawn_blocking(|| file.lock().map(|()| file)).await??)
     }
 
     /// Returns the options to connect to Vault as root.
@@ -229,10 +290,7 @@ impl ConnectionInfo {
     /// Returns a config store on etcd with a unique prefix.
     #[must_use]
     pub fn config_store(&self) -> EtcdConfigStore {
-        static NEXT: AtomicU64 = AtomicU64::new(0);
-        let number = NEXT.fetch_add(1, Ordering::Relaxed);
-        let process = std::process::id();
-        EtcdConfigStore::new(self.etcd_options(&format!("tests/{process}/{number}/")))
+        EtcdConfigStore::new(self.etcd_options(&format!("{}/", unique_name("tests"))))
     }
 }
 
@@ -247,34 +305,22 @@ impl ControlPlane {
     /// # Errors
     /// Fails if the servers are not built, or one does not start.
     pub async fn start(options: &ControlPlaneOptions) -> Result<Self> {
-        let folder = programs()?;
-        let mut command = Command::new(folder.join("controlplane"));
-        command
-            .arg("up")
-            .arg("-vault")
-            .arg(folder.join("vault"))
+        let mut child = Command::new(launcher()?)
+            .arg(format!("-kubernetes={}", options.kubernetes))
+            .arg(format!("-controllers={}", options.controllers))
+            .arg(format!("-kwok={}", options.kwok))
+            .arg(format!("-audit={}", options.audit))
             .arg(format!("-stores={}", options.stores))
+            .arg(format!("-vault={}", options.vault))
             .arg(format!("-standby={}", options.standby))
-            .arg(format!("-kwok={}", options.kwok));
-        if !options.audit {
-            command.arg("-audit=none");
-        }
-        // Idle threads and garbage collection take a third of the servers' CPU time. Benchmarks keep Go's defaults, for a fair comparison.
-        if cfg!(debug_assertions) {
-            let threads = std::thread::available_parallelism()?.get().div_ceil(2);
-            command
-                .env("GOMAXPROCS", threads.to_string())
-                .env("GOGC", "400")
-                .env("GOMEMLIMIT", "1GiB")
-                // Tests kill etcd but not its machine, so its writes survive without a flush.
-                .env("ETCD_UNSAFE_NO_FSYNC", "true");
-        }
-        let mut child = command
+            // Benchmarks keep the defaults of the servers, for a fair comparison.
+            .arg(format!("-save-cpu={}", cfg!(debug_assertions)))
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             // Use a separate process group, so that only this process receives Ctrl-C.
             .process_group(0)
-            .spawn()?;
+            .spawn()
+            .context("cannot start the launcher: run `cargo xtask controlplane --build`")?;
         let commands = child.stdin.take().context("the servers have no input")?;
         let responses = child.stdout.take().context("the servers have no output")?;
         let mut responses = BufReader::new(responses).lines();
@@ -293,12 +339,21 @@ impl ControlPlane {
         })
     }
 
-    /// Returns the servers that the tests of a process share. Tests must not disrupt these servers, and cannot send commands to them.
+    /// Returns the servers that xtask started for all tests. Without those, starts servers for the tests of this process.
+    ///
+    /// A test must not disrupt these servers, and must keep to its own names. Its hosts must run only its own Configurators: see
+    /// [`World::start_scene`](crate::world::World::start_scene).
     ///
     /// # Errors
     /// Fails in the same cases as [`start`](Self::start).
     pub async fn shared() -> Result<ConnectionInfo> {
         static SHARED: OnceCell<ConnectionInfo> = OnceCell::const_new();
+        if let Ok(description) = env::var(SHARED_VARIABLE) {
+            let invalid = || format!("{SHARED_VARIABLE} describes no running servers: unset it");
+            let info: ConnectionInfo = serde_json::from_str(&description).with_context(invalid)?;
+            anyhow::ensure!(info.dir.is_dir(), invalid());
+            return Ok(info);
+        }
         let info = SHARED.get_or_try_init(|| async {
             let (sender, receiver) = tokio::sync::oneshot::channel();
             // A pipe belongs to the runtime that created it, and each test has its own runtime. This runtime outlives all of them.
@@ -377,12 +432,28 @@ impl ControlPlane {
     }
 }
 
-/// Returns the folder with the server binaries.
-fn programs() -> Result<PathBuf> {
-    let folder = crate::guests::cache()?.join("controlplane");
-    anyhow::ensure!(
-        folder.join("controlplane").is_file() && folder.join("vault").is_file(),
-        "the servers are not built: run `cargo xtask controlplane --build`, or run the tests with `cargo xtask test`"
-    );
-    Ok(folder)
+/// Returns `prefix` with a random suffix, as a name that no other test uses on the shared servers.
+#[must_use]
+pub fn unique_name(prefix: &str) -> String {
+    format!("{prefix}-{:016x}", RandomState::new().hash_one(()))
+}
+
+/// Returns the path of the program that starts the servers. Fails in a tier without real servers.
+pub(crate) fn launcher() -> Result<PathBuf> {
+    #[derive(Deserialize)]
+    struct Programs {
+        launcher: PathBuf,
+    }
+    let programs = env::var(PROGRAMS_VARIABLE).with_context(|| {
+        format!(
+            "this test needs real servers, but {PROGRAMS_VARIABLE} is unset: run it with `cargo xtask ci`, \
+             and give it the need `servers` as tests/tiers/README.md describes"
+        )
+    })?;
+    let programs: Programs = serde_json::from_str(&programs).with_context(|| {
+        format!(
+            "{PROGRAMS_VARIABLE} is invalid: `cargo xtask controlplane --build` prints its value"
+        )
+    })?;
+    Ok(programs.launcher)
 }

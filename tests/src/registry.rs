@@ -68,7 +68,7 @@ impl RegistryServer {
     /// # Errors
     /// Fails if the registry does not start.
     pub async fn restart(&mut self) -> Result<()> {
-        let program = crate::guests::cache()?.join("controlplane/registry");
+        let program = crate::controlplane::launcher()?.with_file_name("registry");
         let file = |name: &str| self.folder.path().join(name);
         let mut command = Command::new(&program);
         command

@@ -9,7 +9,7 @@ use std::time::Instant;
 use anyhow::{Context as _, Result, ensure};
 
 use crate::stamp::Stamp;
-use crate::{cache, cargo};
+use crate::{cache, cargo, prerequisites};
 
 /// The folder of the Go modules, relative to the workspace.
 const SOURCES: &str = "tests/servers";
@@ -90,7 +90,6 @@ impl Program {
     /// # Errors
     /// Fails if Go is not installed, or the build fails.
     pub fn build(&self, optimize: Optimize) -> Result<PathBuf> {
-        let sources = cargo::workspace().join(SOURCES);
         let name = self.package.rsplit('/').next().unwrap_or_default();
         let folder = cache::dir()?.join("controlplane");
         fs::create_dir_all(&folder)
@@ -104,14 +103,25 @@ impl Program {
 
         let (path, stamp) = (folder.join(name), folder.join(format!("{name}.digest")));
         let settings = format!("{:?}", go.get_args());
-        go.current_dir(sources.join(self.package));
-        Stamp::new(stamp, &settings, &[sources])?.build(&path, || {
+        go.current_dir(cargo::workspace().join(SOURCES).join(self.package));
+        Stamp::new(stamp, &settings, &self.sources())?.build(&path, || {
+            prerequisites::require(&[prerequisites::GO])?;
             let temporary = folder.join(format!(".{name}.{}", std::process::id()));
             run_with_progress(go.arg("-o").arg(&temporary), name)?;
             fs::rename(&temporary, &path)
                 .with_context(|| format!("cannot write {}", path.display()))
         })?;
         Ok(path)
+    }
+
+    /// Returns the folder of the package, and the files that pin its dependencies. No program imports a package from another folder.
+    fn sources(&self) -> Vec<PathBuf> {
+        let root = cargo::workspace().join(SOURCES);
+        let mut sources = vec![root.join(self.package)];
+        if let Some((module, _)) = self.package.split_once('/') {
+            sources.extend(["go.mod", "go.sum"].map(|file| root.join(module).join(file)));
+        }
+        sources
     }
 }
 

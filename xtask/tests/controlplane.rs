@@ -1,4 +1,4 @@
-//! Runs `cargo xtask controlplane` as a terminal does. The test needs `kubectl` on the PATH. `cargo xtask test` builds the servers.
+//! Runs `cargo xtask controlplane` as a terminal does. The test needs `kubectl` on the PATH. `cargo xtask ci` installs the servers.
 
 #![allow(
     clippy::unwrap_used,
@@ -8,17 +8,23 @@
     reason = "tests"
 )]
 
+use std::io::{BufRead as _, BufReader};
 use std::os::unix::process::CommandExt as _;
 use std::path::Path;
-use std::process::{Command, Stdio};
-use std::time::Duration;
+use std::process::{Child, Command, Stdio};
 
 use anyhow::{Context as _, Result, ensure};
-use configurator_tests::program::Running;
 use rustix::process::{Pid, Signal, kill_process_group};
 
-/// The timeout for starting or stopping the servers, excluding their build.
-const TIMEOUT: Duration = Duration::from_secs(120);
+/// A task that ends with the test. The launcher then stops the servers.
+struct Task(Child);
+
+impl Drop for Task {
+    fn drop(&mut self) {
+        let _ = self.0.kill();
+        let _ = self.0.wait();
+    }
+}
 
 /// Returns the output of kubectl in a shell that has run the printed `export` lines.
 fn kubectl(exports: &str, home: &Path, arguments: &str) -> Result<String> {
@@ -31,23 +37,34 @@ fn kubectl(exports: &str, home: &Path, arguments: &str) -> Result<String> {
     let stderr = String::from_utf8_lossy(&output.stderr);
     ensure!(
         output.status.success(),
-        "kubectl {arguments}: {stderr}; `cargo xtask test` installs kubectl"
+        "kubectl {arguments}: {stderr}; `cargo xtask ci` installs kubectl"
     );
     Ok(String::from_utf8(output.stdout)?)
 }
 
 #[test]
 fn the_servers_run_until_an_interrupt() -> Result<()> {
+    ensure!(
+        std::env::var_os("TEST_SERVER_PROGRAMS").is_some(),
+        "this test needs real servers: run it with `cargo xtask ci`, and see tests/tiers/README.md"
+    );
     let home = tempfile::tempdir()?;
     let mut command = Command::new(env!("CARGO_BIN_EXE_xtask"));
     // A terminal gives each command a process group, and sends an interrupt to the whole group.
     command
         .arg("controlplane")
         .stdin(Stdio::null())
+        .stdout(Stdio::piped())
         .process_group(0);
-    let mut controlplane = Running::start(command)?;
-    controlplane.until_stderr_within("controlplane: ready", TIMEOUT)?;
-    let exports = controlplane.until_printed("VAULT_TOKEN=")?;
+    let mut task = Task(command.spawn()?);
+    let mut stdout = BufReader::new(task.0.stdout.take().unwrap());
+    let mut exports = String::new();
+    while !exports.contains("VAULT_TOKEN=") {
+        ensure!(
+            stdout.read_line(&mut exports)? > 0,
+            "the task exited after printing: {exports}"
+        );
+    }
     let kubeconfig = exports
         .lines()
         .find_map(|line| line.strip_prefix("export KUBECONFIG="))
@@ -60,13 +77,11 @@ fn the_servers_run_until_an_interrupt() -> Result<()> {
         kubectl("get configmap hello --output jsonpath={.data.greeting}")?,
         "hi"
     );
-    assert!(!controlplane.has_exited()?, "{}", controlplane.stderr());
+    assert_eq!(task.0.try_wait()?, None);
 
-    let group =
-        Pid::from_raw(controlplane.id().try_into()?).context("the process id is invalid")?;
-    kill_process_group(group, Signal::INT)?;
-    let status = controlplane.wait_for_exit_within(TIMEOUT)?;
-    assert!(status.success(), "{status}: {}", controlplane.stderr());
+    kill_process_group(Pid::from_child(&task.0), Signal::INT)?;
+    let status = task.0.wait()?;
+    assert!(status.success(), "{status}");
     assert!(!Path::new(kubeconfig).exists(), "{kubeconfig} still exists");
     Ok(())
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"runtime"
 	"sync"
 	"syscall"
@@ -15,6 +14,7 @@ import (
 type process struct {
 	name string
 	argv []string
+	env  []string
 	log  string
 
 	mutex   sync.Mutex
@@ -34,10 +34,6 @@ func init() {
 	}()
 }
 
-func newProcess(dir, name string, argv ...string) *process {
-	return &process{name: name, argv: argv, log: filepath.Join(dir, name+".log")}
-}
-
 func (p *process) start() error {
 	p.mutex.Lock()
 	defer p.mutex.Unlock()
@@ -51,8 +47,9 @@ func (p *process) start() error {
 	defer log.Close()
 	command := exec.Command(p.argv[0], p.argv[1:]...)
 	command.Stdout, command.Stderr = log, log
-	// With Setsid, Ctrl-C reaches only this program, which then stops the server.
-	command.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Pdeathsig: syscall.SIGKILL}
+	// The Kubernetes program that is built from source selects its server by this name.
+	command.Args[0] = p.name
+	command.Env, command.SysProcAttr = p.env, &attributes
 	started := make(chan error)
 	spawn <- func() { started <- command.Start() }
 	if err := <-started; err != nil {
@@ -105,7 +102,7 @@ func (p *process) await(limit time.Duration, ready func() error) error {
 	ended := p.ended
 	p.mutex.Unlock()
 	deadline := time.After(limit)
-	tick := time.NewTicker(20 * time.Millisecond)
+	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()
 	var last error
 	for {

@@ -3,7 +3,6 @@ package main
 import (
 	"bufio"
 	"encoding/json"
-	"flag"
 	"fmt"
 	"os"
 	"os/signal"
@@ -30,14 +29,10 @@ type response struct {
 // up starts the servers and executes commands until standard input closes, which also happens if the parent dies.
 // It then stops all servers and removes their files.
 func up() error {
-	var o options
-	flag.IntVar(&o.stores, "stores", 1, "number of etcd members for the config store")
-	flag.StringVar(&o.vault, "vault", "", "path of the Vault program; without it, Vault does not start")
-	flag.BoolVar(&o.standby, "standby", false, "give the secret store a second node")
-	flag.BoolVar(&o.kwok, "kwok", false, "let nodes and pods become ready")
-	flag.StringVar(&o.audit, "audit", "", "set to none to disable the API's audit log")
-	flag.Parse()
-
+	o, err := parseOptions()
+	if err != nil {
+		return err
+	}
 	sweep()
 	dir, err := os.MkdirTemp("", folderPrefix)
 	if err != nil {

@@ -1,0 +1,3 @@
+module configurator.dev/tests/launcher
+
+go 1.26.0
