@@ -2,17 +2,20 @@
 #
 #   docker build --file deploy/Dockerfile --tag configurator:0.1.0 .
 FROM docker.io/library/rust:1.95.0-slim-bookworm AS build
-# protoc generates the etcd client. The allocator and ring need a C compiler.
+# The allocator and ring need a C compiler.
 RUN apt-get update \
-    && apt-get install --yes --no-install-recommends gcc libc6-dev protobuf-compiler libprotobuf-dev \
+    && apt-get install --yes --no-install-recommends gcc libc6-dev \
     && rm -rf /var/lib/apt/lists/*
 WORKDIR /source
 COPY . .
-RUN cargo build --locked --release --package configurator-cli --bin configurator
+RUN cargo build --locked --profile dist --package configurator-cli --bin configurator && strip target/dist/configurator
+RUN rustup target add wasm32-unknown-unknown \
+    && XDG_CACHE_HOME=/cache cargo xtask guests integration-test load-test stages workloads
 
 # The C library, the certificates of public authorities, and a user 65532.
 FROM gcr.io/distroless/cc-debian12:nonroot
-COPY --from=build /source/target/release/configurator /usr/local/bin/configurator
+COPY --from=build /source/target/dist/configurator /usr/local/bin/configurator
+COPY --from=build /cache/configurator/guests/*.wasm /usr/local/share/configurator/modules/
 USER 65532:65532
 EXPOSE 9090
 ENTRYPOINT ["/usr/local/bin/configurator"]

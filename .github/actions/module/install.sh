@@ -13,5 +13,5 @@ for file in "$archive" SHA256SUMS; do
   curl --fail --silent --show-error --location --retry 3 --output "$file" "$RELEASE_URL/$file"
 done
 sha256sum --check --strict --ignore-missing SHA256SUMS
-tar --extract --file "$archive" bin
+tar --extract --file "$archive"
 echo "$folder/bin" >>"$GITHUB_PATH"

@@ -1,11 +1,11 @@
 //! The archive of the program, laid out for extraction into a prefix such as `~/.local`.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
-use anyhow::Result;
+use anyhow::{Result, ensure};
 use xshell::cmd;
 
-use super::Staging;
+use super::{Staging, modules};
 
 /// The file in which each shell looks for completions.
 const COMPLETIONS: [(&str, &str); 3] = [
@@ -14,11 +14,12 @@ const COMPLETIONS: [(&str, &str); 3] = [
     ("zsh", "share/zsh/site-functions/_configurator"),
 ];
 
-/// Archives the program with its license, completions and manual pages.
-pub fn build(staging: &Staging, program: &Path) -> Result<()> {
+/// Archives the program with its built-in modules, license, completions and manual pages.
+pub fn build(staging: &Staging, program: &Path, modules: &[PathBuf]) -> Result<()> {
     let shell = &staging.shell;
     let root = staging.scratch.join("archive");
     shell.copy_file(program, shell.create_dir(root.join("bin"))?)?;
+    modules::install(staging, modules, &root)?;
     let documents = shell.create_dir(root.join("share/doc/configurator"))?;
     for file in ["CHANGELOG.md", "LICENSE", "README.md"] {
         shell.copy_file(file, &documents)?;
@@ -29,5 +30,30 @@ pub fn build(staging: &Staging, program: &Path) -> Result<()> {
     }
     cmd!(shell, "{program} man {root}/share/man/man1").run()?;
     let tar = staging.tar(&staging.artifact("tar.gz"), &root);
-    Ok(tar.args(["bin", "share"]).run()?)
+    tar.args(["bin", "share"]).run()?;
+    verify(staging)
+}
+
+/// Extracts the archive, and checks that its program simulates workloads and validates tests without building a module.
+fn verify(staging: &Staging) -> Result<()> {
+    let shell = &staging.shell;
+    let archive = staging.artifact("tar.gz");
+    let prefix = shell.create_dir(staging.scratch.join("extracted"))?;
+    cmd!(shell, "tar --extract --file {archive} --directory {prefix}").run()?;
+    let cache = prefix.join("cache");
+    for arguments in [
+        "run --workloads --until-settled",
+        "validate configurators/pod-config/tests",
+    ] {
+        cmd!(shell, "{prefix}/bin/configurator")
+            .args(arguments.split(' '))
+            .env("XDG_CACHE_HOME", &cache)
+            .env_remove("CONFIGURATOR_MODULES")
+            .run()?;
+    }
+    ensure!(
+        !cache.join("configurator/builtin").exists(),
+        "the archive lacks a built-in module; add it in xtask/src/release/modules.rs"
+    );
+    Ok(())
 }

@@ -6,8 +6,7 @@ use anyhow::{Result, ensure};
 use xshell::cmd;
 
 use super::staging::TIMESTAMP;
-use super::{Staging, VERSION};
-use crate::debian;
+use super::{Staging, VERSION, modules};
 
 /// The public certificate authorities. The bundle in `/etc/ssl` would also contain the private ones of the build machine.
 const AUTHORITIES: &str = "/usr/share/ca-certificates/mozilla";
@@ -26,9 +25,9 @@ ENTRYPOINT {{printf "%q" .Config.Entrypoint}}
 CMD {{printf "%q" .Config.Cmd}}"#;
 
 /// Builds and verifies the image archive.
-pub fn build(staging: &Staging, program: &Path) -> Result<()> {
+pub fn build(staging: &Staging, program: &Path, modules: &[PathBuf]) -> Result<()> {
     let shell = &staging.shell;
-    let layer = layer(staging, program)?;
+    let layer = layer(staging, program, modules)?;
     let layout = staging.scratch.join("image");
     let image = format!("--image={}:{VERSION}", layout.display());
     let created = cmd!(shell, "date --utc --date=@{TIMESTAMP} +%FT%TZ").read()?;
@@ -55,10 +54,11 @@ pub fn build(staging: &Staging, program: &Path) -> Result<()> {
 }
 
 /// Archives the file system of the image, and returns the archive's path.
-fn layer(staging: &Staging, program: &Path) -> Result<PathBuf> {
+fn layer(staging: &Staging, program: &Path, modules: &[PathBuf]) -> Result<PathBuf> {
     let shell = &staging.shell;
     let root = staging.scratch.join("rootfs");
     shell.copy_file(program, shell.create_dir(root.join("usr/local/bin"))?)?;
+    modules::install(staging, modules, &root.join("usr/local"))?;
     shell.copy_file(
         "LICENSE",
         shell.create_dir(root.join("usr/share/doc/configurator"))?,
@@ -91,9 +91,10 @@ fn layer(staging: &Staging, program: &Path) -> Result<PathBuf> {
 /// Returns the certificates of the public authorities as one PEM bundle.
 fn certificates(staging: &Staging) -> Result<String> {
     let shell = &staging.shell;
-    if !shell.path_exists(AUTHORITIES) {
-        debian::install(&["ca-certificates"], "Build releases on Debian or Ubuntu.")?;
-    }
+    ensure!(
+        shell.path_exists(AUTHORITIES),
+        "the image needs {AUTHORITIES}; build it on Debian or Ubuntu, with the package ca-certificates"
+    );
     let files = shell.read_dir(AUTHORITIES)?.into_iter();
     files
         .map(|file| Ok(shell.read_file(file)? + "\n"))

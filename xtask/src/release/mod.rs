@@ -4,22 +4,23 @@ mod archive;
 mod chart;
 mod github;
 mod image;
+mod modules;
 mod program;
 mod sbom;
 mod sdk;
 mod staging;
 
 use std::path::PathBuf;
-use std::process::Command;
 use std::time::Instant;
-use std::{panic, thread};
 
 use anyhow::{Result, ensure};
 
 use self::staging::Staging;
-use crate::{cache, debian, languages, packages};
+use crate::prerequisites::{self, CURL, SHELLCHECK, SKOPEO, UMOCI};
+use crate::{cache, languages, packages};
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
+const IS_LINUX: bool = cfg!(target_os = "linux");
 
 /// Builds and verifies the artifacts of a release. Publishes nothing.
 #[derive(clap::Args)]
@@ -30,27 +31,36 @@ pub struct Release {
     /// Package this static program instead of building one. It must come from this checkout.
     #[arg(long, value_name = "FILE")]
     program: Option<PathBuf>,
-    /// Reuse the debug program and the SDK packages of `cargo xtask test`. Do not publish the result.
+    /// Reuse the debug program and the modules of `cargo xtask test`. Do not publish the result.
     #[arg(long, conflicts_with = "output")]
     rehearse: bool,
+    /// Build only the artifacts that depend on the platform: the archive, the SBOM and, on Linux, the image.
+    #[arg(long)]
+    platform_only: bool,
 }
 
 impl Release {
-    /// Returns the release that CI runs after the tests.
+    /// Returns the release that the full tier runs after the tests.
     pub fn rehearsal() -> Self {
         Self {
             output: None,
             program: None,
             rehearse: true,
+            platform_only: false,
         }
     }
 
     /// Builds and verifies the artifacts, and prints their sizes and paths.
     pub fn run(self) -> Result<()> {
         ensure!(
-            cfg!(target_os = "linux"),
-            "releases need Linux; use `cargo xtask install` on this system"
+            IS_LINUX || self.platform_only,
+            "a complete release needs Linux; pass --platform-only on this system"
         );
+        if !self.platform_only {
+            prerequisites::require(&[CURL, SHELLCHECK, SKOPEO, UMOCI])?;
+        } else if IS_LINUX {
+            prerequisites::require(&[SKOPEO, UMOCI])?;
+        }
         let started_at = Instant::now();
         let staging = Staging::new(self.output.as_deref(), self.rehearse)?;
         let program = match self.program {
@@ -58,25 +68,27 @@ impl Release {
             None if self.rehearse => cache::target()?.join("debug/configurator"),
             None => program::build()?,
         };
-        if !self.rehearse {
+        if IS_LINUX && !self.rehearse {
             program::require_static(&staging.shell, &program)?;
-            packages::check(&languages::tools()?)?;
         }
         let program = program::strip(&staging, &program)?;
-        let actionlint = thread::scope(|scope| {
-            let actionlint = scope.spawn(github::install_actionlint);
-            install_tools()?;
-            sdk::collect(&staging)?;
-            archive::build(&staging, &program)?;
-            image::build(&staging, &program)?;
-            chart::build(&staging)?;
-            sbom::build(&staging)?;
+        let modules = modules::build(self.rehearse)?;
+        archive::build(&staging, &program, &modules)?;
+        sbom::build(&staging)?;
+        if IS_LINUX {
+            image::build(&staging, &program, &modules)?;
+        }
+        if self.platform_only {
             staging.write_checksums()?;
-            actionlint
-                .join()
-                .unwrap_or_else(|panic| panic::resume_unwind(panic))
-        })?;
-        github::check(&staging, &actionlint)?;
+        } else {
+            if !self.rehearse || packages::files().is_err() {
+                packages::check(&languages::tools()?)?;
+            }
+            sdk::collect(&staging)?;
+            chart::build(&staging)?;
+            staging.write_checksums()?;
+            github::check(&staging, &github::install_actionlint()?)?;
+        }
         println!(
             "{:>10} bytes  the stripped program",
             program.metadata()?.len()
@@ -87,17 +99,4 @@ impl Release {
         eprintln!("xtask: release: {:.0?}", started_at.elapsed());
         Ok(())
     }
-}
-
-/// Installs the missing tools in one run of apt. Each package has the name of its program.
-fn install_tools() -> Result<()> {
-    let mut missing = vec!["curl", "shellcheck", "skopeo", "umoci"];
-    missing.retain(|tool| Command::new(tool).arg("--version").output().is_err());
-    if missing.is_empty() {
-        return Ok(());
-    }
-    debian::install(
-        &missing,
-        "Put these tools on the PATH, then run this task again.",
-    )
 }

@@ -1,28 +1,28 @@
-//! Builds and checks the statically linked `configurator` program.
+//! Builds and checks the `configurator` program. On Linux, it is statically linked.
 
 use std::path::{Path, PathBuf};
 
 use anyhow::{Result, ensure};
 use xshell::{Shell, cmd};
 
-use super::{Staging, VERSION};
-use crate::{cache, cargo, debian};
+use super::{IS_LINUX, Staging, VERSION};
+use crate::{cache, cargo};
 
-/// Builds the optimized static program, and returns its path.
+/// Builds the optimized program, and returns its path.
 pub fn build() -> Result<PathBuf> {
-    debian::protoc()?;
     // Unlike RUSTFLAGS, `cargo rustc` affects only the last crate, so other optimized builds share the dependencies.
-    cargo::run(&[
+    let mut arguments = vec![
         "rustc",
-        "--release",
+        "--profile=dist",
         "--locked",
         "--package=configurator-cli",
         "--bin=configurator",
         "--",
-        "-Ctarget-feature=+crt-static",
         "-Cstrip=symbols",
-    ])?;
-    Ok(cache::target()?.join("release/configurator"))
+    ];
+    arguments.extend(IS_LINUX.then_some("-Ctarget-feature=+crt-static"));
+    cargo::run(&arguments)?;
+    Ok(cache::target()?.join("dist/configurator"))
 }
 
 /// Fails if the program needs a dynamic loader or a shared library.

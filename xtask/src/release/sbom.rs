@@ -1,25 +1,34 @@
-//! The software bill of materials (SBOM) of the program, in CycloneDX format.
+//! The software bill of materials (SBOM) of the program and its built-in modules, in CycloneDX format.
 //!
 //! The source is `cargo tree`. Generators that read `cargo metadata` also list crates that only other members of the workspace enable.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Context as _, Result};
+use configurator_build::rust_toolchain::TARGET;
 use serde_json::{Value, json};
 use xshell::cmd;
 
-use super::Staging;
+use super::{Staging, modules};
 use crate::cargo;
 
 /// Writes the SBOM. It omits the dependencies of tests, build scripts and macros.
 pub fn build(staging: &Staging) -> Result<()> {
     let cargo = cargo::program();
-    let tree = cmd!(
-        staging.shell,
-        "{cargo} tree --locked --package=configurator-cli --edges=normal,no-proc-macro
-            --color=never --prefix=depth --format '|{p}|{l}|'"
-    );
-    let text = format!("{:#}\n", document(&tree.read()?)?);
+    let tree = || {
+        cmd!(
+            staging.shell,
+            "{cargo} tree --locked --edges=normal,no-proc-macro --color=never --prefix=depth --format '|{p}|{l}|'"
+        )
+    };
+    let mut lines = tree().arg("--package=configurator-cli").read()?;
+    let packages = modules::PACKAGES.map(|name| format!("--package={name}"));
+    let modules = tree().args(packages).args(["--target", TARGET]).read()?;
+    // The modules count as dependencies of the program.
+    for (depth, rest) in modules.lines().filter_map(|line| line.split_once('|')) {
+        lines += &format!("\n{}|{rest}", depth.parse::<usize>()? + 1);
+    }
+    let text = format!("{:#}\n", document(&lines)?);
     Ok(staging
         .shell
         .write_file(staging.artifact("cdx.json"), text)?)

@@ -10,7 +10,9 @@ use crate::packages;
 /// Copies the packages that [`packages::check`] verified, and archives the SDKs that ship as sources.
 pub fn collect(staging: &Staging) -> Result<()> {
     let Staging { shell, output, .. } = staging;
-    for file in packages::files().context("cannot find the SDK packages; run `cargo xtask test`")? {
+    for file in
+        packages::files().context("cannot find the SDK packages; run `cargo xtask release`")?
+    {
         shell.copy_file(file, output)?;
     }
     for language in ["c", "go"] {

@@ -1,6 +1,6 @@
 //! The folders and settings that all artifacts share.
 
-use std::env::consts::ARCH;
+use std::env::consts::{ARCH, OS};
 use std::path::{Path, PathBuf, absolute};
 
 use anyhow::{Result, ensure};
@@ -29,10 +29,13 @@ impl Staging {
         let shell = Shell::new()?;
         shell.change_dir(cargo::workspace());
         let name = if is_rehearsal { "rehearsal" } else { "dist" };
-        let scratch = shell.current_dir().join(cache::target()?).join(name);
+        // Cargo keeps the builds of the profile `dist` in the same folder, so only these two subfolders are cleared.
+        let folder = shell.current_dir().join(cache::target()?).join(name);
+        let (scratch, artifacts) = (folder.join("staging"), folder.join("artifacts"));
         shell.remove_path(&scratch)?;
+        shell.remove_path(&artifacts)?;
         shell.create_dir(&scratch)?;
-        let output = shell.create_dir(absolute(output.unwrap_or(&scratch.join("artifacts")))?)?;
+        let output = shell.create_dir(absolute(output.unwrap_or(&artifacts))?)?;
         ensure!(
             shell.read_dir(&output)?.is_empty(),
             "{} already contains files; pass an empty or new folder to --output",
@@ -49,7 +52,7 @@ impl Staging {
     /// Returns the path of a platform-specific artifact.
     pub fn artifact(&self, extension: &str) -> PathBuf {
         self.output
-            .join(format!("configurator-{VERSION}-linux-{ARCH}.{extension}"))
+            .join(format!("configurator-{VERSION}-{OS}-{ARCH}.{extension}"))
     }
 
     /// Returns a command that writes a reproducible archive. Append the members, relative to `folder`.
