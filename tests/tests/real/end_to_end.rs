@@ -1,12 +1,12 @@
 //! Whole runs: modules, host, embedded API and stores.
 
-
 use std::collections::BTreeSet;
 
 use anyhow::Result;
 use configurator_tests::configurator::configurator;
 use configurator_tests::controlplane::ControlPlane;
-use configurator_tests::world::{Servers, StoreLocation, World};
+use configurator_tests::world::{SCENE, Servers, StoreLocation, WAIT_TIMEOUT, World};
+use configurator_tiers::cases;
 use expect_test::expect;
 use futures::{StreamExt as _, TryStreamExt as _};
 use http::{Request, Response};
@@ -47,8 +47,13 @@ async fn a_pod_is_configured_and_cleaned_up_on_real_servers() -> Result<()> {
 }
 
 async fn check_pod_lifecycle(servers: Servers) -> Result<()> {
-    let world = World::start_on(servers, |builder| builder).await?;
-    world.configure("pod-config", |_| {}).await?;
+    let world = World::start_scene(servers, "pod-config", WAIT_TIMEOUT, |builder| builder).await?;
+    world
+        .configure("pod-config", |object| {
+            object["metadata"]["labels"][SCENE] = json!("pod-config");
+            object["spec"]["watch"]["namespaces"] = json!(["shop"]);
+        })
+        .await?;
     world.apply_yaml(SHOP).await?;
     world.settled(&["pod-config"]).await?;
     world
@@ -112,13 +117,13 @@ async fn check_pod_lifecycle(servers: Servers) -> Result<()> {
 const MANY: usize = 1_200;
 
 /// Checks that the host lists and runs each of many objects in a separate namespace.
-async fn check_many_are_listed(servers: Servers, namespace: &str) -> Result<()> {
-    let world = World::start_on(servers, |builder| builder).await?;
+async fn check_many_are_listed(servers: Servers, namespace: &str, count: usize) -> Result<()> {
+    let world = World::start_scene(servers, namespace, WAIT_TIMEOUT, |builder| builder).await?;
     world
         .apply(&json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": namespace}}))
         .await?;
     let api: Api<ConfigMap> = Api::namespaced(world.client.clone(), namespace);
-    futures::stream::iter(0..MANY)
+    futures::stream::iter(0..count)
         .map(|number| {
             let metadata = json!({"name": format!("map-{number}"), "labels": {"app": namespace}});
             let object: ConfigMap =
@@ -129,15 +134,20 @@ async fn check_many_are_listed(servers: Servers, namespace: &str) -> Result<()> 
         .buffer_unordered(32)
         .try_collect::<()>()
         .await?;
+    let mut declaration = configurator(
+        namespace,
+        "nothing.wasm",
+        json!({
+            "apiVersion": "v1", "kind": "ConfigMap", "namespaces": [namespace],
+            "labelSelector": {"matchLabels": {"app": namespace}},
+        }),
+    );
+    declaration["metadata"]["labels"][SCENE] = json!(namespace);
+    world.apply(&declaration).await?;
     world
-        .apply(&configurator(
-            namespace,
-            "nothing.wasm",
-            json!({
-                "apiVersion": "v1", "kind": "ConfigMap", "namespaces": [namespace],
-                "labelSelector": {"matchLabels": {"app": namespace}},
-            }),
-        ))
+        .until("every object has run", || async {
+            Ok(world.metric_sum("configurator_runs_total", namespace) >= count as u64)
+        })
         .await?;
     world.settled(&[namespace]).await?;
     let runs = world.metric("configurator_runs_total");
@@ -146,7 +156,7 @@ async fn check_many_are_listed(servers: Servers, namespace: &str) -> Result<()> 
         .filter(|line| line.contains(namespace))
         .collect();
     assert!(
-        matching.len() == 1 && matching[0].ends_with(&format!(" {MANY}")),
+        matching.len() == 1 && matching[0].ends_with(&format!(" {count}")),
         "{runs}"
     );
     world
@@ -160,10 +170,11 @@ async fn check_many_are_listed(servers: Servers, namespace: &str) -> Result<()> 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_listing_is_streamed() -> Result<()> {
     let info = ControlPlane::shared().await?;
-    check_many_are_listed(info.servers().await?, "streamed").await?;
+    check_many_are_listed(info.servers().await?, "streamed", cases(100, MANY)).await?;
     let audit_log = std::fs::read_to_string(&info.kubernetes.audit)?;
     let requests: BTreeSet<String> = audit_log
         .lines()
+        .filter(|line| line.contains("/namespaces/streamed/"))
         .filter_map(|line| serde_json::from_str::<Value>(line).ok())
         .filter(|event| {
             let object_ref = |field: &str| event["objectRef"][field].as_str();
@@ -189,7 +200,7 @@ async fn a_listing_is_streamed() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_embedded_api_streams_a_listing() -> Result<()> {
-    check_many_are_listed(StoreLocation::default().open().await?, "streamed").await
+    check_many_are_listed(StoreLocation::default().open().await?, "streamed", MANY).await
 }
 
 /// Simulates a server that predates streaming lists or has them disabled.
@@ -221,5 +232,5 @@ async fn lists_are_paginated_when_the_server_does_not_stream() -> Result<()> {
         cluster: client.into(),
         ..servers
     };
-    check_many_are_listed(servers, "paged").await
+    check_many_are_listed(servers, "paged", MANY).await
 }

@@ -1,6 +1,5 @@
 //! Real manifests, managed as sets on the embedded API and on a real one.
 
-
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Write as _;
 use std::path::PathBuf;
@@ -14,8 +13,7 @@ use configurator_host::cluster::with_retries;
 use configurator_host::objects;
 use configurator_host::resource::ClusterConfigurator;
 use configurator_host::resource::object_set::{MemberSpec, ObjectSet, ObjectSetStatus};
-use configurator_tests::controlplane::ControlPlane;
-use configurator_tests::guests;
+use configurator_tests::controlplane::{ControlPlane, ControlPlaneOptions};
 use configurator_tests::polling::Polling;
 use configurator_tests::world::{SCENE, Servers, StoreLocation, World, manifest};
 use flate2::Compression;
@@ -52,11 +50,6 @@ struct Scene {
 impl Scene {
     async fn embedded(name: &'static str, namespace: &'static str) -> Result<Self> {
         Self::start(StoreLocation::default().open().await?, name, namespace).await
-    }
-
-    async fn real(name: &'static str, namespace: &'static str) -> Result<Self> {
-        let servers = ControlPlane::shared().await?.servers().await?;
-        Self::start(servers, name, namespace).await
     }
 
     async fn start(servers: Servers, name: &'static str, namespace: &'static str) -> Result<Self> {
@@ -432,9 +425,7 @@ const CALLS: [(&str, &[&str]); 5] = [
 ];
 
 async fn check_shop_starts_in_order(scene: Scene) -> Result<()> {
-    let Some(file) = guests::shared_data("online-boutique.yaml") else {
-        return Ok(());
-    };
+    let file = configurator_tiers::data("online-boutique.yaml");
     let files = [file];
     let variables = json!(["*_ADDR"]);
     let spec = json!({"addresses": {"variables": variables}});
@@ -509,9 +500,7 @@ async fn check_shop_starts_in_order(scene: Scene) -> Result<()> {
 }
 
 async fn check_monitoring_stack_lifecycle(scene: Scene) -> Result<()> {
-    let Some(folder) = guests::shared_data("kube-prometheus/manifests") else {
-        return Ok(());
-    };
+    let folder = configurator_tiers::data("kube-prometheus/manifests");
     let mut files = Vec::new();
     for folder in [folder.join("setup"), folder] {
         for file in std::fs::read_dir(folder)? {
@@ -568,7 +557,8 @@ async fn a_shop_starts_in_dependency_order_on_the_embedded_api() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_shop_starts_in_dependency_order_on_a_real_api() -> Result<()> {
-    check_shop_starts_in_order(Scene::real("shop", "shop").await?).await
+    let servers = ControlPlane::shared().await?.servers().await?;
+    check_shop_starts_in_order(Scene::start(servers, "boutique", "boutique").await?).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -578,5 +568,13 @@ async fn a_monitoring_stack_is_created_and_deleted_on_the_embedded_api() -> Resu
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_monitoring_stack_is_created_and_deleted_on_a_real_api() -> Result<()> {
-    check_monitoring_stack_lifecycle(Scene::real("stack", "monitoring").await?).await
+    // No server backs the stack's APIService, which breaks discovery and the deletion of namespaces in the whole cluster.
+    let plane = ControlPlane::start(&ControlPlaneOptions {
+        kwok: true,
+        stores: 1,
+        ..ControlPlaneOptions::CLUSTER
+    })
+    .await?;
+    let servers = plane.info().servers().await?;
+    check_monitoring_stack_lifecycle(Scene::start(servers, "stack", "monitoring").await?).await
 }

@@ -1,5 +1,5 @@
-//! The secret store on a real Vault: logins, token lifetimes, outages and refusals. `tests/tests/sink_conformance` compares its storage
-//! behavior with the other stores.
+//! The secret store on a real Vault: logins, token lifetimes, outages and refusals. `tests/tests/real/sink_conformance` compares its
+//! storage behavior with the other stores.
 
 #![allow(
     clippy::unwrap_used,
@@ -9,10 +9,4 @@
     reason = "tests"
 )]
 
-mod data;
-mod logins;
-mod outages;
-mod proxy;
-mod redaction;
-mod refusals;
-mod tenant;
+mod vault;

@@ -1,7 +1,6 @@
 //! A conformance suite for the Kubernetes API. It compares the responses of the embedded server with those of a real server, which is the
 //! reference.
 
-
 mod mask;
 mod page;
 mod play;
@@ -39,11 +38,7 @@ async fn the_embedded_api_responds_like_a_real_one() -> Result<()> {
     // An optional substring of a file name or case name that selects the cases to run.
     let filter = std::env::var("CONFORMANCE").unwrap_or_default();
     let topics = suite::read();
-    let plane = ControlPlane::start(&ControlPlaneOptions {
-        audit: false,
-        ..ControlPlaneOptions::default()
-    })
-    .await?;
+    let plane = ControlPlane::start(&ControlPlaneOptions::CLUSTER).await?;
     let server =
         ApiServer::open(Store::memory(), ApiServerOptions::new(jiff::Timestamp::now)).await?;
     let servers = Servers {
@@ -69,7 +64,7 @@ async fn the_embedded_api_responds_like_a_real_one() -> Result<()> {
 }
 
 #[test]
-fn the_page_lists_every_case_once() {
+fn case_names_are_unique_and_the_page_is_current() {
     let topics = suite::read();
     let mut names = BTreeSet::new();
     for case in topics.iter().flat_map(|topic| &topic.cases) {

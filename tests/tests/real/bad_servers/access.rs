@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
+use configurator_tests::controlplane::ControlPlaneOptions;
 use configurator_tests::guests;
 use configurator_tests::polling::until;
 use configurator_tests::program::{Program, Running};
@@ -111,7 +112,7 @@ fn write_file(folder: &Path, name: &str, text: &str) -> Result<PathBuf> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_host_waits_for_an_unreachable_api() -> Result<()> {
-    let cluster = Cluster::new().await?;
+    let cluster = Cluster::private(&ControlPlaneOptions::API).await?;
     let port = closed_port().await?;
     let url = format!("https://{port}");
     let admin = json!({"token": cluster.info.kubernetes.token});
@@ -142,7 +143,7 @@ async fn the_host_waits_for_an_unreachable_api() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_untrusted_or_expired_certificate_is_reported_until_it_is_replaced() -> Result<()> {
-    let cluster = Cluster::new().await?;
+    let cluster = Cluster::private(&ControlPlaneOptions::API).await?;
     let folder = tempfile::tempdir()?;
     let trusted = Authority::new(folder.path(), "trusted")?;
     let other = Authority::new(folder.path(), "other")?;
@@ -165,7 +166,7 @@ async fn an_untrusted_or_expired_certificate_is_reported_until_it_is_replaced() 
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_rejected_token_is_read_again_from_its_file() -> Result<()> {
-    let cluster = Cluster::new().await?;
+    let cluster = Cluster::private(&ControlPlaneOptions::API).await?;
     let folder = tempfile::tempdir()?;
     let file = write_file(folder.path(), "token", "nobody")?;
     let kubernetes = &cluster.info.kubernetes;
@@ -183,7 +184,7 @@ async fn a_rejected_token_is_read_again_from_its_file() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_host_without_permissions_reports_it_until_they_are_granted() -> Result<()> {
-    let cluster = Cluster::new().await?;
+    let cluster = Cluster::private(&ControlPlaneOptions::API).await?;
     let token = cluster.account("newcomer").await?;
     let kubernetes = &cluster.info.kubernetes;
     let user = json!({"token": token});

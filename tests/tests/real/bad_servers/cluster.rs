@@ -1,4 +1,4 @@
-//! A real cluster that one test at a time uses exclusively, and its accounts.
+//! A real cluster for one test, and its accounts.
 
 use std::path::Path;
 use std::time::Duration;
@@ -7,53 +7,70 @@ use anyhow::{Context as _, Result};
 use async_trait::async_trait;
 use configurator_core::time::Timestamp;
 use configurator_host::clock::{Clock, SystemClock};
+use configurator_host::host::HostBuilder;
 use configurator_host::resource::{ClusterConfigurator, definitions};
 use configurator_host::{cluster, objects};
-use configurator_tests::controlplane::{ConnectionInfo, ControlPlane};
+use configurator_tests::controlplane::{ConnectionInfo, ControlPlane, ControlPlaneOptions};
 use configurator_tests::polling::until;
-use configurator_tests::world::{Servers, WAIT_TIMEOUT};
+use configurator_tests::world::{SCENE, Servers, WAIT_TIMEOUT, World};
 use k8s_openapi::api::authentication::v1::TokenRequest;
 use k8s_openapi::api::core::v1::ServiceAccount;
 use kube::Client;
-use kube::api::{Api, DeleteParams, ListParams, PatchParams, PostParams};
+use kube::api::{Api, PatchParams, PostParams};
 use kube::config::{KubeConfigOptions, Kubeconfig};
 use serde_json::{Value, json};
-use tokio::sync::{Mutex, MutexGuard};
 
-/// A lock for the cluster. Each host serves every Configurator of its cluster, so two tests would interfere.
-static LOCK: Mutex<()> = Mutex::const_new(());
-
-/// The shared cluster, locked for one test.
+/// A private cluster, or one test's part of the shared cluster.
 pub struct Cluster {
     pub info: ConnectionInfo,
     /// An admin client.
     pub client: Client,
-    _guard: MutexGuard<'static, ()>,
+    isolation: Isolation,
+}
+
+enum Isolation {
+    Private {
+        _plane: ControlPlane,
+    },
+    /// The label of the test's Configurators in the shared cluster.
+    Scene(&'static str),
 }
 
 impl Cluster {
-    /// Locks the cluster, installs the CRDs and removes all Configurators.
-    pub async fn new() -> Result<Self> {
-        let guard = LOCK.lock().await;
-        let info = ControlPlane::shared().await?;
-        let cluster = Self {
-            client: cluster::with_retries(&info.client().await?),
-            info,
-            _guard: guard,
-        };
+    /// Starts servers and installs the CRDs. A host that cannot write Leases or fences needs this, because it runs every Configurator.
+    pub async fn private(options: &ControlPlaneOptions) -> Result<Self> {
+        let plane = ControlPlane::start(options).await?;
+        let cluster = Self::new(plane.info().clone(), Isolation::Private { _plane: plane }).await?;
         for definition in definitions() {
             cluster.apply(&definition).await?;
         }
-        let all: Api<ClusterConfigurator> = Api::all(cluster.client.clone());
-        all.delete_collection(&DeleteParams::default(), &ListParams::default())
-            .await?;
-        cluster
-            .until(
-                "the previous test's Configurators are deleted",
-                async || Ok(all.list(&ListParams::default()).await?.items.is_empty()),
-            )
-            .await?;
         Ok(cluster)
+    }
+
+    /// Returns the part of the shared cluster with this name.
+    pub async fn shared(scene: &'static str) -> Result<Self> {
+        Self::new(ControlPlane::shared().await?, Isolation::Scene(scene)).await
+    }
+
+    async fn new(info: ConnectionInfo, isolation: Isolation) -> Result<Self> {
+        let client = cluster::with_retries(&info.client().await?);
+        Ok(Self {
+            info,
+            client,
+            isolation,
+        })
+    }
+
+    /// Starts a host for the Configurators of this test.
+    pub async fn start_host(
+        &self,
+        servers: Servers,
+        change: impl FnOnce(HostBuilder) -> HostBuilder,
+    ) -> Result<World> {
+        match self.isolation {
+            Isolation::Private { .. } => World::start_on(servers, change).await,
+            Isolation::Scene(name) => World::start_scene(servers, name, WAIT_TIMEOUT, change).await,
+        }
     }
 
     /// Returns the servers for a host that accesses the API through `client`. The host gets a separate config store.
@@ -67,7 +84,13 @@ impl Cluster {
     /// Applies an object.
     pub async fn apply(&self, object: &Value) -> Result<()> {
         let params = PatchParams::apply("operator").force();
-        objects::apply(&self.client, object, &params).await?;
+        let mut object = object.clone();
+        if let Isolation::Scene(name) = self.isolation
+            && object["kind"] == "ClusterConfigurator"
+        {
+            object["metadata"]["labels"][SCENE] = name.into();
+        }
+        objects::apply(&self.client, &object, &params).await?;
         Ok(())
     }
 

@@ -6,7 +6,6 @@ use anyhow::Result;
 use configurator_core::run::{Pause, Run};
 use configurator_host::observer::{RunEnd, RunObserver};
 use configurator_tests::configurator::{configurator, scripted};
-use configurator_tests::world::World;
 use expect_test::expect;
 use k8s_openapi::api::core::v1::{ConfigMap, Namespace};
 use kube::api::{Api, DeleteParams, Patch, PatchParams};
@@ -22,9 +21,9 @@ fn idle_configurator(api_version: &str, kind: &str) -> Value {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn discovery_is_retried_for_a_kind_or_version_that_is_not_served() -> Result<()> {
-    let cluster = Cluster::new().await?;
+    let cluster = Cluster::shared("late-kind").await?;
     let servers = cluster.servers(cluster.client.clone()).await?;
-    let world = World::start_on(servers, |builder| builder).await?;
+    let world = cluster.start_host(servers, |builder| builder).await?;
     cluster
         .apply(&idle_configurator("apps/v1beta9", "Deployment"))
         .await?;
@@ -96,11 +95,13 @@ impl RunObserver for Faults {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_write_to_a_terminating_namespace_is_retried_until_the_namespace_is_recreated()
 -> Result<()> {
-    let cluster = Cluster::new().await?;
+    let cluster = Cluster::shared("leaving").await?;
     let servers = cluster.servers(cluster.client.clone()).await?;
     let faults = Faults::default();
     let observer = faults.clone();
-    let world = World::start_on(servers, |builder| builder.observer(observer)).await?;
+    let world = cluster
+        .start_host(servers, |builder| builder.observer(observer))
+        .await?;
     cluster.namespace("leaving").await?;
     let held = json!({"apiVersion": "v1", "kind": "ConfigMap",
         "metadata": {"name": "held", "namespace": "leaving", "finalizers": ["tests.configurator.dev/held"]}});

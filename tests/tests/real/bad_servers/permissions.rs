@@ -6,6 +6,7 @@ use anyhow::Result;
 use bytes::Bytes;
 use configurator_host::resource::{ClusterConfigurator, FailureStatus};
 use configurator_tests::configurator::{configurator, scripted};
+use configurator_tests::controlplane::ControlPlaneOptions;
 use configurator_tests::polling::until;
 use configurator_tests::world::{Servers, StoreLocation, WAIT_TIMEOUT, World};
 use expect_test::expect;
@@ -54,7 +55,7 @@ async fn failures(client: &Client, configurator: &str) -> Result<Vec<FailureStat
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn missing_permissions_are_reported_and_failed_objects_are_retried_once_granted() -> Result<()>
 {
-    let cluster = Cluster::new().await?;
+    let cluster = Cluster::private(&ControlPlaneOptions::API).await?;
     let token = cluster.account("greeter").await?;
     cluster
         .grant("greeter", "greeter", host_rules("namespaces"))
@@ -128,7 +129,7 @@ async fn missing_permissions_are_reported_and_failed_objects_are_retried_once_gr
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_denied_watch_starts_once_granted_and_status_permission_is_checked_after_a_denial()
 -> Result<()> {
-    let cluster = Cluster::new().await?;
+    let cluster = Cluster::private(&ControlPlaneOptions::API).await?;
     let token = cluster.account("teller").await?;
     cluster
         .grant("teller", "teller", host_rules("configmaps"))

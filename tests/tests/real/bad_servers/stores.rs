@@ -8,8 +8,9 @@ use configurator_etcd::EtcdConfigStore;
 use configurator_host::sinks::configstore::ConfigStore as _;
 use configurator_host::sinks::secretstore::SecretStore as _;
 use configurator_tests::configurator::scripted;
+use configurator_tests::controlplane::ControlPlaneOptions;
 use configurator_tests::operator::Operator;
-use configurator_tests::world::{Servers, World};
+use configurator_tests::world::Servers;
 use configurator_vault::{VaultOptions, VaultSecretStore};
 use expect_test::expect;
 use serde_json::{Value, json};
@@ -36,7 +37,11 @@ fn object() -> Value {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_prefix_claimed_by_another_cluster_is_not_written_until_it_is_released() -> Result<()> {
-    let cluster = Cluster::new().await?;
+    let cluster = Cluster::private(&ControlPlaneOptions {
+        stores: 1,
+        ..ControlPlaneOptions::API
+    })
+    .await?;
     let options = cluster.info.etcd_options("tests/claimed/");
     let store = Arc::new(EtcdConfigStore::new(options));
     store.claim("another").await?;
@@ -44,7 +49,7 @@ async fn a_prefix_claimed_by_another_cluster_is_not_written_until_it_is_released
         config: store.clone(),
         ..cluster.servers(cluster.client.clone()).await?
     };
-    let world = World::start_on(servers, |builder| builder).await?;
+    let world = cluster.start_host(servers, |builder| builder).await?;
     let put = json!({"name": "kept", "put": {"key": "kept", "value": "1"}});
     cluster.apply(&store_configurator(put)).await?;
     cluster.apply(&object()).await?;
@@ -69,7 +74,7 @@ async fn a_prefix_claimed_by_another_cluster_is_not_written_until_it_is_released
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_missing_or_kv_v1_mount_parks_runs_until_it_is_fixed() -> Result<()> {
-    let cluster = Cluster::new().await?;
+    let cluster = Cluster::shared("late-mount").await?;
     let vault = Operator::new(&cluster.info)?;
     let secrets = Arc::new(VaultSecretStore::new(VaultOptions {
         mount: "later".into(),
@@ -79,7 +84,7 @@ async fn a_missing_or_kv_v1_mount_parks_runs_until_it_is_fixed() -> Result<()> {
         secrets: secrets.clone(),
         ..cluster.servers(cluster.client.clone()).await?
     };
-    let world = World::start_on(servers, |builder| builder).await?;
+    let world = cluster.start_host(servers, |builder| builder).await?;
     let secret = json!({"name": "made", "secret": "made"});
     cluster.apply(&store_configurator(secret)).await?;
     cluster.apply(&object()).await?;

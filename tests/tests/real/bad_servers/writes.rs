@@ -32,9 +32,9 @@ fn pod() -> Value {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn fields_of_the_wrong_type_fail_permanently_and_park_no_runs() -> Result<()> {
-    let cluster = Cluster::new().await?;
+    let cluster = Cluster::shared("wrong-type").await?;
     let servers = cluster.servers(cluster.client.clone()).await?;
-    let world = World::start_on(servers, |builder| builder).await?;
+    let world = cluster.start_host(servers, |builder| builder).await?;
     cluster.apply(&pod()).await?;
     let wrong = json!({"apiVersion": "v1", "kind": "ConfigMap",
         "metadata": {"name": "wrong", "namespace": "default"}, "data": {"a": {"b": 1}}});
@@ -109,7 +109,7 @@ async fn writes_with_wrong_uid(client: &Client) -> Result<String> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_write_with_the_uid_of_another_object_is_recognized() -> Result<()> {
-    let cluster = Cluster::new().await?;
+    let cluster = Cluster::shared("wrong-uid").await?;
     cluster.apply(&pod()).await?;
     let real = writes_with_wrong_uid(&cluster.client).await?;
     expect![[r#"

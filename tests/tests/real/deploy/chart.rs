@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use configurator_tests::controlplane::ControlPlaneOptions;
 use expect_test::expect;
 use serde_json::Value;
 
@@ -10,7 +11,7 @@ use crate::deploy::kustomize::check_settings;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_chart_is_installed_and_upgraded_by_helm() {
-    let cluster = Cluster::new().await;
+    let cluster = Cluster::private(&ControlPlaneOptions::CLUSTER).await;
     let chart = file("deploy/helm/configurator");
     let chart = chart.display();
     let pod_config = file("configurators/pod-config");
@@ -111,7 +112,7 @@ podAnnotations: {team: shop}
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_chart_refuses_wildcards_and_misspelled_values() {
-    let cluster = Cluster::new().await;
+    let cluster = Cluster::shared().await;
     let chart = file("deploy/helm/configurator");
     let refused = |values: &str| refusal(&cluster, &chart, values);
     expect!["- at '': additional properties 'replica' not allowed"]
@@ -123,7 +124,7 @@ async fn the_chart_refuses_wildcards_and_misspelled_values() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_chart_refuses_replicas_without_shared_stores() {
-    let cluster = Cluster::new().await;
+    let cluster = Cluster::shared().await;
     let render = format!(
         "template shop {} --values -",
         file("deploy/helm/configurator").display()
@@ -152,7 +153,7 @@ async fn the_chart_refuses_replicas_without_shared_stores() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_chart_mounts_a_policy_and_a_volume_for_recordings() {
-    let cluster = Cluster::new().await;
+    let cluster = Cluster::private(&ControlPlaneOptions::API).await;
     let chart = file("deploy/helm/configurator");
     let install = format!(
         "upgrade --install team {} --namespace team --create-namespace --values -",

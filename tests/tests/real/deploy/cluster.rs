@@ -4,7 +4,7 @@ use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use configurator_tests::controlplane::{ConnectionInfo, ControlPlane};
+use configurator_tests::controlplane::{ConnectionInfo, ControlPlane, ControlPlaneOptions};
 use configurator_tests::program::{Program, until};
 use configurator_tests::world::WAIT_TIMEOUT;
 use configurator_tests::{guests, polling};
@@ -13,17 +13,33 @@ use k8s_openapi::api::core::v1::ServiceAccount;
 use kube::{Api, Client};
 use serde_json::json;
 
-/// A control plane shared by these tests. Each test leaves the objects of other tests untouched.
+/// A control plane with an admin client.
 pub struct Cluster {
     pub info: ConnectionInfo,
     pub client: Client,
+    _plane: Option<ControlPlane>,
 }
 
 impl Cluster {
-    pub async fn new() -> Self {
+    /// Returns the shared cluster. The test must leave the objects of other tests untouched.
+    pub async fn shared() -> Self {
         let info = ControlPlane::shared().await.unwrap();
-        let client = info.client().await.unwrap();
-        let cluster = Self { info, client };
+        Self {
+            client: info.client().await.unwrap(),
+            info,
+            _plane: None,
+        }
+    }
+
+    /// Starts a cluster for a test that runs the program, or installs CRDs or admission policies. Each would affect other tests.
+    pub async fn private(options: &ControlPlaneOptions) -> Self {
+        let plane = ControlPlane::start(options).await.unwrap();
+        let info = plane.info().clone();
+        let cluster = Self {
+            client: info.client().await.unwrap(),
+            info,
+            _plane: Some(plane),
+        };
         // Clusters with the Prometheus operator have this CRD.
         cluster.kubectl("apply --server-side -f -", SERVICE_MONITORS);
         cluster.kubectl(
@@ -108,7 +124,7 @@ impl Cluster {
         let path = guests::cache().unwrap().join("bin/helm");
         assert!(
             path.is_file(),
-            "Helm is not installed: run the tests with `cargo xtask test`"
+            "Helm is not installed: run the tests with `cargo xtask ci`"
         );
         let mut command = Command::new(path);
         command

@@ -1,5 +1,6 @@
 //! Tests the manifests in `deploy/kustomize`.
 
+use configurator_tests::controlplane::ControlPlaneOptions;
 use configurator_tests::program::Program;
 use expect_test::expect;
 use k8s_openapi::api::core::v1::Pod;
@@ -46,7 +47,7 @@ pub fn check_settings(settings: &std::path::Path) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_manifests_are_accepted_by_a_real_cluster() {
-    let cluster = Cluster::new().await;
+    let cluster = Cluster::private(&ControlPlaneOptions::CLUSTER).await;
     let folder = file("deploy/kustomize/pod-config");
     let manifests = cluster.kubectl(&format!("kustomize {}", folder.display()), "");
     expect![[r#"

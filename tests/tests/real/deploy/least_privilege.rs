@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use configurator_tests::controlplane::ControlPlaneOptions;
 use configurator_tests::guests;
 use configurator_tests::program::Program;
 use expect_test::expect;
@@ -90,7 +91,7 @@ impl Account {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_program_needs_only_the_printed_permissions() {
-    let cluster = Cluster::new().await;
+    let cluster = Cluster::private(&ControlPlaneOptions::default()).await;
     let pod_config = file("configurators/pod-config");
     let permissions = rbac(
         &[&pod_config],
@@ -98,11 +99,7 @@ async fn the_program_needs_only_the_printed_permissions() {
     );
     let account = Account::new(&cluster, "least", &permissions);
     let definition = Program::new("crds").succeeds().unwrap();
-    // With the default field manager, this would remove the label that the test of the kustomization adds to the same CRDs.
-    cluster.kubectl(
-        "apply --server-side --field-manager=least-privilege -f -",
-        &definition,
-    );
+    cluster.kubectl("apply --server-side -f -", &definition);
     cluster.kubectl(
         "wait --for=condition=Established crd/clusterconfigurators.configurator.dev",
         "",
@@ -222,7 +219,7 @@ spec: {containers: [{name: alone, image: alone}]}
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn permission_to_apply_a_named_object_does_not_allow_creating_other_names() {
-    let cluster = Cluster::new().await;
+    let cluster = Cluster::shared().await;
     cluster.namespace("named-shop").await;
     let file = tempfile::Builder::new().suffix(".yaml").tempfile().unwrap();
     let text = "

@@ -3,7 +3,7 @@
 use std::fs;
 
 use anyhow::{Context as _, Result};
-use configurator_tests::controlplane::{ControlPlane, ControlPlaneOptions};
+use configurator_tests::controlplane::ControlPlaneOptions;
 use configurator_tests::operator::Operator;
 use configurator_tests::registry::RegistryServer;
 use configurator_tests::{guests, tutorial};
@@ -14,13 +14,8 @@ use crate::deploy::node::Node;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_production_tutorial_works() -> Result<()> {
-    // On the shared cluster, these hosts would also run the Configurators of other tests.
-    let plane = ControlPlane::start(&ControlPlaneOptions::default()).await?;
-    let info = plane.info();
-    let cluster = Cluster {
-        info: info.clone(),
-        client: info.client().await?,
-    };
+    let cluster = Cluster::private(&ControlPlaneOptions::default()).await;
+    let info = &cluster.info;
     let registry = RegistryServer::start().await?;
     prepare_vault(&cluster).await?;
     let mut node = Node::new(&cluster, "configurator")?;

@@ -10,7 +10,7 @@ async fn check_with_clock_offset(name: &str, seconds: i64) -> Result<()> {
         clock: ShiftedClock { seconds },
         ..Options::default()
     };
-    let scene = Scene::on_shared(name, options).await?;
+    let scene = Scene::start(name, options).await?;
     refuse(
         &scene,
         &[&scene.kubernetes, &scene.vault],

@@ -14,7 +14,7 @@ const MAX_IN_FLIGHT: usize = 4;
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_host_converges_although_connections_are_cut_repeatedly() -> Result<()> {
     const CUTS: usize = 6;
-    let scene = Scene::on_shared("cuts", Options::default()).await?;
+    let scene = Scene::start("cuts", Options::default()).await?;
     scene.create().await?;
     let mut number = 0;
     for cut in 0..CUTS {
@@ -30,7 +30,7 @@ async fn the_host_converges_although_connections_are_cut_repeatedly() -> Result<
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_host_converges_over_slow_connections() -> Result<()> {
-    let scene = Scene::on_shared("trickle", Options::default()).await?;
+    let scene = Scene::start("trickle", Options::default()).await?;
     for proxy in [&scene.kubernetes, &scene.vault, &scene.store[0]] {
         proxy.set_mode(ConnectionMode::Slow {
             bytes: 200,
@@ -45,7 +45,7 @@ async fn the_host_converges_over_slow_connections() -> Result<()> {
 
 /// Blocks every connection in the middle of the work. The proxy accepts new connections and blocks them too.
 async fn check_half_open(name: &str, sink: &str, proxy: impl Fn(&Scene) -> &Proxy) -> Result<()> {
-    let scene = Scene::on_shared(name, Options::default()).await?;
+    let scene = Scene::start(name, Options::default()).await?;
     scene.start_work().await?;
     proxy(&scene).set_mode(ConnectionMode::Held);
     scene.change_and_delete().await?;

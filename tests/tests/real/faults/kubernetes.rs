@@ -18,15 +18,15 @@ async fn check_outage(
         is_api_proxied: false,
         ..Options::default()
     };
-    let (scene, plane) = Scene::on_disruptable(name, options).await?;
+    let scene = Scene::start(name, options).await?;
     scene.start_work().await?;
-    plane.command(disrupt, server).await?;
+    scene.plane.command(disrupt, server).await?;
     let outage = match server {
         // The API server still responds, so its probe succeeds.
         "etcd" => scene.delays_outlast_every_backoff().await,
         _ => scene.until_backoffs_elapsed("kubernetes").await,
     };
-    plane.command(restore, server).await?;
+    scene.plane.command(restore, server).await?;
     outage?;
     scene.until_api_responds().await?;
     scene.change_and_delete().await?;

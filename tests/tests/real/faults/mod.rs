@@ -2,7 +2,6 @@
 //! run, with few extra requests and no repeat of a successful change. The request counts come from the servers and the proxies, not from
 //! the host's reports.
 
-
 mod clocks;
 mod connections;
 mod kubernetes;

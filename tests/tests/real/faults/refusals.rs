@@ -57,24 +57,24 @@ const SERVER_ERRORS: Rule = Rule::Refuse {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_host_converges_although_the_api_throttles_it() -> Result<()> {
-    let scene = Scene::on_shared("api-429", Options::default()).await?;
+    let scene = Scene::start("api-429", Options::default()).await?;
     refuse(&scene, &[&scene.kubernetes], TOO_MANY_REQUESTS).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_host_converges_although_vault_throttles_it() -> Result<()> {
-    let scene = Scene::on_shared("vault-429", Options::default()).await?;
+    let scene = Scene::start("vault-429", Options::default()).await?;
     refuse(&scene, &[&scene.vault], TOO_MANY_REQUESTS).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_host_converges_despite_server_errors_from_the_api() -> Result<()> {
-    let scene = Scene::on_shared("api-5xx", Options::default()).await?;
+    let scene = Scene::start("api-5xx", Options::default()).await?;
     refuse(&scene, &[&scene.kubernetes], SERVER_ERRORS).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_host_converges_despite_server_errors_from_vault() -> Result<()> {
-    let scene = Scene::on_shared("vault-5xx", Options::default()).await?;
+    let scene = Scene::start("vault-5xx", Options::default()).await?;
     refuse(&scene, &[&scene.vault], SERVER_ERRORS).await
 }

@@ -14,7 +14,6 @@ use configurator_core::time::Timestamp;
 use configurator_etcd::{EtcdConfigStore, EtcdOptions};
 use configurator_host::clock::{Clock, SystemClock};
 use configurator_host::cluster::{self, Cluster};
-use configurator_host::objects;
 use configurator_tests::controlplane::{ConnectionInfo, ControlPlane, ControlPlaneOptions};
 use configurator_tests::operator::Operator;
 use configurator_tests::polling::Polling;
@@ -24,13 +23,12 @@ use configurator_vault::{VaultAuth, VaultOptions, VaultSecretStore};
 use http::{HeaderValue, header};
 use k8s_openapi::api::core::v1::Namespace;
 use kube::Client;
-use kube::api::{Api, DeleteParams, ListParams, PostParams};
+use kube::api::{Api, ListParams, PostParams};
 use kube::config::{KubeConfigOptions, Kubeconfig};
 use serde_json::{Value, json};
-use tokio::sync::{Mutex, MutexGuard, OnceCell};
 
 use self::activity::{audit_events, etcd_requests};
-use self::outcome::baseline;
+use self::outcome::{Baseline, baseline};
 
 /// The number of Pods in a scene.
 pub const PODS: usize = 40;
@@ -64,11 +62,11 @@ pub struct Scene {
     /// The number of transactions that each member of the config store had received before the host started.
     etcd_requests: Vec<Option<usize>>,
     secrets: VaultSecretStore,
-    guard: Option<MutexGuard<'static, ()>>,
+    /// The servers. They are private, because the host runs every Configurator that it finds, and etcd counts all clients together.
+    pub plane: ControlPlane,
+    /// The result of a scene without a fault. It is `None` in that scene itself.
+    baseline: Option<Baseline>,
 }
-
-/// A lock that allows one host at a time on the shared servers, because a host runs every Configurator that it finds.
-static SHARED: Mutex<()> = Mutex::const_new(());
 
 /// The options of a scene.
 pub struct Options {
@@ -113,29 +111,22 @@ impl Clock for ShiftedClock {
 }
 
 impl Scene {
-    /// Waits for exclusive use of the shared servers, and starts the host on them.
-    pub async fn on_shared(name: &str, options: Options) -> Result<Self> {
-        Box::pin(baseline()).await?;
-        let guard = SHARED.lock().await;
-        let info = ControlPlane::shared().await?;
-        let mut scene = Self::start(info, name, options).await?;
-        scene.guard = Some(guard);
-        Ok(scene)
+    /// Starts servers, and the host on them.
+    pub async fn start(name: &str, options: Options) -> Result<Self> {
+        let plane = ControlPlane::start(&ControlPlaneOptions::default()).await?;
+        Self::start_on(plane, name, options).await
     }
 
-    /// Waits for exclusive use of the servers that a test may pause and kill, and starts the host on them.
-    pub async fn on_disruptable(name: &str, options: Options) -> Result<(Self, ControlPlane)> {
-        static LOCK: Mutex<()> = Mutex::const_new(());
-        Box::pin(baseline()).await?;
-        let guard = LOCK.lock().await;
-        let plane = disruptable_servers().await?;
-        let mut scene = Self::start(plane.info().clone(), name, options).await?;
-        scene.guard = Some(guard);
-        Ok((scene, plane))
+    /// Starts the host on servers that no other test uses.
+    pub async fn start_on(plane: ControlPlane, name: &str, options: Options) -> Result<Self> {
+        let baseline = Some(Box::pin(baseline(&plane)).await?);
+        let scene = Box::pin(Self::start_host(plane, name, options)).await?;
+        Ok(Self { baseline, ..scene })
     }
 
     /// Starts the host, which has nothing to do yet. `name` must not be a substring of another scene's name.
-    async fn start(info: ConnectionInfo, name: &str, options: Options) -> Result<Self> {
+    async fn start_host(plane: ControlPlane, name: &str, options: Options) -> Result<Self> {
+        let info = plane.info().clone();
         let seed = name
             .bytes()
             .fold(0, |seed, byte| mix(seed ^ u64::from(byte)));
@@ -147,19 +138,6 @@ impl Scene {
             store.push(Proxy::start_tcp(endpoint, seed).await?);
         }
         let client = info.client().await?;
-        // Delete the leftovers of an earlier scene. In the first scene the kind does not exist yet.
-        if let Ok(configurators) = objects::api(
-            &client,
-            "configurator.dev/v1alpha1",
-            "ClusterConfigurator",
-            "",
-        )
-        .await
-        {
-            configurators
-                .delete_collection(&DeleteParams::default(), &ListParams::default())
-                .await?;
-        }
         let namespace: Namespace = serde_json::from_value(json!({
             "metadata": {"name": name, "annotations": {"config.configurator.dev/region": "north"}}
         }))?;
@@ -197,12 +175,8 @@ impl Scene {
             false => info.kubernetes.url.clone(),
         };
         let members: Vec<&str> = info.store.endpoints.iter().map(String::as_str).collect();
-        for member in &members {
-            // A member that was killed may still be restarting.
-            with_retries(async || revision(&mut info.etcd(&[member]).await?).await).await?;
-        }
-        let mut etcd = info.etcd(&members).await?;
-        let revision = revision(&mut etcd).await?;
+        let etcd = info.etcd(&members).await?;
+        let revision = with_retries(async || revision(&mut etcd.clone()).await).await?;
         let etcd_requests = etcd_requests(&info).await?;
         let host_connection = connect_as_host(&info, &url, name).await?;
         let world = World::start_on(servers, |builder| {
@@ -230,7 +204,8 @@ impl Scene {
             etcd,
             revision,
             etcd_requests,
-            guard: None,
+            plane,
+            baseline: None,
             info,
         })
     }
@@ -302,32 +277,6 @@ impl Scene {
             proxy.set_rule(Rule::Forward);
         }
     }
-}
-
-/// Returns servers that a test may pause and kill. A test that pauses or kills a server must restore it.
-async fn disruptable_servers() -> Result<ControlPlane> {
-    static DISRUPTABLE: OnceCell<ControlPlane> = OnceCell::const_new();
-    let plane = DISRUPTABLE.get_or_try_init(|| async {
-        let (sender, receiver) = tokio::sync::oneshot::channel();
-        // The pipe to the control plane belongs to the runtime that created it, and each test has its own runtime. This runtime outlives
-        // all of them.
-        std::thread::spawn(move || {
-            let runtime = tokio::runtime::Builder::new_current_thread()
-                .enable_all()
-                .build()
-                .unwrap();
-            runtime.block_on(async {
-                let options = ControlPlaneOptions {
-                    stores: 3,
-                    ..ControlPlaneOptions::default()
-                };
-                let _ = sender.send(ControlPlane::start(&options).await);
-                std::future::pending::<()>().await;
-            });
-        });
-        receiver.await?
-    });
-    Ok(plane.await?.clone())
 }
 
 /// Retries until the attempt succeeds or [`WAIT_TIMEOUT`] elapses. Use it for queries to servers that may be unavailable.

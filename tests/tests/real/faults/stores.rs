@@ -1,13 +1,27 @@
 //! The host converges after the config store or the secret store is paused, is killed, loses its leader or is sealed.
 
 use anyhow::Result;
-use configurator_tests::controlplane::{ControlPlane, ServerAction};
+use configurator_tests::controlplane::{ControlPlane, ControlPlaneOptions, ServerAction};
 use futures::TryFutureExt as _;
 
 use crate::faults::scene::{Options, Scene, with_retries};
 
 /// The maximum number of requests in flight. An outage can lose that many responses.
 const MAX_IN_FLIGHT: usize = 4;
+
+/// Starts a scene whose config store has three members.
+async fn with_three_members(name: &str) -> Result<Scene> {
+    let options = ControlPlaneOptions {
+        stores: 3,
+        ..ControlPlaneOptions::default()
+    };
+    Scene::start_on(
+        ControlPlane::start(&options).await?,
+        name,
+        Options::default(),
+    )
+    .await
+}
 
 /// Applies `disrupt` to the servers in the middle of the host's work. Applies `restore` when the outage has outlasted all backoffs.
 async fn check_outage(
@@ -16,21 +30,21 @@ async fn check_outage(
     servers: &[&str],
     [disrupt, restore]: [ServerAction; 2],
 ) -> Result<()> {
-    let (scene, plane) = Scene::on_disruptable(name, Options::default()).await?;
+    let scene = with_three_members(name).await?;
     scene.start_work().await?;
     for server in servers {
-        plane.command(disrupt, server).await?;
+        scene.plane.command(disrupt, server).await?;
     }
     let outage = scene
         .change_and_delete()
         .and_then(|()| scene.until_backoffs_elapsed(sink))
         .await;
     for server in servers {
-        plane.command(restore, server).await?;
+        scene.plane.command(restore, server).await?;
     }
     outage?;
     if servers.contains(&"vault") && restore == ServerAction::Start {
-        plane.unseal().await?;
+        scene.plane.unseal().await?;
     }
     scene.converges(MAX_IN_FLIGHT).await
 }
@@ -73,15 +87,15 @@ async fn the_host_converges_after_the_config_store_loses_quorum() -> Result<()> 
 
 /// Pauses or kills the leader while a quorum remains. The host must continue before the old leader returns.
 async fn check_leader_loss(name: &str, [disrupt, restore]: [ServerAction; 2]) -> Result<()> {
-    let (scene, plane) = Scene::on_disruptable(name, Options::default()).await?;
+    let scene = with_three_members(name).await?;
     scene.start_work().await?;
-    let leader = scene.leader().await?;
-    plane.command(disrupt, &leader).await?;
+    let leader = with_retries(async || scene.leader().await).await?;
+    scene.plane.command(disrupt, &leader).await?;
     let converged = scene
         .change_and_delete()
         .and_then(|()| scene.converges(MAX_IN_FLIGHT))
         .await;
-    plane.command(restore, &leader).await?;
+    scene.plane.command(restore, &leader).await?;
     converged?;
     assert_ne!(with_retries(async || scene.leader().await).await?, leader);
     Ok(())
@@ -125,8 +139,7 @@ async fn the_host_converges_after_vault_is_paused() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_host_converges_after_vault_is_sealed() -> Result<()> {
-    let (scene, plane): (Scene, ControlPlane) =
-        Scene::on_disruptable("sealed", Options::default()).await?;
+    let scene = Scene::start("sealed", Options::default()).await?;
     scene.start_work().await?;
     scene
         .operator
@@ -136,7 +149,7 @@ async fn the_host_converges_after_vault_is_sealed() -> Result<()> {
         .change_and_delete()
         .and_then(|()| scene.until_backoffs_elapsed("secretstore"))
         .await;
-    plane.unseal().await?;
+    scene.plane.unseal().await?;
     outage?;
     scene.converges(MAX_IN_FLIGHT).await
 }

@@ -23,7 +23,7 @@ async fn the_host_converges_although_other_clients_write_the_same_objects() -> R
         retry: json!({"maxAttempts": 100, "initialDelay": "200ms", "maxDelay": "1s"}),
         ..Options::default()
     };
-    let scene = Scene::on_shared("storm", options).await?;
+    let scene = Scene::start("storm", options).await?;
     let stop = CancellationToken::new();
     let mut writers = Vec::new();
     for writer in 0..WRITERS {

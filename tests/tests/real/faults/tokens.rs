@@ -1,7 +1,7 @@
 //! Vault tokens that expire or are revoked while the host works.
 
 use anyhow::Result;
-use configurator_tests::controlplane::ControlPlane;
+use configurator_tests::controlplane::{ControlPlane, ControlPlaneOptions};
 use configurator_tests::operator::Operator;
 use configurator_vault::VaultAuth;
 use serde_json::json;
@@ -16,10 +16,11 @@ async fn token(vault: &Operator, name: &str, ttl: &str) -> Result<String> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_host_converges_after_an_expired_token_is_replaced() -> Result<()> {
-    let vault = Operator::new(&ControlPlane::shared().await?)?;
+    let plane = ControlPlane::start(&ControlPlaneOptions::default()).await?;
+    let vault = Operator::new(plane.info())?;
     let folder = tempfile::tempdir()?;
     let file = folder.path().join("token");
-    // Use a long-lived token, because the scene may wait a long time for the shared servers.
+    // Use a long-lived token, because the scene may wait a long time for the fault-free scene.
     let first = token(&vault, "ended", "1h").await?;
     std::fs::write(&file, &first)?;
     let auth = VaultAuth::Token {
@@ -30,7 +31,7 @@ async fn the_host_converges_after_an_expired_token_is_replaced() -> Result<()> {
         auth: Some(auth),
         ..Options::default()
     };
-    let scene = Scene::on_shared("ended", options).await?;
+    let scene = Scene::start_on(plane, "ended", options).await?;
     let short = token(&vault, "ended", "3s").await?;
     std::fs::write(&file, &short)?;
     // The host has already used the first token to look for partitions of deleted namespaces.
@@ -47,11 +48,11 @@ async fn the_host_converges_after_an_expired_token_is_replaced() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_token_is_revoked_and_the_host_logs_in_again() -> Result<()> {
-    let info = ControlPlane::shared().await?;
+    let plane = ControlPlane::start(&ControlPlaneOptions::default()).await?;
     let everything = json!({
         "policy": "path \"*\" { capabilities = [\"create\", \"read\", \"update\", \"delete\", \"list\"] }"
     });
-    let vault = Operator::new(&info)?;
+    let vault = Operator::new(plane.info())?;
     vault.write("sys/policies/acl/revoked", everything).await?;
     let role = "auth/approle/role/revoked";
     vault
@@ -66,7 +67,7 @@ async fn a_token_is_revoked_and_the_host_logs_in_again() -> Result<()> {
         auth: Some(VaultAuth::approle("revoked", secret)),
         ..Options::default()
     };
-    let scene = Scene::on_shared("revoked", options).await?;
+    let scene = Scene::start_on(plane, "revoked", options).await?;
     scene.start_work().await?;
     let token = with_retries(async || scene.token()).await?;
     vault

@@ -10,7 +10,7 @@ use crate::faults::scene::{Options, PODS, Scene, revision};
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_host_converges_although_watches_disconnect_at_random() -> Result<()> {
     const DISCONNECTS: u64 = 3;
-    let scene = Scene::on_shared("watches", Options::default()).await?;
+    let scene = Scene::start("watches", Options::default()).await?;
     scene
         .kubernetes
         .set_rule(Rule::BreakWatches { max_frames: 4 });
@@ -31,7 +31,7 @@ async fn the_host_converges_although_watches_disconnect_at_random() -> Result<()
 /// While the watch is cut, the test creates, changes and deletes objects, and the API's etcd compacts its history.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_host_lists_again_after_its_watch_history_is_compacted() -> Result<()> {
-    let (scene, plane) = Scene::on_disruptable("compaction", Options::default()).await?;
+    let scene = Scene::start("compaction", Options::default()).await?;
     scene.start_work().await?;
     scene.kubernetes.set_mode(ConnectionMode::Held);
     scene.change_and_delete().await?;
@@ -40,8 +40,14 @@ async fn the_host_lists_again_after_its_watch_history_is_compacted() -> Result<(
     let physical = CompactionOptions::new().with_physical();
     etcd.compact(now, Some(physical)).await?;
     // Restart the API server to drop its cached history too.
-    plane.command(ServerAction::Kill, "kube-apiserver").await?;
-    plane.command(ServerAction::Start, "kube-apiserver").await?;
+    scene
+        .plane
+        .command(ServerAction::Kill, "kube-apiserver")
+        .await?;
+    scene
+        .plane
+        .command(ServerAction::Start, "kube-apiserver")
+        .await?;
     scene.until_api_responds().await?;
     let lists = scene.lists()?;
     scene.converges(4).await?;

@@ -2,13 +2,12 @@
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicUsize, Ordering};
 
 use configurator_apiserver::{ApiServer, ApiServerOptions, ServeOptions};
 use configurator_host::objects;
 use configurator_store::{OpenError, Store, StoreOptions};
 use configurator_tests::controlplane::{
-    ConnectionInfo, ControlPlane, ControlPlaneOptions, ServerAction,
+    ConnectionInfo, ControlPlane, ControlPlaneOptions, ServerAction, unique_name,
 };
 use configurator_tests::program::until;
 use configurator_tests::world::WAIT_TIMEOUT;
@@ -104,7 +103,7 @@ impl Cluster {
 
     /// Starts a real control plane that the test can stop.
     pub async fn dedicated() -> Self {
-        let plane = ControlPlane::start(&ControlPlaneOptions::default())
+        let plane = ControlPlane::start(&ControlPlaneOptions::CLUSTER)
             .await
             .unwrap();
         let kubeconfig = plane.info().kubernetes.kubeconfig.clone();
@@ -112,10 +111,8 @@ impl Cluster {
     }
 
     async fn from_kubeconfig(kind: Kind, kubeconfig: PathBuf) -> Self {
-        static NEXT: AtomicUsize = AtomicUsize::new(1);
-        let number = NEXT.fetch_add(1, Ordering::Relaxed);
         let cluster = Self {
-            namespace: format!("clients-{number}"),
+            namespace: unique_name("clients"),
             client: client(&kubeconfig).await,
             kubeconfig,
             kind,

@@ -10,7 +10,9 @@ use configurator_host::network::EgressPolicy;
 use configurator_host::resource::ModuleSpec;
 use expect_test::{Expect, expect};
 
-use crate::registry::mock_registry::{MockRequest, MockResponse, manifest, ok, plain_http_options, registry};
+use crate::registry::mock_registry::{
+    MockRequest, MockResponse, manifest, ok, plain_http_options, registry,
+};
 
 /// The module that these tests pull. It never runs.
 const MODULE: &[u8] = b"component";
@@ -385,7 +387,7 @@ async fn messages_contain_no_text_from_a_response() {
 /// A proxy would resolve names itself, and could connect to addresses that the host refuses.
 #[test]
 fn proxies_of_the_environment_are_not_used() {
-    const TEST: &str = "guard::proxies_of_the_environment_are_not_used";
+    const TEST: &str = "registry::guard::proxies_of_the_environment_are_not_used";
     const TARGET: &str = "REGISTRY_TEST_TARGET";
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(1)
@@ -410,7 +412,10 @@ fn proxies_of_the_environment_are_not_used() {
         other.env_remove(name);
     }
     let output = other.output().unwrap();
-    assert!(output.status.success(), "{output:?}");
+    assert!(
+        String::from_utf8_lossy(&output.stdout).contains("ok. 1 passed"),
+        "{output:?}"
+    );
     assert_eq!(request_count.load(Ordering::Relaxed), 0);
 }
 

@@ -12,7 +12,9 @@ use crate::registry::fixture::{
     self, HostSettings, client_for, oci, options, push, until_module_condition, until_running,
     variant, world,
 };
-use crate::registry::mock_registry::{MockRequest, MockResponse, plain_http_options, registry, status};
+use crate::registry::mock_registry::{
+    MockRequest, MockResponse, plain_http_options, registry, status,
+};
 use crate::registry::signatures::key;
 
 /// Returns the Configurator in the namespace `shop`.

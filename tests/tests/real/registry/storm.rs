@@ -16,6 +16,7 @@ use configurator_host::resource::ModuleSpec;
 use configurator_tests::guests::digest;
 use configurator_tests::run_recorder::RunRecorder;
 use configurator_tests::world::{WAIT_TIMEOUT, World};
+use configurator_tiers::cases;
 use serde_json::json;
 use tokio::sync::watch;
 
@@ -25,7 +26,6 @@ use crate::registry::mock_registry::{
 };
 use crate::registry::signatures::key;
 
-const RELOADS: usize = 1000;
 const OBJECTS: usize = 8;
 /// The number of modules that may run. Variants with this number or a higher one must never run.
 const GOOD_MODULES: u8 = 6;
@@ -205,7 +205,7 @@ async fn change(world: &World, object: &str, number: usize) -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_thousand_reloads_from_an_unreliable_registry_lose_no_run() -> Result<()> {
+async fn reloads_from_an_unreliable_registry_lose_no_run() -> Result<()> {
     let (trusted, public) = key();
     let (untrusted, _) = key();
     let first = RegistryContent::new(RegistryBehavior::Healthy, variant(0), &trusted);
@@ -240,7 +240,8 @@ async fn a_thousand_reloads_from_an_unreliable_registry_lose_no_run() -> Result<
     let mut changes = BTreeMap::new();
     let (mut swaps, mut good) = (0, 0);
     let mut running = digest(&variant(0));
-    for number in 1..=RELOADS {
+    let reloads = cases(50, 1000);
+    for number in 1..=reloads {
         let object = format!("o{}", number % OBJECTS);
         change(&world, &object, number).await?;
         let contents: &mut Vec<String> = changes.entry(object).or_default();
@@ -277,7 +278,7 @@ async fn a_thousand_reloads_from_an_unreliable_registry_lose_no_run() -> Result<
     }
     recorder.until_caught_up(&running, &changes).await?;
     world.settled(&["scripted"]).await?;
-    assert!(swaps > RELOADS / 2, "{swaps}");
+    assert!(swaps > reloads / 2, "{swaps}");
     recorder.assert_consistent(&changes, &["root"], &running);
     let allowed: Vec<String> = (0..GOOD_MODULES)
         .map(|number| digest(&variant(number)))

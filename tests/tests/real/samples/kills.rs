@@ -1,5 +1,7 @@
 //! Kills hosts (`kill -9`) at every state write and request of both samples. The end state must be the same as without kills.
+//! Outside the full tier, only a sample of these points kills.
 
+use std::collections::HashMap;
 use std::sync::Mutex;
 
 use anyhow::Result;
@@ -10,6 +12,7 @@ use configurator_tests::crash_points::{ApiRequest, KillTiming};
 use configurator_tests::crashing_host::CrashingHost;
 use configurator_tests::machine::text;
 use configurator_tests::world::{StoreLocation, manifest};
+use configurator_tiers::{cases, is_full};
 use expect_test::expect;
 use kube::api::DeleteParams;
 use serde_json::{Value, json};
@@ -17,9 +20,23 @@ use serde_json::{Value, json};
 use super::clusters::{self, Clusters};
 use super::migration;
 
+/// Returns a filter that selects every twelfth distinct crash point, or each point in the full tier.
+fn sampler() -> impl Fn(&str) -> bool {
+    let selected = Mutex::new(HashMap::new());
+    move |point| {
+        let mut selected = selected.lock().unwrap();
+        let is_due = selected.len().is_multiple_of(cases(12, 1));
+        *selected.entry(point.to_owned()).or_insert(is_due)
+    }
+}
+
 async fn hosts() -> Result<CrashingHost> {
     let servers = StoreLocation::default().open().await?;
-    CrashingHost::new(servers.cluster.client, point).await
+    let is_selected = sampler();
+    CrashingHost::new(servers.cluster.client, move |request| {
+        point(request).filter(|point| is_selected(point))
+    })
+    .await
 }
 
 /// Returns the crash point of a request. A repeated request has the same point. Requests unrelated to the samples' objects have no
@@ -63,12 +80,13 @@ fn summarize_nodes(nodes: &Value) -> String {
 async fn a_move_survives_every_kill() -> Result<()> {
     let hosts = hosts().await?;
     let points = hosts.points.clone();
+    let is_selected = sampler();
     let cloud = Cloud::start_with_hook(3, CloudOptions::default(), move |point, is_before| {
         let moment = match is_before {
             true => KillTiming::Before,
             false => KillTiming::After,
         };
-        points.pass(point, moment).is_ok()
+        !is_selected(point) || points.pass(point, moment).is_ok()
     })
     .await?;
     let settings = format!("http_internal_hosts = [{:?}]\n", cloud.host);
@@ -127,7 +145,7 @@ async fn a_move_survives_every_kill() -> Result<()> {
     let unknown = commands.into_inner().unwrap().len();
     println!("{kills} kills, {unknown} of them left a step with an unknown outcome");
     assert!(
-        kills >= 200 && unknown >= 1,
+        kills >= cases(10, 200) && (unknown >= 1 || !is_full()),
         "{kills} kills, {unknown} unknown"
     );
     Ok(())
@@ -193,6 +211,6 @@ async fn a_cluster_survives_every_kill() -> Result<()> {
     let password = hosts.secrets().await?.get("db-default.db").await?;
     assert!(password.is_none());
     println!("{kills} kills");
-    assert!(kills >= 200, "{kills} kills");
+    assert!(kills >= cases(10, 200), "{kills} kills");
     Ok(())
 }

@@ -8,10 +8,11 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use anyhow::Result;
 use configurator_host::resource::object_set::ObjectSet;
 use configurator_tests::configurator;
-use configurator_tests::controlplane::ControlPlane;
+use configurator_tests::controlplane::{ControlPlane, ControlPlaneOptions};
 use configurator_tests::crash_points::ApiRequest;
 use configurator_tests::crashing_host::CrashingHost;
 use configurator_tests::world::StoreLocation;
+use configurator_tiers::cases;
 use http::Method;
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::api::{Api, DeleteParams, ListParams};
@@ -21,28 +22,27 @@ use serde_json::{Value, json};
 use crate::sets::scene::{entry, entry_after};
 
 const NAMESPACE: &str = "kills";
-const ENTRIES: usize = 40;
-/// The number of entries that are left after the prune.
-const KEPT: usize = 10;
-/// Each entry depends on the entry this many positions earlier.
-const CHAINS: usize = 8;
-/// The minimum number of kills on each API.
-const KILLS: usize = 200;
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_set_survives_every_kill_embedded() -> Result<()> {
-    let servers = StoreLocation::default().open().await?;
-    a_set_survives_every_kill(servers.cluster.client).await
-}
+mod a_set_survives_every_kill {
+    use super::*;
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_set_survives_every_kill_real() -> Result<()> {
-    // Each host runs every Configurator in the API, so this test needs its own control plane.
-    let plane = ControlPlane::start(&Default::default()).await?;
-    a_set_survives_every_kill(plane.info().client().await?).await
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn embedded() -> Result<()> {
+        let servers = StoreLocation::default().open().await?;
+        a_set_survives_every_kill(servers.cluster.client).await
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn real() -> Result<()> {
+        // Each host runs every Configurator in the API, so this test needs its own control plane.
+        let plane = ControlPlane::start(&ControlPlaneOptions::CLUSTER).await?;
+        a_set_survives_every_kill(plane.info().client().await?).await
+    }
 }
 
 async fn a_set_survives_every_kill(client: Client) -> Result<()> {
+    // A small set has every kind of write that a large one has.
+    let (entries, kept, min_kills) = cases((3, 1, 15), (40, 10, 200));
     let stage = Arc::new(AtomicUsize::new(0));
     let current = stage.clone();
     let hosts = CrashingHost::new(client.clone(), move |request| {
@@ -61,21 +61,21 @@ async fn a_set_survives_every_kill(client: Client) -> Result<()> {
     let maps: Api<ConfigMap> = Api::namespaced(client.clone(), NAMESPACE);
     let before = maps.get("foreign").await?.resource_version();
 
-    hosts.apply(&owner("1", ENTRIES)).await?;
+    hosts.apply(&owner("1", entries)).await?;
     hosts
-        .until(async || is_ready(&client, "1", ENTRIES).await)
+        .until(async || is_ready(&client, "1", entries).await)
         .await?;
     let created = uids(&maps).await?;
     stage.store(1, Ordering::Relaxed);
-    hosts.apply(&owner("2", ENTRIES)).await?;
+    hosts.apply(&owner("2", entries)).await?;
     hosts
-        .until(async || is_ready(&client, "2", ENTRIES).await)
+        .until(async || is_ready(&client, "2", entries).await)
         .await?;
     assert_eq!(uids(&maps).await?, created, "no member was created again");
     stage.store(2, Ordering::Relaxed);
-    hosts.apply(&owner("2", KEPT)).await?;
+    hosts.apply(&owner("2", kept)).await?;
     hosts
-        .until(async || is_ready(&client, "2", KEPT).await)
+        .until(async || is_ready(&client, "2", kept).await)
         .await?;
     stage.store(3, Ordering::Relaxed);
     maps.delete("shop", &DeleteParams::default()).await?;
@@ -90,7 +90,7 @@ async fn a_set_survives_every_kill(client: Client) -> Result<()> {
     let path = |name: &str| format!("/api/v1/namespaces/{NAMESPACE}/configmaps/{name}");
     let mut effects = hosts.points.effects();
     effects.retain(|effect, _| effect.contains("/configmaps/"));
-    let once = (0..ENTRIES).flat_map(|index| {
+    let once = (0..entries).flat_map(|index| {
         let path = path(&name_of(index));
         [
             (format!("created {path}"), 1),
@@ -99,7 +99,7 @@ async fn a_set_survives_every_kill(client: Client) -> Result<()> {
     });
     assert_eq!(effects, once.collect::<BTreeMap<String, usize>>());
     println!("{kills} kills");
-    assert!(kills >= KILLS, "{kills} kills");
+    assert!(kills >= min_kills, "{kills} kills");
     Ok(())
 }
 
@@ -134,7 +134,9 @@ fn name_of(index: usize) -> String {
 }
 
 fn owner(text: &str, entries: usize) -> Value {
-    let entries = (0..entries).map(|index| match index.checked_sub(CHAINS) {
+    // Each entry depends on the entry this many positions earlier.
+    let chains = cases(2, 8);
+    let entries = (0..entries).map(|index| match index.checked_sub(chains) {
         None => entry(&name_of(index), text),
         Some(before) => entry_after(&name_of(index), text, &[&name_of(before)]),
     });

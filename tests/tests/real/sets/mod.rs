@@ -1,9 +1,7 @@
 //! Desired sets, and requests that wait for one another. Most tests run on the embedded API and on a real one.
 
-
 mod abandonment;
 mod apply;
-mod checklist;
 mod clusters;
 mod configurator_deletion;
 mod deletion;

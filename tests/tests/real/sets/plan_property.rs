@@ -6,16 +6,13 @@ use anyhow::{Context as _, Result, ensure};
 use configurator_core::backoff::mix;
 use configurator_core::desired::marks;
 use configurator_host::preview::{ChangeAction, Preview, PreviewRequest, Subject};
+use configurator_tiers::{cases, seed};
 use kube::ResourceExt as _;
 use kube::api::ListParams;
 use serde_json::{Value, json};
 
 use crate::sets::scene::{Scene, on_both};
 
-/// The number of changes of an owner.
-const SET_ROUNDS: usize = 40;
-/// The number of changes of the declaration. Each affects all owners.
-const DECLARATION_ROUNDS: usize = 8;
 /// The number of swaps of the module.
 const MODULE_ROUNDS: usize = 3;
 const OBJECTS: u64 = 6;
@@ -27,15 +24,6 @@ type Snapshot = BTreeMap<String, Value>;
 struct Generator(u64);
 
 impl Generator {
-    fn new() -> Result<Self> {
-        let seed = std::env::var("SEED").map_or(
-            Ok(jiff::Timestamp::now().as_microsecond().unsigned_abs()),
-            |text| text.parse(),
-        )?;
-        println!("SEED={seed}");
-        Ok(Self(seed))
-    }
-
     fn below(&mut self, limit: u64) -> u64 {
         self.0 = mix(self.0);
         self.0 % limit
@@ -217,11 +205,11 @@ fn allow_everything(object: &mut Value) {
 }
 
 async fn check_owner_changes(scene: Scene) -> Result<()> {
-    let mut generator = Generator::new()?;
+    let mut generator = Generator(seed());
     scene.configure(allow_everything).await?;
     scene.owner_of_set("web", generator.set("web", 0)).await?;
     until_executed(&scene, "web", 0).await?;
-    for round in 1..=SET_ROUNDS {
+    for round in 1..=cases(8, 40) {
         let owner = scene.manifest("web", &generator.set("web", round));
         check(
             &scene,
@@ -246,14 +234,14 @@ async fn check_owner_changes(scene: Scene) -> Result<()> {
 }
 
 async fn check_declaration_changes(scene: Scene) -> Result<()> {
-    let mut generator = Generator::new()?;
+    let mut generator = Generator(seed());
     scene
         .configure(|object| object["spec"]["parameters"]["root"] = json!({}))
         .await?;
     for owner in OWNERS {
         scene.owner(owner, json!([])).await?;
     }
-    for round in 0..DECLARATION_ROUNDS {
+    for round in 0..cases(3, 8) {
         let declaration = scene.declaration(|object| {
             allow_everything(object);
             object["spec"]["parameters"]["root"] = json!({"requests": generator.requests(&scene.name), "desired": generator.set("{name}", round)});
@@ -276,7 +264,7 @@ async fn check_declaration_changes(scene: Scene) -> Result<()> {
 
 /// The module `nothing` returns no set, so the members stay until the next swap.
 async fn check_module_swaps(scene: Scene) -> Result<()> {
-    let mut generator = Generator::new()?;
+    let mut generator = Generator(seed());
     let module = configurator_tests::guests::scripted();
     for round in 0..MODULE_ROUNDS {
         scene

@@ -4,7 +4,10 @@ use std::sync::Mutex;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
+use configurator_apiserver::ApiServerOptions;
 use configurator_core::request::KubernetesVerb;
+use configurator_host::call_mode::CallMode;
+use configurator_host::clock::{Clock as _, VirtualClock};
 use configurator_host::cluster::with_retries;
 use configurator_host::host::HostBuilder;
 use configurator_host::resource::ClusterConfigurator;
@@ -29,6 +32,8 @@ pub const CONFIG_MAP: (&str, &str) = ("v1", "ConfigMap");
 pub struct Scene {
     pub world: World,
     servers: Servers,
+    /// The clock of the hosts, if the scene runs in virtual time.
+    clock: Option<VirtualClock>,
     pub name: String,
 }
 
@@ -44,14 +49,22 @@ async fn expire_leases(servers: &Servers, scene: &str) -> Result<()> {
     Ok(())
 }
 
-/// Runs a test on the embedded API and on a real one.
+/// Lets a host run in virtual time, if `clock` is set.
+fn with_clock(builder: HostBuilder, clock: Option<VirtualClock>) -> HostBuilder {
+    match clock {
+        Some(clock) => builder.clock(clock).call_mode(CallMode::Inline),
+        None => builder,
+    }
+}
+
+/// Runs a test on the embedded API in virtual time, and on a real API.
 macro_rules! on_both {
     ($(#[doc = $doc:expr])* $name:ident, $test:expr) => {
         mod $name {
             use super::*;
 
             $(#[doc = $doc])*
-            #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+            #[tokio::test(start_paused = true)]
             async fn embedded() -> anyhow::Result<()> {
                 let scene = $crate::sets::scene::Scene::embedded(stringify!($name)).await?;
                 ($test)(scene).await
@@ -69,35 +82,53 @@ macro_rules! on_both {
 pub(crate) use on_both;
 
 impl Scene {
+    /// Starts a scene on the embedded API in virtual time. The clock of the runtime must be paused.
     pub async fn embedded(name: &str) -> Result<Self> {
-        Self::start(StoreLocation::default().open().await?, name).await
+        let clock = VirtualClock::starting_at("2026-01-01T00:00:00Z".parse()?);
+        let options = ApiServerOptions::new(move || {
+            jiff::Timestamp::from_millisecond(clock.now().as_millis()).unwrap()
+        });
+        let mut servers = StoreLocation::default().open().await?;
+        let server = servers.server.unwrap().fork(options).await?;
+        servers.cluster = kube::Client::new(server.clone(), "default").into();
+        servers.server = Some(server);
+        Self::start(servers, Some(clock), name).await
     }
 
     pub async fn real(name: &str) -> Result<Self> {
         let servers = ControlPlane::shared().await?.servers().await?;
-        Self::start(servers, name).await
+        Self::start(servers, None, name).await
     }
 
-    /// Starts a scene on the embedded API, with changes to the host's builder.
+    /// Starts a scene on the embedded API in real time, with changes to the host's builder.
     pub async fn embedded_with(
         name: &str,
         change: impl FnOnce(HostBuilder) -> HostBuilder,
     ) -> Result<Self> {
         let servers = StoreLocation::default().open().await?;
         let world = World::start_on(servers.clone(), change).await?;
-        Self::from_world(world, servers, namespace_name(name)).await
+        Self::from_world(world, servers, None, namespace_name(name)).await
     }
 
-    async fn start(servers: Servers, name: &str) -> Result<Self> {
+    async fn start(servers: Servers, clock: Option<VirtualClock>, name: &str) -> Result<Self> {
         let name = namespace_name(name);
-        let world = World::start_scene(servers.clone(), &name, LEASE, |builder| builder).await?;
-        Self::from_world(world, servers, name).await
+        let world = World::start_scene(servers.clone(), &name, LEASE, |builder| {
+            with_clock(builder, clock)
+        })
+        .await?;
+        Self::from_world(world, servers, clock, name).await
     }
 
-    async fn from_world(world: World, servers: Servers, name: String) -> Result<Self> {
+    async fn from_world(
+        world: World,
+        servers: Servers,
+        clock: Option<VirtualClock>,
+        name: String,
+    ) -> Result<Self> {
         let scene = Self {
             world,
             servers,
+            clock,
             name,
         };
         let namespace =
@@ -126,16 +157,21 @@ impl Scene {
         let Self {
             world,
             servers,
+            clock,
             name,
         } = self;
         let wait_timeout = world.wait_timeout;
         world.kill().await?;
         expire_leases(&servers, &name).await?;
-        let mut world = World::start_scene(servers.clone(), &name, LEASE, change).await?;
+        let mut world = World::start_scene(servers.clone(), &name, LEASE, |builder| {
+            change(with_clock(builder, clock))
+        })
+        .await?;
         world.wait_timeout = wait_timeout;
         Ok(Self {
             world,
             servers,
+            clock,
             name,
         })
     }

@@ -1,9 +1,5 @@
 //! Hosts that share the objects of a Configurator.
 
-
-#[path = "../../../host/guest/tests/fixture/mod.rs"]
-mod fixture;
-
 mod canary;
 mod fenced_writes;
 mod fleet;
@@ -83,7 +79,7 @@ async fn an_object_deleted_while_its_shard_has_no_host_is_cleaned_up() -> Result
 
 /// While objects change, the test kills hosts, disconnects them from the API, takes their Leases, or stops them.
 #[tokio::test(start_paused = true)]
-async fn a_hundred_forced_hand_overs_lose_and_duplicate_nothing() -> Result<()> {
+async fn forced_hand_overs_lose_and_duplicate_nothing() -> Result<()> {
     let mut fleet = Fleet::open(4).await?;
     for name in ["a", "b", "c"] {
         fleet.join(name).await?;
@@ -91,7 +87,8 @@ async fn a_hundred_forced_hand_overs_lose_and_duplicate_nothing() -> Result<()> 
     fleet.until_balanced().await?;
     fleet.create_objects(40).await?;
     let mut round = 0;
-    while fleet.journal.hand_overs() < 100 {
+    // Four rounds cover each kind of hand-over.
+    while round < 4 || fleet.journal.hand_overs() < configurator_tiers::cases(10, 100) {
         let victim = ["a", "b", "c"][round % 3];
         match round % 4 {
             0 => {

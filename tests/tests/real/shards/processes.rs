@@ -47,7 +47,11 @@ fn configurator() -> Value {
 
 impl Processes {
     async fn open() -> Result<Self> {
-        let plane = ControlPlane::start(&ControlPlaneOptions::default()).await?;
+        let plane = ControlPlane::start(&ControlPlaneOptions {
+            controllers: false,
+            ..ControlPlaneOptions::default()
+        })
+        .await?;
         let info = plane.info().clone();
         Ok(Self {
             client: info.client().await?,

@@ -8,16 +8,17 @@ use configurator_core::request::ConfigVerb::{Create, Delete, Update};
 use configurator_core::request::{ConfigOperation, ConfigResource, ConfigType};
 use configurator_etcd::EtcdConfigStore;
 use configurator_host::sinks::configstore::ConfigStore as _;
-use configurator_tests::controlplane::ControlPlane;
+use configurator_tests::controlplane::{ControlPlane, unique_name};
 use etcd_client::GetOptions;
 use futures::future::join_all;
 
-use crate::sink_conformance::fixture::{concurrently, conf, config_stores, transaction, two_layers};
+use crate::sink_conformance::fixture::{
+    Stores, concurrently, conf, on_all_stores, transaction, two_layers,
+};
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn many_writers_of_one_layer_lose_nothing() -> Result<()> {
+async fn many_writers_of_one_layer_lose_nothing(stores: Stores) -> Result<()> {
     let folder = tempfile::tempdir()?;
-    for (name, store) in config_stores(folder.path()).await? {
+    for (name, store) in stores.config(folder.path()).await? {
         concurrently(50, |number| {
             let store = store.clone();
             async move {
@@ -54,11 +55,15 @@ async fn many_writers_of_one_layer_lose_nothing() -> Result<()> {
     }
     Ok(())
 }
+on_all_stores!(
+    many_writers_of_one_layer_lose_nothing,
+    flavor = "multi_thread",
+    worker_threads = 2
+);
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn many_writers_of_different_keys_do_not_disturb_each_other() -> Result<()> {
+async fn many_writers_of_different_keys_do_not_disturb_each_other(stores: Stores) -> Result<()> {
     let folder = tempfile::tempdir()?;
-    for (name, store) in config_stores(folder.path()).await? {
+    for (name, store) in stores.config(folder.path()).await? {
         let written = concurrently(50, |number| {
             let store = store.clone();
             async move {
@@ -100,11 +105,16 @@ async fn many_writers_of_different_keys_do_not_disturb_each_other() -> Result<()
     }
     Ok(())
 }
+on_all_stores!(
+    many_writers_of_different_keys_do_not_disturb_each_other,
+    flavor = "multi_thread",
+    worker_threads = 2
+);
 
 #[tokio::test]
 async fn concurrent_writes_to_etcd_are_batched_into_few_requests() -> Result<()> {
     let info = ControlPlane::shared().await?;
-    let prefix = format!("tests/{}/together/", std::process::id());
+    let prefix = format!("{}/", unique_name("together"));
     let store = EtcdConfigStore::new(info.etcd_options(&prefix));
     let writes = (0..100).map(|number| {
         let record = Write::Put(format!("ledger/{number}"), "{}".into());

@@ -1,5 +1,6 @@
 //! Every implementation of each store, and builders of config operations.
 
+use std::path::Path;
 use std::sync::Arc;
 
 use anyhow::Result;
@@ -14,38 +15,69 @@ use configurator_tests::controlplane::ControlPlane;
 use configurator_vault::{VaultAuth, VaultOptions, VaultSecretStore};
 use tokio::task::JoinSet;
 
-pub async fn config_stores(
-    folder: &std::path::Path,
-) -> Result<Vec<(&'static str, Arc<dyn ConfigStore>)>> {
-    Ok(vec![
-        ("memory", Arc::new(EmbeddedConfigStore::memory())),
-        (
-            "file",
-            Arc::new(EmbeddedConfigStore::open(&folder.join("config.redb"))?),
-        ),
-        (
-            "etcd",
-            Arc::new(ControlPlane::shared().await?.config_store()),
-        ),
-    ])
+/// The implementations that a test runs on.
+#[derive(Clone, Copy)]
+pub enum Stores {
+    /// The stores in memory and in a file.
+    Embedded,
+    /// etcd and Vault.
+    Real,
 }
 
-pub async fn secret_stores(
-    folder: &std::path::Path,
-) -> Result<Vec<(&'static str, Arc<dyn SecretStore>)>> {
-    let key = SealingKey::random()?;
-    Ok(vec![
-        ("memory", Arc::new(EmbeddedSecretStore::memory(&key))),
-        (
-            "file",
-            Arc::new(EmbeddedSecretStore::open(&folder.join("secrets.redb"), &key).await?),
-        ),
-        ("vault", Arc::new(vault(folder).await?)),
-    ])
+/// Declares the tests `NAME::embedded` and `NAME::real` for the function `NAME`. Further arguments configure their runtime.
+macro_rules! on_all_stores {
+    ($name:ident $(, $($runtime:tt)+)?) => {
+        mod $name {
+            use $crate::sink_conformance::fixture::Stores;
+
+            #[tokio::test($($($runtime)+)?)]
+            async fn embedded() -> anyhow::Result<()> {
+                super::$name(Stores::Embedded).await
+            }
+
+            #[tokio::test($($($runtime)+)?)]
+            async fn real() -> anyhow::Result<()> {
+                super::$name(Stores::Real).await
+            }
+        }
+    };
+}
+pub(crate) use on_all_stores;
+
+impl Stores {
+    pub async fn config(self, folder: &Path) -> Result<Vec<(&'static str, Arc<dyn ConfigStore>)>> {
+        Ok(match self {
+            Self::Embedded => vec![
+                ("memory", Arc::new(EmbeddedConfigStore::memory())),
+                (
+                    "file",
+                    Arc::new(EmbeddedConfigStore::open(&folder.join("config.redb"))?),
+                ),
+            ],
+            Self::Real => vec![(
+                "etcd",
+                Arc::new(ControlPlane::shared().await?.config_store()),
+            )],
+        })
+    }
+
+    pub async fn secret(self, folder: &Path) -> Result<Vec<(&'static str, Arc<dyn SecretStore>)>> {
+        let key = SealingKey::random()?;
+        Ok(match self {
+            Self::Embedded => vec![
+                ("memory", Arc::new(EmbeddedSecretStore::memory(&key))),
+                (
+                    "file",
+                    Arc::new(EmbeddedSecretStore::open(&folder.join("secrets.redb"), &key).await?),
+                ),
+            ],
+            Self::Real => vec![("vault", Arc::new(vault(folder).await?))],
+        })
+    }
 }
 
 /// Returns a Vault store with a prefix that is unique to this folder.
-async fn vault(folder: &std::path::Path) -> Result<VaultSecretStore> {
+async fn vault(folder: &Path) -> Result<VaultSecretStore> {
     let info = ControlPlane::shared().await?;
     let auth = VaultAuth::token(info.vault.token);
     let prefix = folder.file_name().unwrap().to_string_lossy();

@@ -1,6 +1,5 @@
 //! One suite for every implementation of a store. The embedded stores and the real servers must behave the same.
 
-
 mod concurrency;
 mod fixture;
 mod partitions;

@@ -9,13 +9,12 @@ use configurator_core::request::ConfigVerb;
 use configurator_host::sinks::configstore::ConfigStore as _;
 use configurator_host::sinks::secretstore::SecretStore as _;
 
-use crate::sink_conformance::fixture::{conf, config_stores, pod, secret_stores, transaction, two_layers};
+use crate::sink_conformance::fixture::{Stores, conf, on_all_stores, pod, transaction, two_layers};
 
 use ConfigVerb::{Create, Delete, Get};
 
 /// Uses a leaf key, its layer (the key prefix), and an entry with its dependent keys in each of three partitions.
-#[tokio::test]
-async fn partitions_are_isolated() -> Result<()> {
+async fn partitions_are_isolated(stores: Stores) -> Result<()> {
     let folder = tempfile::tempdir()?;
     let partitions = [
         Partition::default(),
@@ -29,7 +28,7 @@ async fn partitions_are_isolated() -> Result<()> {
             conf(verb, "key", value),
         ]
     };
-    for (name, store) in config_stores(folder.path()).await? {
+    for (name, store) in stores.config(folder.path()).await? {
         for (number, partition) in partitions.iter().enumerate() {
             let value = number.to_string();
             let written = transaction(&operations(Create, Some(&value)));
@@ -57,12 +56,12 @@ async fn partitions_are_isolated() -> Result<()> {
     }
     Ok(())
 }
+on_all_stores!(partitions_are_isolated);
 
 /// Uses names that a store may encode differently.
-#[tokio::test]
-async fn folders_of_secrets_are_listed_and_deleted() -> Result<()> {
+async fn folders_of_secrets_are_listed_and_deleted(stores: Stores) -> Result<()> {
     let folder = tempfile::tempdir()?;
-    for (name, store) in secret_stores(folder.path()).await? {
+    for (name, store) in stores.secret(folder.path()).await? {
         let all = [
             "f/a/1/x",
             "f/a/1/y/z",
@@ -93,3 +92,4 @@ async fn folders_of_secrets_are_listed_and_deleted() -> Result<()> {
     }
     Ok(())
 }
+on_all_stores!(folders_of_secrets_are_listed_and_deleted);

@@ -15,7 +15,7 @@ use configurator_tests::unlimited::execute;
 use expect_test::expect;
 use futures::future::join_all;
 
-use crate::sink_conformance::fixture::{concurrently, secret_stores};
+use crate::sink_conformance::fixture::{Stores, concurrently, on_all_stores};
 
 async fn secret(
     sink: &SecretstoreSink,
@@ -58,10 +58,9 @@ async fn send_secret(
     }
 }
 
-#[tokio::test]
-async fn an_update_replaces_one_version_of_a_secret() -> Result<()> {
+async fn an_update_replaces_one_version_of_a_secret(stores: Stores) -> Result<()> {
     let folder = tempfile::tempdir()?;
-    for (name, store) in secret_stores(folder.path()).await? {
+    for (name, store) in stores.secret(folder.path()).await? {
         println!("{name}");
         let sink = SecretstoreSink::new(store.clone(), Arc::new(RandomSecrets));
         let update = async |version: u64, value: &str| {
@@ -98,11 +97,11 @@ async fn an_update_replaces_one_version_of_a_secret() -> Result<()> {
     }
     Ok(())
 }
+on_all_stores!(an_update_replaces_one_version_of_a_secret);
 
-#[tokio::test]
-async fn only_one_of_two_updates_of_a_version_succeeds() -> Result<()> {
+async fn only_one_of_two_updates_of_a_version_succeeds(stores: Stores) -> Result<()> {
     let folder = tempfile::tempdir()?;
-    for (name, store) in secret_stores(folder.path()).await? {
+    for (name, store) in stores.secret(folder.path()).await? {
         println!("{name}");
         let sink = SecretstoreSink::new(store.clone(), Arc::new(RandomSecrets));
         secret(&sink, "race", SecretVerb::Create, Some("0")).await;
@@ -122,11 +121,11 @@ async fn only_one_of_two_updates_of_a_version_succeeds() -> Result<()> {
     }
     Ok(())
 }
+on_all_stores!(only_one_of_two_updates_of_a_version_succeeds);
 
-#[tokio::test]
-async fn a_create_never_overwrites_a_secret() -> Result<()> {
+async fn a_create_never_overwrites_a_secret(stores: Stores) -> Result<()> {
     let folder = tempfile::tempdir()?;
-    for (name, store) in secret_stores(folder.path()).await? {
+    for (name, store) in stores.secret(folder.path()).await? {
         println!("{name}");
         let sink = SecretstoreSink::new(store.clone(), Arc::new(RandomSecrets));
         let found = [
@@ -157,12 +156,12 @@ async fn a_create_never_overwrites_a_secret() -> Result<()> {
     }
     Ok(())
 }
+on_all_stores!(a_create_never_overwrites_a_secret);
 
-#[tokio::test]
-async fn a_value_is_read_back_unchanged() -> Result<()> {
+async fn a_value_is_read_back_unchanged(stores: Stores) -> Result<()> {
     let folder = tempfile::tempdir()?;
     let long = format!("\"{}\"", "<é\\\"&>".repeat(70_000));
-    for (store_name, store) in secret_stores(folder.path()).await? {
+    for (store_name, store) in stores.secret(folder.path()).await? {
         for (number, text) in [
             "12345678901234567890123",
             "0.1000000000000000055511151231257827",
@@ -190,9 +189,9 @@ async fn a_value_is_read_back_unchanged() -> Result<()> {
     }
     Ok(())
 }
+on_all_stores!(a_value_is_read_back_unchanged);
 
-#[tokio::test]
-async fn distinct_secret_names_never_collide() -> Result<()> {
+async fn distinct_secret_names_never_collide(stores: Stores) -> Result<()> {
     let names = [
         "a",
         "A",
@@ -236,7 +235,7 @@ async fn distinct_secret_names_never_collide() -> Result<()> {
         "secret/data/a",
     ];
     let folder = tempfile::tempdir()?;
-    for (store_name, store) in secret_stores(folder.path()).await? {
+    for (store_name, store) in stores.secret(folder.path()).await? {
         let value = |name: &str| Document::of(&name).unwrap();
         for name in names {
             let (secret, is_new) = store.create(name, value(name)).await?;
@@ -256,11 +255,11 @@ async fn distinct_secret_names_never_collide() -> Result<()> {
     }
     Ok(())
 }
+on_all_stores!(distinct_secret_names_never_collide);
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn concurrent_creates_of_a_secret_all_get_the_same_value() -> Result<()> {
+async fn concurrent_creates_of_a_secret_all_get_the_same_value(stores: Stores) -> Result<()> {
     let folder = tempfile::tempdir()?;
-    for (name, store) in secret_stores(folder.path()).await? {
+    for (name, store) in stores.secret(folder.path()).await? {
         // The second round follows a deletion.
         for version in 1..=2 {
             let created = concurrently(20, |number| {
@@ -281,6 +280,11 @@ async fn concurrent_creates_of_a_secret_all_get_the_same_value() -> Result<()> {
     }
     Ok(())
 }
+on_all_stores!(
+    concurrent_creates_of_a_secret_all_get_the_same_value,
+    flavor = "multi_thread",
+    worker_threads = 2
+);
 
 #[tokio::test]
 async fn a_sealed_store_opens_with_its_own_key_only_and_holds_no_plain_text() -> Result<()> {

@@ -13,12 +13,18 @@ use configurator_host::sinks::configstore::{
 use configurator_tests::unlimited::execute;
 use expect_test::{Expect, expect};
 
-use crate::sink_conformance::fixture::{basic, conf, config_stores, pod, transaction, two_layers};
+use crate::sink_conformance::fixture::{
+    Stores, basic, conf, on_all_stores, pod, transaction, two_layers,
+};
 
 /// Runs the transactions in order on every store, and checks their responses and the final content.
-async fn check(transactions: &[Vec<ConfigOperation>], expected: Expect) -> Result<()> {
+async fn check(
+    stores: Stores,
+    transactions: &[Vec<ConfigOperation>],
+    expected: Expect,
+) -> Result<()> {
     let folder = tempfile::tempdir()?;
-    for (name, store) in config_stores(folder.path()).await? {
+    for (name, store) in stores.config(folder.path()).await? {
         let sink = ConfigstoreSink::new(store.clone());
         let scope = Scope::default();
         let mut text = String::new();
@@ -53,9 +59,8 @@ async fn check(transactions: &[Vec<ConfigOperation>], expected: Expect) -> Resul
     Ok(())
 }
 
-#[tokio::test]
-async fn a_transaction_writes_all_or_nothing() -> Result<()> {
-    check(
+async fn a_transaction_writes_all_or_nothing(stores: Stores) -> Result<()> {
+    check(stores,
         &[
             vec![pod(Update, "u1", Some("x")), conf(Update, "k", Some("1")), two_layers(Create, "web", Some("{}"))],
             vec![basic(Update, Some("y")), pod(Get, "u2", None)],
@@ -75,10 +80,10 @@ async fn a_transaction_writes_all_or_nothing() -> Result<()> {
     )
     .await
 }
+on_all_stores!(a_transaction_writes_all_or_nothing);
 
-#[tokio::test]
-async fn a_new_uid_replaces_the_entry_and_its_dependent_keys() -> Result<()> {
-    check(
+async fn a_new_uid_replaces_the_entry_and_its_dependent_keys(stores: Stores) -> Result<()> {
+    check(stores,
         &[
             vec![pod(Update, "u1", Some("x")), conf(Update, "k", Some("1"))],
             vec![pod(Create, "u2", Some("y"))],
@@ -95,10 +100,10 @@ async fn a_new_uid_replaces_the_entry_and_its_dependent_keys() -> Result<()> {
     )
     .await
 }
+on_all_stores!(a_new_uid_replaces_the_entry_and_its_dependent_keys);
 
-#[tokio::test]
-async fn layers_are_created_and_deleted_with_their_leaves() -> Result<()> {
-    check(
+async fn layers_are_created_and_deleted_with_their_leaves(stores: Stores) -> Result<()> {
+    check(stores,
         &[
             vec![conf(Create, "k", Some("1")), two_layers(Create, "a", Some("1")), two_layers(Create, "b", Some("2"))],
             vec![conf(Delete, "k", None), two_layers(Delete, "a", None), two_layers(Delete, "b", None)],
@@ -112,11 +117,11 @@ async fn layers_are_created_and_deleted_with_their_leaves() -> Result<()> {
     )
     .await
 }
+on_all_stores!(layers_are_created_and_deleted_with_their_leaves);
 
-#[tokio::test]
-async fn keys_outside_the_layout_are_written_together() -> Result<()> {
+async fn keys_outside_the_layout_are_written_together(stores: Stores) -> Result<()> {
     let folder = tempfile::tempdir()?;
-    for (_, store) in config_stores(folder.path()).await? {
+    for (_, store) in stores.config(folder.path()).await? {
         let put = |key: &str| Write::Put(key.into(), "v".into());
         store
             .write(
@@ -138,11 +143,11 @@ async fn keys_outside_the_layout_are_written_together() -> Result<()> {
     }
     Ok(())
 }
+on_all_stores!(keys_outside_the_layout_are_written_together);
 
-#[tokio::test]
-async fn keys_are_written_only_if_every_condition_holds() -> Result<()> {
+async fn keys_are_written_only_if_every_condition_holds(stores: Stores) -> Result<()> {
     let folder = tempfile::tempdir()?;
-    for (name, store) in config_stores(folder.path()).await? {
+    for (name, store) in stores.config(folder.path()).await? {
         let put = |value: &str| vec![Write::Put("a/1".into(), value.into())];
         let absent = [Condition::is_absent("a/1")];
         assert!(store.write_if(put("1"), &absent, &[]).await?, "{name}");
@@ -163,12 +168,12 @@ async fn keys_are_written_only_if_every_condition_holds() -> Result<()> {
     }
     Ok(())
 }
+on_all_stores!(keys_are_written_only_if_every_condition_holds);
 
 /// The store writes the operations of a request and its companion keys atomically.
-#[tokio::test]
-async fn a_companion_is_written_in_the_transaction_of_its_request() -> Result<()> {
+async fn a_companion_is_written_in_the_transaction_of_its_request(stores: Stores) -> Result<()> {
     let folder = tempfile::tempdir()?;
-    for (name, store) in config_stores(folder.path()).await? {
+    for (name, store) in stores.config(folder.path()).await? {
         let sink = ConfigstoreSink::new(store.clone());
         let send = async |operation: ConfigOperation, companion: Companion| {
             let request = Operation::Config(ConfigRequest {
@@ -247,11 +252,11 @@ async fn a_companion_is_written_in_the_transaction_of_its_request() -> Result<()
     }
     Ok(())
 }
+on_all_stores!(a_companion_is_written_in_the_transaction_of_its_request);
 
-#[tokio::test]
-async fn a_write_with_a_superseded_fence_is_refused() -> Result<()> {
+async fn a_write_with_a_superseded_fence_is_refused(stores: Stores) -> Result<()> {
     let folder = tempfile::tempdir()?;
-    for (name, store) in config_stores(folder.path()).await? {
+    for (name, store) in stores.config(folder.path()).await? {
         let write = async |fence: &Fence, value: &str| {
             let fences = std::slice::from_ref(fence);
             let leaf = two_layers(Create, "leaf", Some(value));
@@ -305,12 +310,12 @@ async fn a_write_with_a_superseded_fence_is_refused() -> Result<()> {
     }
     Ok(())
 }
+on_all_stores!(a_write_with_a_superseded_fence_is_refused);
 
 /// Fills one transaction with an entry and its app-conf keys. The store also reads every key that it writes.
-#[tokio::test]
-async fn a_pod_with_the_maximum_number_of_keys_is_replaced() -> Result<()> {
+async fn a_pod_with_the_maximum_number_of_keys_is_replaced(stores: Stores) -> Result<()> {
     let folder = tempfile::tempdir()?;
-    for (name, store) in config_stores(folder.path()).await? {
+    for (name, store) in stores.config(folder.path()).await? {
         for uid in ["u1", "u2"] {
             let mut operations = vec![pod(Update, uid, Some("x"))];
             operations.extend(
@@ -325,3 +330,4 @@ async fn a_pod_with_the_maximum_number_of_keys_is_replaced() -> Result<()> {
     }
     Ok(())
 }
+on_all_stores!(a_pod_with_the_maximum_number_of_keys_is_replaced);

@@ -5,7 +5,7 @@ use configurator_core::request::ObjectRef;
 use configurator_host::cluster::Cluster;
 use configurator_host::resource::{ConfiguratorStatus, get};
 use configurator_tests::configurator;
-use configurator_tests::controlplane::ControlPlane;
+use configurator_tests::controlplane::{ControlPlane, ControlPlaneOptions};
 use configurator_tests::world::{StoreLocation, World};
 use expect_test::{Expect, expect};
 use kube::Client;
@@ -95,7 +95,7 @@ async fn until_copied(world: &World, name: &str) -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_configurator_has_the_permissions_of_its_service_account() -> Result<()> {
-    let plane = ControlPlane::start(&Default::default()).await?;
+    let plane = ControlPlane::start(&ControlPlaneOptions::API).await?;
     let world = with_teams(plane.info().servers().await?).await?;
     let default_binding = "configurator";
     revoke(&world, default_binding).await?;
@@ -144,7 +144,7 @@ async fn a_configurator_has_the_permissions_of_its_service_account() -> Result<(
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_module_is_read_with_the_permissions_of_the_service_account() -> Result<()> {
-    let plane = ControlPlane::start(&Default::default()).await?;
+    let plane = ControlPlane::start(&ControlPlaneOptions::API).await?;
     let world = with_teams(plane.info().servers().await?).await?;
     let digest = format!("sha256:{:064}", 0);
     let mut from_config_map = copier(Some("reader"));

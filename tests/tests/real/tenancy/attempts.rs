@@ -10,7 +10,7 @@ use anyhow::{Context as _, Result};
 use configurator_core::request::ObjectRef;
 use configurator_host::resource::get;
 use configurator_tests::configurator;
-use configurator_tests::controlplane::ControlPlane;
+use configurator_tests::controlplane::{ControlPlane, ControlPlaneOptions};
 use configurator_tests::world::{StoreLocation, World};
 use expect_test::{Expect, expect};
 use futures::FutureExt as _;
@@ -193,7 +193,7 @@ macro_rules! attempts {
 
         #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
         async fn teams_are_isolated_on_real_servers() -> Result<()> {
-            let plane = ControlPlane::start(&Default::default()).await?;
+            let plane = ControlPlane::start(&ControlPlaneOptions { audit: false, ..ControlPlaneOptions::default() }).await?;
             let world = start_with_teams(plane.info().servers().await?).await?;
             let attempts: [BoxFuture<'_, Result<()>>; _] = [
                 $(check(&world, stringify!($name), $attempt, $expected).boxed(),)*

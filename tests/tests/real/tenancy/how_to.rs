@@ -4,7 +4,7 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 
 use anyhow::{Context as _, Result, ensure};
-use configurator_tests::controlplane::{ConnectionInfo, ControlPlane};
+use configurator_tests::controlplane::{ConnectionInfo, ControlPlane, ControlPlaneOptions};
 use configurator_tests::guests;
 use configurator_tests::program::{Program, target_path};
 
@@ -25,6 +25,7 @@ fn run(commands: &str, folder: &Path, info: &ConnectionInfo) -> Result<String> {
     let output = Command::new("sh")
         .args(["-e", "-c", commands])
         .current_dir(folder)
+        .env_clear()
         .env("PATH", format!("{}:{path}", programs.display()))
         .env("KUBECONFIG", &info.kubernetes.kubeconfig)
         .env("HOME", folder)
@@ -37,7 +38,7 @@ fn run(commands: &str, folder: &Path, info: &ConnectionInfo) -> Result<String> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_team_gets_its_namespace_in_ten_steps() -> Result<()> {
-    let plane = ControlPlane::start(&Default::default()).await?;
+    let plane = ControlPlane::start(&ControlPlaneOptions::CLUSTER).await?;
     let info = plane.info();
     let folder = tempfile::tempdir()?;
     let folder = folder.path();

@@ -1,6 +1,5 @@
 //! Team Configurators in their own namespaces, alongside a ClusterConfigurator.
 
-
 mod accounts;
 mod attempts;
 mod how_to;

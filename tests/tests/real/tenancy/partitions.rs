@@ -10,7 +10,7 @@ use configurator_core::time::Timestamp;
 use configurator_host::clock::{Clock as _, SystemClock};
 use configurator_host::resource::get;
 use configurator_tests::configurator;
-use configurator_tests::controlplane::ControlPlane;
+use configurator_tests::controlplane::{ControlPlane, ControlPlaneOptions};
 use configurator_tests::world::{Servers, StoreLocation, World, apply, until};
 use expect_test::{Expect, expect};
 use k8s_openapi::api::core::v1::Namespace;
@@ -82,7 +82,11 @@ async fn each_tenant_has_its_own_partition_of_the_stores() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn each_tenant_has_its_own_partition_of_real_stores() -> Result<()> {
-    let plane = ControlPlane::start(&Default::default()).await?;
+    let plane = ControlPlane::start(&ControlPlaneOptions {
+        audit: false,
+        ..ControlPlaneOptions::default()
+    })
+    .await?;
     check_separate_partitions(plane.info().servers().await?).await
 }
 
@@ -253,7 +257,11 @@ async fn a_rule_lets_a_cluster_configurator_access_a_partition() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_rule_lets_a_cluster_configurator_access_a_partition_of_real_stores() -> Result<()> {
-    let plane = ControlPlane::start(&Default::default()).await?;
+    let plane = ControlPlane::start(&ControlPlaneOptions {
+        audit: false,
+        ..ControlPlaneOptions::default()
+    })
+    .await?;
     check_partition_access(plane.info().servers().await?).await
 }
 

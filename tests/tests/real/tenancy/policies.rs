@@ -7,7 +7,7 @@ use configurator_core::request::ObjectRef;
 use configurator_host::host::DefaultPolicy;
 use configurator_host::resource::{ConfiguratorStatus, get};
 use configurator_tests::configurator;
-use configurator_tests::controlplane::ControlPlane;
+use configurator_tests::controlplane::{ControlPlane, ControlPlaneOptions};
 use configurator_tests::world::{Servers, StoreLocation, World};
 use expect_test::{Expect, expect};
 use kube::api::DeleteParams;
@@ -131,7 +131,7 @@ async fn a_policy_limits_what_a_team_can_do() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_policy_limits_what_a_team_can_do_on_real_servers() -> Result<()> {
-    let plane = ControlPlane::start(&Default::default()).await?;
+    let plane = ControlPlane::start(&ControlPlaneOptions::API).await?;
     check_policy_limits(plane.info().servers().await?).await
 }
 
@@ -235,7 +235,7 @@ async fn a_quota_lets_the_oldest_configurators_run() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_quota_lets_the_oldest_configurators_run_on_real_servers() -> Result<()> {
-    let plane = ControlPlane::start(&Default::default()).await?;
+    let plane = ControlPlane::start(&ControlPlaneOptions::API).await?;
     check_quotas(plane.info().servers().await?).await
 }
 

@@ -5,7 +5,7 @@ use configurator_core::request::ObjectRef;
 use configurator_host::resource::command::{Command, CommandPhase};
 use configurator_host::resource::{Configurator, ConfiguratorStatus, get};
 use configurator_tests::configurator;
-use configurator_tests::controlplane::ControlPlane;
+use configurator_tests::controlplane::{ControlPlane, ControlPlaneOptions};
 use configurator_tests::machine::definition;
 use configurator_tests::world::{Servers, StoreLocation, World};
 use expect_test::{Expect, expect};
@@ -124,7 +124,7 @@ async fn each_configurator_handles_the_objects_of_its_scope() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn each_configurator_handles_the_objects_of_its_scope_on_real_servers() -> Result<()> {
-    let plane = ControlPlane::start(&Default::default()).await?;
+    let plane = ControlPlane::start(&ControlPlaneOptions::API).await?;
     check_scopes(plane.info().servers().await?).await
 }
 

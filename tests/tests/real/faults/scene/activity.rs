@@ -5,12 +5,13 @@ use std::collections::BTreeMap;
 use anyhow::{Context as _, Result};
 use configurator_tests::controlplane::{ConnectionInfo, RESPONSE_TIMEOUT};
 use etcd_client::{EventType, WatchOptions};
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::{Scene, revision};
 
 /// A host's activity according to the servers' logs.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Activity {
     /// The number of requests to the API, including those that the proxy refused.
     pub kubernetes: usize,

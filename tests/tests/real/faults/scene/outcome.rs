@@ -3,26 +3,26 @@
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
-use anyhow::Result;
+use anyhow::{Context as _, Result};
+use configurator_host::resource::ClusterConfigurator;
 use configurator_host::sinks::secretstore::SecretStore as _;
 use configurator_tests::controlplane::ControlPlane;
 use configurator_tests::polling::Polling;
 use configurator_tests::world::WAIT_TIMEOUT;
 use etcd_client::GetOptions;
 use kube::ResourceExt as _;
-use kube::api::ListParams;
+use kube::api::{Api, DeleteParams, ListParams};
 use regex::Regex;
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use tokio::sync::OnceCell;
 
 use super::activity::Activity;
 use super::{
-    CHANGED, CONVERGENCE_TIMEOUT, DELETED, Options, PODS, SHARED, Scene, is_internal_key, pod,
-    with_retries,
+    CHANGED, CONVERGENCE_TIMEOUT, DELETED, Options, PODS, Scene, is_internal_key, pod, with_retries,
 };
 
 /// The end state of a scene, normalized for comparison across scenes.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Outcome {
     /// The data of every ConfigMap.
     config_maps: BTreeMap<String, String>,
@@ -33,45 +33,56 @@ pub struct Outcome {
 }
 
 /// A scene without a fault.
+#[derive(Serialize, Deserialize)]
 pub struct Baseline {
     pub outcome: Outcome,
     pub activity: Activity,
 }
 
-/// Returns the fault-free scene, which runs once per process.
-pub async fn baseline() -> Result<&'static Baseline> {
-    static BASELINE: OnceCell<Baseline> = OnceCell::const_new();
-    BASELINE
-        .get_or_try_init(|| async {
-            let info = ControlPlane::shared().await?;
-            let _guard = SHARED.lock().await;
-            let scene = Scene::start(info, "quiet", Options::default()).await?;
-            scene.create().await?;
-            scene.until("every pod is configured", PODS, None).await?;
-            scene.change().await?;
-            scene
-                .until("the changes are applied", PODS, Some(CHANGED.len()))
-                .await?;
-            scene.delete().await?;
-            let remaining = PODS - DELETED.len();
-            scene
-                .until("the deleted Pods are cleaned up", remaining, None)
-                .await?;
-            let outcome = scene.outcome().await?;
-            assert_eq!(outcome.secrets.len(), remaining);
-            let activity = scene.activity().await?;
-            println!("without a fault: {activity}");
-            scene.world.stop().await?;
-            Ok(Baseline { outcome, activity })
-        })
-        .await
+/// Returns the fault-free scene. The first test runs it on its `plane`, and leaves the result in the folder of the shared servers.
+pub async fn baseline(plane: &ControlPlane) -> Result<Baseline> {
+    let shared = ControlPlane::shared().await?;
+    let _lock = shared.lock("baseline").await?;
+    let file = shared.dir.join("baseline.json");
+    if !file.exists() {
+        std::fs::write(&file, serde_json::to_vec(&run_without_fault(plane).await?)?)?;
+    }
+    Ok(serde_json::from_slice(&std::fs::read(file)?)?)
+}
+
+async fn run_without_fault(plane: &ControlPlane) -> Result<Baseline> {
+    let scene = Scene::start_host(plane.clone(), "quiet", Options::default()).await?;
+    scene.create().await?;
+    scene.until("every pod is configured", PODS, None).await?;
+    scene.change().await?;
+    scene
+        .until("the changes are applied", PODS, Some(CHANGED.len()))
+        .await?;
+    scene.delete().await?;
+    let remaining = PODS - DELETED.len();
+    scene
+        .until("the deleted Pods are cleaned up", remaining, None)
+        .await?;
+    let outcome = with_retries(async || scene.outcome().await).await?;
+    assert_eq!(outcome.secrets.len(), remaining);
+    let activity = with_retries(async || scene.activity().await).await?;
+    println!("without a fault: {activity}");
+    scene.world.stop().await?;
+    let configurators: Api<ClusterConfigurator> = Api::all(scene.client);
+    configurators
+        .delete(&scene.name, &DeleteParams::default())
+        .await?;
+    Ok(Baseline { outcome, activity })
 }
 
 impl Scene {
     /// Ends the fault, waits for the fault-free state, and compares the servers' logs with those of the fault-free scene. `lost` is the
     /// number of responses that the fault may have lost. The host may have resent their requests.
     pub async fn converges(&self, lost: usize) -> Result<()> {
-        let baseline = Box::pin(baseline()).await?;
+        let baseline = self
+            .baseline
+            .as_ref()
+            .context("the scene has no baseline")?;
         self.end_fault();
         let start = tokio::time::Instant::now();
         let mut last = None;
@@ -208,7 +219,7 @@ impl Scene {
     ) -> Result<()> {
         self.world
             .until(description, || async {
-                let outcome = self.outcome().await?;
+                let outcome = with_retries(async || self.outcome().await).await?;
                 let is_changed = |data: &&String| data.contains("high");
                 let high = outcome.config_maps.values().filter(is_changed).count();
                 let is_entry = |key: &&String| key.starts_with("resources/");

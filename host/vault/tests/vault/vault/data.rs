@@ -8,8 +8,8 @@ use expect_test::expect;
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use crate::proxy::{ProxyAction, SeenRequest, VaultProxy};
-use crate::tenant::{Tenant, document, render};
+use super::proxy::{ProxyAction, SeenRequest, VaultProxy};
+use super::tenant::{Tenant, document, render};
 
 #[tokio::test]
 async fn a_secret_written_by_another_client_is_returned_as_its_fields() -> Result<()> {

@@ -6,7 +6,7 @@ use anyhow::{Context as _, Result};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 
-use crate::tenant::Tenant;
+use super::tenant::Tenant;
 
 /// A request that a [`VaultProxy`] received.
 #[derive(Debug, Clone)]

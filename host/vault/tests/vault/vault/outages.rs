@@ -13,16 +13,12 @@ use expect_test::expect;
 use serde_json::json;
 use tokio::net::TcpListener;
 
-use crate::proxy::{ProxyAction, SeenRequest, VaultProxy};
-use crate::tenant::{Tenant, check_use, document, render, until_available};
+use super::proxy::{ProxyAction, SeenRequest, VaultProxy};
+use super::tenant::{Tenant, check_use, document, render, until_available};
 
 #[tokio::test]
 async fn outages_are_reported_as_unavailable_until_they_end() -> Result<()> {
-    let plane = ControlPlane::start(&ControlPlaneOptions {
-        audit: false,
-        ..ControlPlaneOptions::default()
-    })
-    .await?;
+    let plane = ControlPlane::start(&ControlPlaneOptions::VAULT).await?;
     let vault = Tenant::new(plane.info().clone(), "outages")?;
     let (role_id, secret_id) = vault.approle(json!({})).await?;
     let mut options = vault.options(VaultAuth::approle(&role_id, secret_id));
@@ -94,8 +90,7 @@ async fn outages_are_reported_as_unavailable_until_they_end() -> Result<()> {
 async fn the_store_follows_a_redirect_from_a_standby_to_the_active_node() -> Result<()> {
     let plane = ControlPlane::start(&ControlPlaneOptions {
         standby: true,
-        audit: false,
-        ..ControlPlaneOptions::default()
+        ..ControlPlaneOptions::VAULT
     })
     .await?;
     let vault = Tenant::new(plane.info().clone(), "standby")?;

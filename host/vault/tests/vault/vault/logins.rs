@@ -14,7 +14,7 @@ use kube::api::{Api, PostParams};
 use reqwest::Method;
 use serde_json::json;
 
-use crate::tenant::{Tenant, check_use, document, render, until};
+use super::tenant::{Tenant, check_use, document, render, until};
 
 #[tokio::test]
 async fn a_token_with_the_documented_policy_is_sufficient() -> Result<()> {

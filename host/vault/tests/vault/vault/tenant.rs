@@ -1,5 +1,7 @@
 //! An isolated Vault tenant for each test, and helpers that check a secret store.
 
+use std::fs::File;
+use std::io::{BufRead as _, BufReader, Seek as _, SeekFrom};
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -21,6 +23,8 @@ pub struct Tenant {
     pub info: ConnectionInfo,
     pub name: String,
     pub folder: tempfile::TempDir,
+    /// The length of the audit log when the test began. Earlier events belong to other tests.
+    audit_start: u64,
 }
 
 impl Tenant {
@@ -32,6 +36,7 @@ impl Tenant {
     pub fn new(info: ConnectionInfo, name: &str) -> Result<Self> {
         Ok(Self {
             operator: Operator::new(&info)?,
+            audit_start: std::fs::metadata(&info.vault.audit)?.len(),
             info,
             name: name.into(),
             folder: tempfile::tempdir()?,
@@ -108,10 +113,11 @@ impl Tenant {
 
     /// Returns the matching responses from Vault's audit log.
     pub fn responses(&self, matches: impl Fn(&Value) -> bool) -> Vec<Value> {
-        let audit_log = std::fs::read_to_string(&self.info.vault.audit).unwrap_or_default();
-        audit_log
-            .lines()
-            .filter_map(|line| serde_json::from_str::<Value>(line).ok())
+        let mut audit_log = File::open(&self.info.vault.audit).unwrap();
+        audit_log.seek(SeekFrom::Start(self.audit_start)).unwrap();
+        BufReader::new(audit_log)
+            .split(b'\n')
+            .filter_map(|line| serde_json::from_slice::<Value>(&line.unwrap()).ok())
             .filter(|event| event["type"] == "response" && matches(event))
             .collect()
     }

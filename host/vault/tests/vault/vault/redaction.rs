@@ -9,8 +9,8 @@ use configurator_sinks::secretstore::SecretStore as _;
 use configurator_vault::{VaultAuth, VaultOptions, VaultSecretStore};
 use serde_json::json;
 
-use crate::proxy::{ProxyAction, VaultProxy};
-use crate::tenant::{Tenant, document, until};
+use super::proxy::{ProxyAction, VaultProxy};
+use super::tenant::{Tenant, document, until};
 
 /// A buffer that captures log output.
 #[derive(Clone, Default)]

@@ -11,7 +11,7 @@ use expect_test::{Expect, expect};
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use crate::tenant::{Tenant, document, render};
+use super::tenant::{Tenant, document, render};
 
 #[tokio::test]
 async fn an_unusable_login_or_mount_is_reported() -> Result<()> {
