@@ -1,0 +1,171 @@
+//! Compares the public Rust API with the release.
+
+use std::fs;
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use anyhow::{Context as _, Result, ensure};
+use serde_json::Value;
+
+use super::{RELEASE, signatures, with_release};
+use crate::{cache, cargo, languages};
+
+/// The libraries of the release, without the prefix `configurator-`.
+const CRATES: [&str; 19] = [
+    "apiserver",
+    "background",
+    "build",
+    "cli",
+    "cluster",
+    "core",
+    "etcd",
+    "guest",
+    "host",
+    "modules",
+    "network",
+    "resource",
+    "schema",
+    "sdk",
+    "simulator",
+    "sinks",
+    "store",
+    "tasks",
+    "vault",
+];
+
+const CHECKER: &str = "cargo-semver-checks";
+const CHECKER_VERSION: &str = "0.51.0";
+/// The exit code of the checker if it has run and a lint has failed.
+const LINT_FAILURE: i32 = 100;
+/// The lints that report new fields and variants. The checker reads no lint settings when it compares JSON files.
+const ALLOWED: [&str; 4] = [
+    "constructible_struct_adds_field",
+    "enum_no_repr_variant_discriminant_changed",
+    "enum_struct_variant_field_added",
+    "enum_variant_added",
+];
+
+/// Checks that no public item of the release is removed, renamed or retyped.
+///
+/// # Errors
+/// Fails with a list of the incompatible changes, or if a build fails.
+pub fn check_api() -> Result<()> {
+    let (baseline, checker) = (baseline()?, checker()?);
+    // With the examples, the dependencies have the same features as for clippy, so cargo does not check them again.
+    languages::run(document(cargo::in_workspace()?)?.args(["--workspace", "--examples"]))?;
+    let documented = cache::target()?.join("doc");
+    let mut problems = Vec::new();
+    for name in CRATES {
+        eprintln!("xtask: comparing configurator-{name} with {RELEASE}");
+        let (released, current) = (json_file(&baseline, name), json_file(&documented, name));
+        let mut found = run_checker(&checker, &released, &current)?;
+        found.extend(signatures::changes(&read(&released)?, &read(&current)?));
+        problems.extend(
+            found
+                .iter()
+                .map(|problem| format!("configurator-{name}: {problem}")),
+        );
+    }
+    ensure!(
+        problems.is_empty(),
+        "{}\nthese changes break programs written for {RELEASE}; keep the released items, and add new ones beside them",
+        problems.join("\n")
+    );
+    Ok(())
+}
+
+/// Returns the folder with the rustdoc JSON of the release. The format of the JSON depends on the version of rustdoc.
+fn baseline() -> Result<PathBuf> {
+    cache::install(
+        &format!("released-{RELEASE}-api"),
+        &[],
+        &["rustdoc", "--version"],
+        |folder| {
+            with_release(|cargo, target| {
+                let packages = CRATES.map(|name| format!("--package=configurator-{name}"));
+                languages::run(
+                    document(cargo)?
+                        .args(packages)
+                        .arg("--features=configurator-store/testing"),
+                )?;
+                for name in CRATES {
+                    fs::copy(
+                        json_file(&target.join("doc"), name),
+                        json_file(folder, name),
+                    )?;
+                }
+                Ok(())
+            })
+        },
+    )
+}
+
+fn checker() -> Result<PathBuf> {
+    let folder = cache::install(
+        &format!("{CHECKER}-{CHECKER_VERSION}"),
+        &[],
+        &[],
+        |folder| {
+            // The checker's manifest optimizes its dependencies even in a debug build.
+            let unoptimized = r#"--config=profile.dev.package."*".opt-level=0"#;
+            cargo::install_tool(CHECKER, CHECKER_VERSION, &[unoptimized], folder)
+        },
+    )?;
+    Ok(folder.join("bin").join(CHECKER))
+}
+
+/// Makes a cargo command write the rustdoc JSON of libraries.
+fn document(mut cargo: Command) -> Result<Command> {
+    // JSON needs RUSTC_BOOTSTRAP. Only rustdoc gets the variable, because build scripts watch it and would rebuild most dependencies.
+    let rustdoc = cache::dir()?.join("unstable-rustdoc");
+    fs::write(
+        &rustdoc,
+        "#!/bin/sh\nRUSTC_BOOTSTRAP=1 exec rustdoc \"$@\"\n",
+    )?;
+    fs::set_permissions(&rustdoc, fs::Permissions::from_mode(0o755))?;
+    cargo
+        .args(["doc", "--locked", "--no-deps", "--lib"])
+        .env("RUSTDOC", rustdoc)
+        .env(
+            "RUSTDOCFLAGS",
+            "-Zunstable-options --output-format=json --cap-lints=allow",
+        );
+    Ok(cargo)
+}
+
+fn json_file(folder: &Path, name: &str) -> PathBuf {
+    folder.join(format!("configurator_{name}.json"))
+}
+
+fn read(file: &Path) -> Result<Value> {
+    let unreadable = || format!("cannot read {}", file.display());
+    serde_json::from_slice(&fs::read(file).with_context(unreadable)?).with_context(unreadable)
+}
+
+/// Returns the report of each lint that fails and is not [allowed](ALLOWED).
+fn run_checker(checker: &Path, released: &Path, current: &Path) -> Result<Vec<String>> {
+    let output = Command::new(checker)
+        .args(["semver-checks", "--release-type=minor", "--color=never"])
+        .arg("--baseline-rustdoc")
+        .arg(released)
+        .arg("--current-rustdoc")
+        .arg(current)
+        .output()
+        .with_context(|| format!("cannot run {}", checker.display()))?;
+    let report = String::from_utf8_lossy(&output.stdout);
+    let mut failures = Vec::from_iter(report.split("--- failure ").skip(1).map(str::to_owned));
+    ensure!(
+        output.status.success()
+            || output.status.code() == Some(LINT_FAILURE) && !failures.is_empty(),
+        "{CHECKER} failed on {}:\n{report}{}",
+        current.display(),
+        String::from_utf8_lossy(&output.stderr)
+    );
+    failures.retain(|failure| {
+        !failure
+            .split_once(':')
+            .is_some_and(|(lint, _)| ALLOWED.contains(&lint))
+    });
+    Ok(failures)
+}
