@@ -22,7 +22,7 @@ use configurator_host::network::{
 use configurator_host::recording::{DEFAULT_RECORDING_AGE, DEFAULT_RECORDINGS_SIZE};
 use configurator_vault::VaultOptions;
 use figment::error::Kind;
-use figment::providers::{Env, Format as _, Serialized, Toml};
+use figment::providers::{Env, Format, Serialized};
 use figment::{Figment, Source};
 use serde::de::Error as _;
 use serde::{Deserialize, Serialize};
@@ -294,9 +294,13 @@ impl Settings {
             .into_iter()
             .flatten()
             .map(|folder| {
-                folder
-                    .canonicalize()
-                    .or_else(|_| std::path::absolute(folder))
+                // The folder may not exist yet, and an ancestor may be a symbolic link, as `/tmp` is on macOS.
+                let folder = std::path::absolute(folder)?;
+                let resolved = folder.ancestors().find_map(|ancestor| {
+                    let rest = folder.strip_prefix(ancestor).ok()?;
+                    Some(ancestor.canonicalize().ok()?.join(rest))
+                });
+                Ok(resolved.unwrap_or(folder))
             })
             .collect()
     }
@@ -391,6 +395,18 @@ impl Settings {
     }
 }
 
+/// The format of the settings file. Figment's own would add a second version of the parser.
+struct Toml;
+
+impl Format for Toml {
+    type Error = toml::de::Error;
+    const NAME: &'static str = "TOML";
+
+    fn from_str<T: serde::de::DeserializeOwned>(text: &str) -> Result<T, Self::Error> {
+        toml::from_str(text)
+    }
+}
+
 /// Rewrites a settings error to name the file key or the environment variable that the user wrote.
 fn explain(error: figment::Error) -> anyhow::Error {
     let problem = match &error.kind {
@@ -480,6 +496,18 @@ pub fn user_folder(variable: &str, below_home: &str) -> Option<PathBuf> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_new_data_folder_is_resolved_through_symbolic_links() {
+        let folder = tempfile::tempdir().unwrap();
+        let root = folder.path().canonicalize().unwrap();
+        std::os::unix::fs::symlink(&root, root.join("link")).unwrap();
+        let settings = Settings {
+            data_dir: Some(root.join("link/data")),
+            ..Settings::default()
+        };
+        assert_eq!(settings.own_folders().unwrap(), [root.join("data")]);
+    }
 
     #[derive(Serialize)]
     struct Flags {
