@@ -15,7 +15,7 @@ async fn main() -> anyhow::Result<()> {
     let (Some(modules), Some(file)) = (args.next(), args.next()) else {
         anyhow::bail!("usage: embed MODULES CONFIGURATOR.yaml");
     };
-    // An in-memory API. `kube::Client::try_default()` would connect to a cluster instead.
+    // An in-memory API. `cluster::connect` would connect to a cluster instead.
     let options = ApiServerOptions::new(jiff::Timestamp::now);
     let server = ApiServer::open(Store::memory(), options).await?;
     let client = Client::new(server, "default");

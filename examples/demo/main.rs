@@ -1,11 +1,12 @@
 //! An end-to-end demo, from creation to deletion: `cargo xtask demo`.
 //!
 //! Runs a host on embedded stores in a folder, or on a cluster, etcd and Vault. It applies the manifests of a small shop, shows each run
-//! and its results, and then makes a change and a deletion. Next it creates a desired set (the objects that should exist for an owner) in
-//! order, corrects a manual edit, changes the set and deletes it. Finally, the demo shows a database Cluster, and previews its upgrade and
-//! deletion with a plan.
+//! and its results, then a batch and a reload. Next it creates a desired set (the objects that should exist for an owner) in order, and
+//! corrects a manual edit. With `--all`, it also changes and deletes a Pod and the set, and previews the upgrade of a database Cluster.
 
+mod batch;
 mod database;
+mod reload;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -44,15 +45,17 @@ async fn main() -> Result<()> {
     let (Some(workspace), Some(modules), Some(location)) = (args.next(), args.next(), args.next())
     else {
         anyhow::bail!(
-            "usage: demo WORKSPACE MODULES LOCATION, where LOCATION is a folder for embedded stores or a file that describes servers; or run `cargo xtask demo`"
+            "usage: demo WORKSPACE MODULES LOCATION [--all], where LOCATION is a folder for embedded stores or a file that describes servers; or run `cargo xtask demo`"
         );
     };
+    let is_tour = args.next().is_some_and(|flag| flag == Path::new("--all"));
     let servers = if location.is_file() {
         connect_to_servers(&location).await?
     } else {
         open_embedded(&location).await?
     };
-    let demo = Demo::start(&modules, servers, Terminal::default()).await?;
+    let copies = reload::copy_modules(&modules)?;
+    let demo = Demo::start(copies.path(), servers, Terminal::default()).await?;
 
     title("The demo creates a shop: Nodes, a Namespace, workloads and Pods");
     demo.apply_file(&workspace.join("examples/shop/objects.yaml"))
@@ -68,8 +71,22 @@ async fn main() -> Result<()> {
     }
     let victim = demo.ensure_pods().await?;
     demo.wait_until_settled().await?;
-    demo.show().await?;
+    demo.show(if is_tour { "" } else { "orders-0" }).await?;
+    if is_tour {
+        change_and_delete_pods(&demo, &victim).await?;
+    }
+    batch::show(&demo).await?;
+    reload::show(&demo, copies.path()).await?;
+    demo.show_desired_set(&workspace).await?;
+    if !is_tour {
+        return demo.stop().await;
+    }
+    demo.change_and_delete_set(&workspace).await?;
+    demo.stop().await?;
+    database::show(&workspace, &modules).await
+}
 
+async fn change_and_delete_pods(demo: &Demo, victim: &str) -> Result<()> {
     title("The Pod orders-0 loses its log level, and inherits the level of its Namespace");
     let pods = demo.api("v1", "Pod").await?;
     let patch = json!({"metadata": {"annotations": {"config.configurator.dev/log-level": null}}});
@@ -86,13 +103,13 @@ async fn main() -> Result<()> {
 
     title("The demo deletes a Pod, and the host removes its configuration, secret and ConfigMap");
     // No kubelet runs to complete a graceful termination.
-    pods.delete(&victim, &DeleteParams::default().grace_period(0))
+    pods.delete(victim, &DeleteParams::default().grace_period(0))
         .await?;
     demo.until(&format!("nothing of {victim} is left"), || async {
         let keys = demo.config.scan("").await?;
         let is_left = keys
             .iter()
-            .any(|(key, _)| !key.starts_with("ledger/") && key.contains(&victim));
+            .any(|(key, _)| !key.starts_with("ledger/") && key.contains(victim));
         let config_map = demo
             .api("v1", "ConfigMap")
             .await?
@@ -102,10 +119,7 @@ async fn main() -> Result<()> {
     })
     .await?;
     demo.wait_until_settled().await?;
-    demo.show().await?;
-    demo.show_desired_set(&workspace).await?;
-    demo.stop().await?;
-    database::show(&workspace, &modules).await
+    demo.show("").await
 }
 
 /// The servers that the host uses.
@@ -215,11 +229,6 @@ impl Demo {
         for object in &objects {
             self.apply(object).await?;
         }
-        anstream::println!(
-            "{FAINT}applied {} objects from {}{FAINT:#}",
-            objects.len(),
-            file.display()
-        );
         Ok(())
     }
 
@@ -383,7 +392,7 @@ impl Demo {
         Ok(())
     }
 
-    /// Shows a desired set through its creation, drift, change and deletion.
+    /// Shows a desired set through its creation and the repair of a manual edit.
     async fn show_desired_set(&self, workspace: &Path) -> Result<()> {
         let folder = workspace.join("examples/books");
         title("A set comes up in order: the database first, then its dependents");
@@ -437,8 +446,13 @@ impl Demo {
         self.until("the page has its title again", || async {
             Ok(self.title_of("books-page").await?.as_deref() == Some("Books"))
         })
-        .await?;
+        .await
+    }
 
+    async fn change_and_delete_set(&self, workspace: &Path) -> Result<()> {
+        let folder = workspace.join("examples/books");
+        let maps = self.api("v1", "ConfigMap").await?;
+        let databases = self.api("books.example/v1", "Database").await?;
         title("A release changes one object and omits another, which the host deletes");
         self.release(&folder, 2).await?;
         let applications = self
@@ -506,10 +520,14 @@ impl Demo {
         Ok(title)
     }
 
-    async fn show(&self) -> Result<()> {
-        title("The current state");
+    /// Prints the keys, secrets and ConfigMaps whose names contain `part`.
+    async fn show(&self, part: &str) -> Result<()> {
+        title(&match part {
+            "" => "The current state".to_owned(),
+            part => format!("The stores and the API now have this for {part}"),
+        });
         for (key, value) in self.config.scan("").await? {
-            if !key.starts_with("ledger/") {
+            if !key.starts_with("ledger/") && key.contains(part) {
                 anstream::println!("{NAME}{key}{NAME:#} {FAINT}{value:.100}{FAINT:#}");
             }
         }
@@ -521,7 +539,7 @@ impl Demo {
             .items
         {
             let name = format!("pod-shop.{}", pod.name_any());
-            if self.secrets.get(&name).await?.is_some() {
+            if name.contains(part) && self.secrets.get(&name).await?.is_some() {
                 anstream::println!("{NAME}secret {name}{NAME:#} {FAINT}(sealed){FAINT:#}");
             }
         }
@@ -531,7 +549,8 @@ impl Demo {
                 .managed_fields()
                 .iter()
                 .filter_map(|entry| entry.manager.as_deref());
-            managers.any(|manager| manager.starts_with("ccfgr/"))
+            object.name_any().contains(part)
+                && managers.any(|manager| manager.starts_with("ccfgr/"))
         };
         let config_maps = self.api("v1", "ConfigMap").await?;
         let config_maps = config_maps.list(&ListParams::default()).await?;

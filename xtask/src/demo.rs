@@ -4,54 +4,62 @@ use std::process::Command;
 
 use anyhow::{Context as _, Result, ensure};
 
-use crate::go::Optimize;
-use crate::{cache, cargo, controlplane, debian, guests};
+use crate::prerequisites::{CC, GO, require};
+use crate::{cache, cargo, controlplane, guests};
 
-/// Builds the modules and a host, and shows the whole life cycle. The demo creates, configures, changes and deletes objects, individually
-/// and as a set.
+/// The modules that show phases and the stores, a batch, and a set.
+const MODULES: [&str; 3] = ["pod-config", "workload-config", "manifests"];
+/// The other modules of the whole tour.
+const TOUR: [&str; 6] = [
+    "cluster",
+    "component",
+    "workloads",
+    "stages",
+    "integration-test",
+    "load-test",
+];
+
+/// Builds three modules and a host, and shows phases, the stores, a batch, a hot reload and a set.
 #[derive(clap::Args)]
 pub struct Demo {
     /// Use real servers: a Kubernetes control plane, etcd and Vault.
     #[arg(long)]
     real: bool,
+    /// Show the whole tour: also changes, deletions, a database Cluster, a plan and the test plane.
+    #[arg(long)]
+    all: bool,
 }
 
 impl Demo {
     /// Runs the demo, and prints what to try next.
     pub fn run(self) -> Result<()> {
-        debian::protoc()?;
+        require(if self.real { &[CC, GO] } else { &[CC] })?;
         eprintln!("demo: building the modules");
-        let modules = guests::build(&[
-            "pod-config",
-            "workload-config",
-            "manifests",
-            "cluster",
-            "component",
-            "workloads",
-            "stages",
-            "integration-test",
-            "load-test",
-        ])?;
+        let tour: &[&str] = if self.all { &TOUR } else { &[] };
+        let modules = guests::build(&[&MODULES, tour].concat())?;
         let folder = modules
             .first()
             .and_then(|module| module.parent())
             .context("the build produced no modules")?;
-        eprintln!("demo: building the host; the first build takes a few minutes");
+        eprintln!(
+            "demo: building the host; its 500 crates take about 15 minutes on two cores, the first time"
+        );
         cargo::build_program()?;
         let workspace = cargo::workspace();
         let data = std::env::temp_dir().join(format!("configurator-demo-{}", std::process::id()));
         let servers = self
             .real
-            .then(|| controlplane::build(Optimize::HotPackages)?.start(1))
+            .then(|| controlplane::packaged()?.start(1))
             .transpose()?;
         if let Some(servers) = &servers {
             std::fs::write(&data, &servers.description)
                 .with_context(|| format!("cannot write {}", data.display()))?;
         }
         let status = Command::new(cache::target()?.join("debug/examples/demo"))
-            .arg(&workspace)
+            .arg(".")
             .arg(folder)
             .arg(&data)
+            .args(self.all.then_some("--all"))
             .current_dir(&workspace)
             .status()
             .context("cannot run the demo")?;
@@ -63,14 +71,16 @@ impl Demo {
         ensure!(status.success(), "the demo failed: see the output above");
         removed.with_context(|| format!("cannot remove {}", data.display()))?;
         let program = cache::target()?.join("debug/configurator");
-        println!("\nThe tests of examples/testing, in virtual time:");
-        let status = Command::new(&program)
-            .args(["test", "examples/testing", "--modules"])
-            .arg(folder)
-            .current_dir(&workspace)
-            .status()
-            .context("cannot run the tests of the demo")?;
-        ensure!(status.success(), "a demo test failed: see the output above");
+        if self.all {
+            println!("\nThe tests of examples/testing, in virtual time:");
+            let status = Command::new(&program)
+                .args(["test", "examples/testing", "--modules"])
+                .arg(folder)
+                .current_dir(&workspace)
+                .status()
+                .context("cannot run the tests of the demo")?;
+            ensure!(status.success(), "a demo test failed: see the output above");
+        }
         println!("\nTry next:");
         println!(
             "  {} run --data-dir demo-data --listen 127.0.0.1:6480 \\\n    --modules {} -f examples/shop/objects.yaml -f configurators/workload-config/configurator.yaml",
@@ -81,7 +91,7 @@ impl Demo {
             "  kubectl --kubeconfig demo-data/kubeconfig get clusterconfigurators,deployments"
         );
         println!(
-            "  {} simulate configurators --modules {}",
+            "  {} simulate configurators/pod-config --modules {}",
             program.display(),
             folder.display()
         );
@@ -90,6 +100,9 @@ impl Demo {
             program.display(),
             folder.join("pod_config.wasm").display()
         );
+        if !self.all {
+            println!("  cargo xtask demo --all");
+        }
         Ok(())
     }
 }

@@ -12,12 +12,13 @@ use configurator_tests::{guests, tutorial};
 const SET_DELETED: &str = "✓ the page, the database and the Application are gone";
 
 /// Runs the demo, expecting success, and returns its output.
-fn demo(location: &Path) -> String {
+fn demo(location: &Path, flags: &[&str]) -> String {
     let mut command = Command::new(target_path("examples/demo"));
     command
         .arg(guests::workspace())
         .arg(guests::folder().unwrap())
         .arg(location)
+        .args(flags)
         .env("NO_COLOR", "1");
     let mut demo = Running::start(command).unwrap();
     let status = demo.wait_for_exit_within(WAIT_TIMEOUT * 3).unwrap();
@@ -26,9 +27,25 @@ fn demo(location: &Path) -> String {
 }
 
 #[test]
+fn the_short_demo_shows_the_stores_a_reload_and_a_set() {
+    let folder = tempfile::tempdir().unwrap();
+    let output = demo(folder.path(), &[]);
+    for part in [
+        "appconf/shop/orders-0/log-level",
+        "secret pod-shop.orders-0 (sealed)",
+        "✓ the config store has all four Deployments",
+        "✓ workload-config runs the module sha256:",
+        "✓ the page has its title again",
+    ] {
+        assert!(output.contains(part), "{output}");
+    }
+    assert!(!output.contains(SET_DELETED), "{output}");
+}
+
+#[test]
 fn the_demo_runs_to_completion() {
     let folder = tempfile::tempdir().unwrap();
-    let output = demo(folder.path());
+    let output = demo(folder.path(), &["--all"]);
     let page = tutorial::page("docs/introduction.md").unwrap();
     tutorial::check_output(&page, &output).unwrap();
     assert!(
@@ -57,7 +74,7 @@ async fn the_demo_runs_to_completion_on_real_servers() {
     let plane = ControlPlane::start(&options).await.unwrap();
     let description = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(description.path(), plane.description()).unwrap();
-    let output = tokio::task::spawn_blocking(move || demo(description.path()))
+    let output = tokio::task::spawn_blocking(move || demo(description.path(), &["--all"]))
         .await
         .unwrap();
     assert!(
