@@ -20,13 +20,13 @@ use kube::api::{
 };
 use serde_json::{Value, json};
 
+use crate::workloads;
 use crate::world::{World, read, until};
-use crate::{guests, workloads};
 
 /// The virtual time within which any rollout of these applications completes.
 const SETTLE: Duration = Duration::from_secs(20);
 
-/// An application whose manifests are in the shared data.
+/// An application with third-party manifests.
 pub struct Application {
     /// The name of the application.
     pub name: &'static str,
@@ -105,15 +105,13 @@ struct Rollouts {
     crashing: usize,
 }
 
-/// Starts a cluster, applies the application, rolls it out three times, and drains a Node. Returns `None` if this machine lacks the data.
+/// Starts a cluster, applies the application, rolls it out three times, and drains a Node.
 ///
 /// # Errors
 /// Fails if the API refuses a request, or a rollout or the drain does not end as expected.
-pub async fn exercise(application: &Application, time: Time) -> Result<Option<Elapsed>> {
+pub async fn exercise(application: &Application, time: Time) -> Result<Elapsed> {
     let expected = application.workloads;
-    let Some(objects) = manifests(application.paths)? else {
-        return Ok(None);
-    };
+    let objects = manifests(application.paths)?;
     let start = Instant::now();
     let world = time.start().await?;
     for object in &objects {
@@ -151,7 +149,7 @@ pub async fn exercise(application: &Application, time: Time) -> Result<Option<El
     drain(&world, time).await?;
     time.wait_for(rollouts_with(expected), observe).await?;
     let total = start.elapsed();
-    Ok(Some(Elapsed { setup, total }))
+    Ok(Elapsed { setup, total })
 }
 
 fn api_of(world: &World, workload: &Value) -> Api<DynamicObject> {
@@ -163,16 +161,15 @@ fn api_of(world: &World, workload: &Value) -> Api<DynamicObject> {
     )
 }
 
-/// Reads files and folders of the shared data. Returns `None` if this machine does not have them.
-fn manifests(paths: &[&str]) -> Result<Option<Vec<Value>>> {
+/// Reads files and folders of the third-party manifests.
+fn manifests(paths: &[&str]) -> Result<Vec<Value>> {
     let mut files = Vec::new();
     for path in paths {
-        match guests::shared_data(path) {
-            None => return Ok(None),
-            Some(path) if path.is_dir() => {
+        match configurator_tiers::data(path) {
+            path if path.is_dir() => {
                 files.extend(std::fs::read_dir(path)?.map(|entry| entry.unwrap().path()))
             }
-            Some(path) => files.push(path),
+            path => files.push(path),
         }
     }
     let mut objects = Vec::new();
@@ -196,7 +193,7 @@ fn manifests(paths: &[&str]) -> Result<Option<Vec<Value>>> {
             object["metadata"]["namespace"] = json!("default");
         }
     }
-    Ok(Some(objects))
+    Ok(objects)
 }
 
 async fn rollouts(world: &World, workloads: &[&Value]) -> Result<Rollouts> {

@@ -1,7 +1,6 @@
 //! The location of the modules that `cargo xtask guests` builds.
 
 use std::env;
-use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result};
@@ -67,20 +66,4 @@ pub fn workspace() -> PathBuf {
         .find(|folder| folder.join("Cargo.lock").is_file())
         .map(Path::to_path_buf)
         .unwrap_or_default()
-}
-
-/// Returns the path of third-party manifests beside the checkout. If they are missing, reports the skipped test on standard error.
-#[must_use]
-pub fn shared_data(name: &str) -> Option<PathBuf> {
-    let file = workspace().join("../shared/data").join(name);
-    if file.exists() {
-        return Some(file);
-    }
-    // Unlike `eprintln!`, a direct write appears in the output of a test that passes.
-    let _ = writeln!(
-        std::io::stderr(),
-        "SKIPPED: a test needs {}, which is missing",
-        file.display()
-    );
-    None
 }

@@ -3,7 +3,6 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use anyhow::{Context as _, Result, ensure};
 
@@ -55,8 +54,10 @@ pub fn cargo_target() -> PathBuf {
     guests::cache().unwrap_or_default().join("walks/target")
 }
 
-/// Locks [`cargo_target`] within this process. The build of one module replaces the compiled SDK that another module may be using.
-pub fn lock_cargo_target() -> MutexGuard<'static, ()> {
-    static LOCK: Mutex<()> = Mutex::new(());
-    LOCK.lock().unwrap_or_else(PoisonError::into_inner)
+/// Locks [`cargo_target`] until you drop the file. The build of one module replaces the compiled SDK that another module may be using.
+pub fn lock_cargo_target() -> Result<fs::File> {
+    fs::create_dir_all(cargo_target())?;
+    let file = fs::File::create(cargo_target().with_extension("lock"))?;
+    file.lock()?;
+    Ok(file)
 }

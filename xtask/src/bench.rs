@@ -6,7 +6,7 @@ use anyhow::{Context as _, Result};
 use clap::Subcommand;
 
 use crate::go::{Optimize, Program};
-use crate::{cargo, chainsaw, controlplane, debian, guests, languages};
+use crate::{cargo, chainsaw, controlplane, guests, languages};
 
 const GRAPH_PARTS: [&str; 4] = ["plan", "embedded", "real", "memory"];
 
@@ -69,7 +69,7 @@ enum Benchmark {
 impl Bench {
     /// Builds the benchmark with optimizations, and runs it.
     pub fn run(self) -> Result<()> {
-        debian::protoc()?;
+        let mut variables = Vec::new();
         let parts = match self.benchmark {
             Benchmark::Chain {
                 mut parts,
@@ -82,7 +82,7 @@ impl Bench {
                 parts
             }
             Benchmark::Chain { real: true, .. } => {
-                controlplane::build(Optimize::Everything)?;
+                variables = controlplane::build(Optimize::Everything)?.variables();
                 vec!["real".to_owned()]
             }
             Benchmark::Flow { alone: true } => vec!["flow".to_owned()],
@@ -95,7 +95,7 @@ impl Bench {
             }
             Benchmark::Waits => vec!["waits".to_owned()],
             Benchmark::Modules { mut files } => {
-                guests::build(&["workload-config"])?;
+                guests::build_optimized(&["workload-config"])?;
                 cargo::build_program()?;
                 guests::build_non_rust(&languages::tools()?)?;
                 files.push(languages::starlingmonkey()?);
@@ -117,23 +117,23 @@ impl Bench {
             }
             Benchmark::Graph { parts } => {
                 if parts.iter().any(|part| part == "real" || part == "memory") {
-                    controlplane::build(Optimize::Everything)?;
+                    variables = controlplane::build(Optimize::Everything)?.variables();
                     controlplane::CLIENTS.build(Optimize::Everything)?;
                 }
                 parts.iter().map(|part| format!("graph-{part}")).collect()
             }
             Benchmark::Cluster => {
-                guests::build(&["cluster"])?;
+                guests::build_optimized(&["cluster"])?;
                 vec!["cluster".to_owned()]
             }
             Benchmark::Workloads => {
-                controlplane::build(Optimize::Everything)?;
-                guests::build(&["workloads"])?;
+                variables = controlplane::build(Optimize::Everything)?.variables();
+                guests::build_optimized(&["workloads"])?;
                 vec!["workloads".to_owned(), "applications".to_owned()]
             }
             Benchmark::Tests => {
-                controlplane::build(Optimize::Everything)?;
-                guests::build(&["integration-test"])?;
+                variables = controlplane::build(Optimize::Everything)?.variables();
+                guests::build_optimized(&["integration-test"])?;
                 // Including the benchmark's package gives the program and the benchmark the same features, so they share one build.
                 let packages = [
                     "--package",
@@ -145,7 +145,7 @@ impl Bench {
                     &[
                         &[
                             "build",
-                            "--release",
+                            "--profile=dist",
                             "--bin",
                             "configurator",
                             "--bench",
@@ -158,13 +158,14 @@ impl Bench {
                 vec![format!("chainsaw={}", chainsaw::program()?.display())]
             }
             Benchmark::Objects => {
-                controlplane::build(Optimize::Everything)?;
+                variables = controlplane::build(Optimize::Everything)?.variables();
                 vec!["objects".to_owned()]
             }
         };
-        guests::build(&["pod-config", "nothing", "scripted"])?;
+        guests::build_optimized(&["pod-config", "nothing", "scripted"])?;
         let mut arguments = vec![
             "bench",
+            "--profile=dist",
             "--package",
             "configurator-tests",
             "--bench",
@@ -172,6 +173,6 @@ impl Bench {
             "--",
         ];
         arguments.extend(parts.iter().map(String::as_str));
-        cargo::run(&arguments)
+        languages::run(cargo::in_workspace()?.args(arguments).envs(variables))
     }
 }

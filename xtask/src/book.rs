@@ -39,20 +39,6 @@ impl Book {
 }
 
 fn compile(prefix: &Path) -> Result<()> {
-    // Without optimizations, mdBook compiles in a fraction of the time and still builds the site in seconds.
-    let mut install = cargo::command();
-    install
-        .args([
-            "install",
-            "mdbook",
-            "--version",
-            MDBOOK.version,
-            "--locked",
-            "--debug",
-        ])
-        .args(["--no-default-features", "--features", "search", "--root"])
-        .arg(prefix)
-        .env_remove("CARGO_TARGET_DIR")
-        .env("CARGO_PROFILE_DEV_DEBUG", "false");
-    languages::run(&mut install)
+    let options = ["--no-default-features", "--features=search"];
+    cargo::install_tool(MDBOOK.name, MDBOOK.version, &options, prefix)
 }

@@ -2,11 +2,24 @@
 
 use std::path::Path;
 use std::process::{Command, Stdio};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 
 use anyhow::{Context as _, Result, ensure};
 
-/// Installs packages, if this system has apt and the user is root.
+static IS_ALLOWED: AtomicBool = AtomicBool::new(false);
+
+/// Lets tasks call apt.
+pub fn allow() {
+    IS_ALLOWED.store(true, Ordering::Relaxed);
+}
+
+/// Returns true if the user passed `--apt`.
+pub fn is_allowed() -> bool {
+    IS_ALLOWED.load(Ordering::Relaxed)
+}
+
+/// Installs packages, if the user passed `--apt`, this system has apt and the user is root.
 ///
 /// # Errors
 /// Fails if apt is missing or fails, or the user is not root. The error includes the manual instructions in `instructions`.
@@ -16,8 +29,8 @@ pub fn install(packages: &[&str], instructions: &str) -> Result<()> {
         .output()
         .is_ok_and(|output| output.stdout.trim_ascii() == b"0");
     ensure!(
-        is_root && Path::new("/usr/bin/apt-get").exists(),
-        "cannot install {}: this needs apt and root privileges.\n{instructions}",
+        is_allowed() && is_root && Path::new("/usr/bin/apt-get").exists(),
+        "cannot install {}: this needs the flag `--apt`, apt and root privileges.\n{instructions}",
         packages.join(" ")
     );
     // apt fails if another instance is running.
@@ -44,50 +57,4 @@ pub fn install(packages: &[&str], instructions: &str) -> Result<()> {
         );
     }
     Ok(())
-}
-
-/// Installs the packages unless this program runs successfully.
-///
-/// # Errors
-/// Fails in the same cases as [`install`].
-pub fn ensure_installed(
-    program: &str,
-    arguments: &[&str],
-    packages: &[&str],
-    reason: &str,
-) -> Result<()> {
-    let is_installed = || {
-        Command::new(program)
-            .args(arguments)
-            .output()
-            .is_ok_and(|output| output.status.success())
-    };
-    if is_installed() {
-        return Ok(());
-    }
-    let instructions =
-        format!("Install {program} ({reason}) and put it on the PATH, then run this again.");
-    install(packages, &instructions)?;
-    ensure!(
-        is_installed(),
-        "{program} does not run, even after its installation.\n{instructions}"
-    );
-    Ok(())
-}
-
-/// Installs protoc and its include files if they are missing. The build of the host needs them to generate the etcd client.
-///
-/// # Errors
-/// Fails in the same cases as [`install`].
-pub fn protoc() -> Result<()> {
-    let includes = Path::new("/usr/include/google/protobuf/descriptor.proto");
-    if std::env::var_os("PROTOC").is_some() {
-        return Ok(());
-    }
-    let packages = ["protobuf-compiler", "libprotobuf-dev"];
-    let reason = "it generates the etcd client";
-    if Path::new("/usr/bin/protoc").exists() && !includes.exists() {
-        return install(&packages, "Install the protobuf include files.");
-    }
-    ensure_installed("protoc", &["--version"], &packages, reason)
 }

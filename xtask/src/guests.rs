@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::Instant;
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, bail};
 use configurator_build::Language;
 use configurator_build::component::{self, Imports};
 use configurator_build::rust_toolchain::Toolchain;
@@ -17,7 +17,7 @@ use configurator_build::rust_toolchain::Toolchain;
 use crate::languages::Tools;
 use crate::metadata::{Metadata, Package};
 use crate::stamp::Stamp;
-use crate::{cache, cargo, debian, languages, toolchain};
+use crate::{cache, cargo, languages, toolchain};
 
 /// The folders that contain guests, relative to the workspace.
 const FOLDERS: [&str; 3] = ["configurators", "examples", "tests/modules"];
@@ -25,8 +25,10 @@ const FOLDERS: [&str; 3] = ["configurators", "examples", "tests/modules"];
 const COMPAT: &str = "tests/compat";
 /// The name that selects all modules for released versions.
 const RELEASED: &str = "compat";
-/// The cargo profile for Rust guests, defined in the workspace's manifest.
-const PROFILE: &str = "guest";
+/// The cargo profile of the Rust guests that you ship or measure, defined in the workspace's manifest.
+const OPTIMIZED: &str = "guest";
+/// The cargo profile of the Rust guests for the demo and the tests.
+const QUICK: &str = "guest-dev";
 /// The paths that affect the build of every guest in another language.
 const BUILD_INPUTS: [&str; 5] = [
     "Cargo.lock",
@@ -41,15 +43,17 @@ const BUILD_INPUTS: [&str; 5] = [
 pub struct Guests {
     /// The Rust packages to build, or `compat`. Default: all modules, in all languages.
     names: Vec<String>,
+    /// Build Rust modules with few optimizations, as the demo and the tests do.
+    #[arg(long)]
+    quick: bool,
 }
 
 impl Guests {
     /// Builds the modules and prints their paths, one per line.
     pub fn run(self) -> Result<()> {
         let names: Vec<&str> = self.names.iter().map(String::as_str).collect();
-        let mut paths = build(&names)?;
+        let mut paths = build_with(if self.quick { QUICK } else { OPTIMIZED }, &names)?;
         if names.is_empty() {
-            debian::protoc()?;
             cargo::build_program()?;
             paths.extend(build_non_rust(&languages::tools()?)?);
         }
@@ -64,46 +68,41 @@ impl Guests {
 ///
 /// Skips unchanged guests, and does not rewrite an identical component. Progress goes to standard error.
 pub fn build(names: &[&str]) -> Result<Vec<PathBuf>> {
+    build_with(QUICK, names)
+}
+
+/// Builds guests as [`build`] does and to the same files, but with all optimizations.
+pub fn build_optimized(names: &[&str]) -> Result<Vec<PathBuf>> {
+    build_with(OPTIMIZED, names)
+}
+
+fn build_with(profile: &str, names: &[&str]) -> Result<Vec<PathBuf>> {
     let root = cargo::workspace();
     let folder = folder()?;
-    let toolchain = || -> Result<Toolchain> {
-        let start = Instant::now();
-        let toolchain = toolchain::find_or_install()?;
-        report_step(&format!("toolchain: {toolchain}"), start);
-        Ok(toolchain)
-    };
+    let toolchain = toolchain::find_or_install()?;
     if names == [RELEASED] {
-        return build_released(&root, &toolchain()?, &folder);
+        return build_released(&root, &toolchain, &folder);
     }
     let guests = select(guests_of(Metadata::read()?, &root), names)?;
     if guests.is_empty() {
         return Ok(Vec::new());
     }
-    let toolchain = toolchain()?;
 
     let start = Instant::now();
     let target = target_folder(&folder, &toolchain);
     let packages: Vec<&str> = guests.iter().map(|guest| guest.package.as_str()).collect();
-    eprintln!("guests: building {}", packages.join(", "));
     let mut command = toolchain.command(&root);
     command
-        .args(["--locked", "--profile", PROFILE])
+        .args(["--locked", "--profile", profile])
         .env("CARGO_TARGET_DIR", &target);
     for package in &packages {
         command.args(["--package", package]);
     }
-    let status = command
-        .status()
-        .with_context(|| format!("cannot run {:?}", command.get_program()))?;
-    ensure!(
-        status.success(),
-        "cargo could not build {}: see the output above",
-        packages.join(", ")
-    );
+    cargo::compile(&mut command)?;
     report_step(&format!("built {}", packages.join(", ")), start);
 
     let target = target.join(configurator_build::rust_toolchain::TARGET);
-    let cores = target.join(PROFILE);
+    let cores = target.join(profile);
     let mut paths = guests
         .iter()
         .map(|guest| componentize(guest, &cores, &folder))
@@ -117,6 +116,7 @@ pub fn build(names: &[&str]) -> Result<Vec<PathBuf>> {
 /// Builds the modules for released versions of the contract, each with its own lock file.
 fn build_released(root: &Path, toolchain: &Toolchain, folder: &Path) -> Result<Vec<PathBuf>> {
     let mut sources = folders(&root.join(COMPAT))?;
+    sources.retain(|source| source.join("wit").is_dir() && source.join("Cargo.lock").is_file());
     sources.sort();
     let mut paths = Vec::new();
     for source in sources {
@@ -125,15 +125,11 @@ fn build_released(root: &Path, toolchain: &Toolchain, folder: &Path) -> Result<V
         let target = target_folder(folder, toolchain);
         let mut command = toolchain.command(&source);
         command
-            .args(["--locked", "--profile", PROFILE])
-            // Use the settings of the other guests, so that this guest reuses their standard library.
-            .env("CARGO_PROFILE_GUEST_INHERITS", "release")
-            .env("CARGO_PROFILE_GUEST_OPT_LEVEL", "3")
+            .args(["--locked", "--profile", QUICK])
+            // With the profile name of the other guests, this guest reuses their macros and build scripts.
+            .args(["--config", "profile.guest-dev.inherits='release'"])
             .env("CARGO_TARGET_DIR", &target);
-        let status = command
-            .status()
-            .with_context(|| format!("cannot run {:?}", command.get_program()))?;
-        ensure!(status.success(), "cargo could not build {COMPAT}/{version}");
+        cargo::compile(&mut command)?;
         report_step(&format!("built {COMPAT}/{version}"), start);
         let guest = Guest {
             package: format!("compat-{version}"),
@@ -141,7 +137,7 @@ fn build_released(root: &Path, toolchain: &Toolchain, folder: &Path) -> Result<V
         };
         let cores = target
             .join(configurator_build::rust_toolchain::TARGET)
-            .join(PROFILE);
+            .join(QUICK);
         paths.push(componentize(&guest, &cores, folder)?);
     }
     Ok(paths)
@@ -231,24 +227,29 @@ struct Guest {
 }
 
 fn componentize(guest: &Guest, cores: &Path, folder: &Path) -> Result<PathBuf> {
-    let start = Instant::now();
     let core = cores.join(format!("{}.wasm", guest.stem));
-    let core = fs::read(&core).with_context(|| {
+    let unreadable = || {
         format!(
             "cannot read {}, which cargo should have built",
             core.display()
         )
-    })?;
-    let bytes = match component::encode(&core, Imports::Nothing) {
-        Ok(bytes) => bytes,
-        Err(error) => bail!("cannot convert {} to a component: {error}", guest.package),
     };
+    let built_at = fs::metadata(&core).with_context(unreadable)?.modified()?;
     let path = folder.join(format!("{}.wasm", guest.stem));
-    component::write(&path, &bytes)?;
-    report_step(
-        &format!("{}: {} kB", guest.package, bytes.len().div_ceil(1000)),
-        start,
-    );
+    let inputs =
+        ["Cargo.lock", "host/build/src/component.rs"].map(|input| cargo::workspace().join(input));
+    let stamp = Stamp::new(
+        path.with_extension("digest"),
+        &format!("{core:?} {built_at:?}"),
+        &inputs,
+    )?;
+    stamp.build(&path, || {
+        match component::encode(&fs::read(&core).with_context(unreadable)?, Imports::Nothing) {
+            Ok(bytes) => component::write(&path, &bytes)?,
+            Err(error) => bail!("cannot convert {} to a component: {error}", guest.package),
+        };
+        Ok(())
+    })?;
     Ok(path)
 }
 
@@ -290,6 +291,7 @@ fn guests_of(metadata: Metadata, root: &Path) -> Vec<Guest> {
     let is_guest = |package: &Package| {
         FOLDERS
             .iter()
+            .chain([&COMPAT])
             .any(|folder| package.manifest_path.starts_with(root.join(folder)))
     };
     let guest = |package: Package| {

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use anyhow::Result;
 
-use crate::{cargo, debian};
+use crate::cargo;
 
 /// Builds the program `configurator` with optimizations, and installs it in cargo's `bin` folder.
 #[derive(clap::Args)]
@@ -17,7 +17,6 @@ pub struct Install {
 impl Install {
     /// Installs the program, replacing any existing one.
     pub fn run(self) -> Result<()> {
-        debian::protoc()?;
         let mut arguments = vec!["install", "--path", "host/cli", "--locked", "--force"];
         let root = self.root.map(std::path::absolute).transpose()?;
         let root = root.as_deref().map(|folder| folder.to_string_lossy());

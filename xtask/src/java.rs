@@ -6,7 +6,8 @@ use std::process::Command;
 use anyhow::Result;
 
 use crate::languages::run;
-use crate::{cache, cargo, debian};
+use crate::prerequisites::{JAVA, MAVEN, require};
+use crate::{cache, cargo};
 
 /// The project whose dependencies Maven installs, relative to the workspace.
 const PROJECT: &str = "tests/servers/java/pom.xml";
@@ -19,12 +20,10 @@ const COPY_GOAL: &str = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:
 /// # Errors
 /// Fails if a JDK or Maven is missing and the task cannot install it, or if Maven fails.
 pub fn install() -> Result<PathBuf> {
-    let reason = "a test client is written in Java";
-    debian::ensure_installed("javac", &["-version"], &["default-jdk-headless"], reason)?;
+    require(&[JAVA, MAVEN])?;
     let project = cargo::workspace().join(PROJECT);
     let files = [project.clone()];
     cache::install("java", &files, &[], |folder| {
-        debian::ensure_installed("mvn", &["--version"], &["maven"], reason)?;
         let repository = cache::dir()?.join("maven");
         let mut maven = Command::new("mvn");
         maven

@@ -6,7 +6,8 @@ use std::process::Command;
 use anyhow::Result;
 
 use crate::languages::run;
-use crate::{cache, cargo, debian};
+use crate::prerequisites::{PYTHON, require};
+use crate::{cache, cargo};
 
 /// The list of packages to install, relative to the workspace.
 const REQUIREMENTS: &str = "tests/servers/kopf/requirements.txt";
@@ -16,12 +17,7 @@ const REQUIREMENTS: &str = "tests/servers/kopf/requirements.txt";
 /// # Errors
 /// Fails if Python with pip is unavailable, or if pip fails.
 pub fn install() -> Result<PathBuf> {
-    debian::ensure_installed(
-        "python3",
-        &["-m", "pip", "--version"],
-        &["python3", "python3-pip"],
-        "a test client is written in Python",
-    )?;
+    require(&[PYTHON])?;
     let requirements = cargo::workspace().join(REQUIREMENTS);
     let files = [requirements.clone()];
     // Some packages hold machine code for one version of Python.

@@ -5,7 +5,7 @@ use std::env;
 use anyhow::{Context as _, Result};
 
 use crate::conda::Package;
-use crate::debian;
+use crate::prerequisites::{KUBECTL, require};
 
 /// A pinned version. The kubectl of a cloud SDK can be a wrapper that starts a second program, which doubles the cost of each call.
 const PACKAGE: Package = Package {
@@ -27,12 +27,7 @@ pub fn install() -> Result<String> {
         }
         Err(error) => {
             eprintln!("xtask: using the system's kubectl, because the download failed: {error:#}");
-            debian::ensure_installed(
-                "kubectl",
-                &["version", "--client"],
-                &["kubernetes-client"],
-                "the tests use it as an independent client",
-            )?;
+            require(&[KUBECTL])?;
             Ok(path)
         }
     }

@@ -7,7 +7,8 @@ use std::process::{Command, Stdio};
 use anyhow::{Context as _, Result, ensure};
 use configurator_build::Language;
 
-use crate::{cache, cargo, debian};
+use crate::prerequisites::{GO, NODE, PYTHON, require};
+use crate::{cache, cargo};
 
 /// The folder with the manifests of the tools to install, relative to the workspace.
 const SOURCES: &str = "tests/modules/tools";
@@ -25,18 +26,7 @@ pub struct Tools {
 /// # Errors
 /// Fails if Node.js, Python or Go is missing and the task cannot install it, or if installing a package fails.
 pub fn tools() -> Result<Tools> {
-    let reason = "it builds JavaScript modules";
-    debian::ensure_installed("node", &["--version"], &["nodejs", "npm"], reason)?;
-    debian::ensure_installed("npm", &["--version"], &["npm"], reason)?;
-    let reason = "it builds Python modules";
-    debian::ensure_installed(
-        "python3",
-        &["-m", "venv", "--help"],
-        &["python3", "python3-venv"],
-        reason,
-    )?;
-    let reason = "it builds Go modules";
-    debian::ensure_installed("go", &["version"], &["golang"], reason)?;
+    require(&[GO, NODE, PYTHON])?;
     Ok(Tools {
         node_modules: install_npm_packages("npm", SOURCES)?,
         python_venv: python_venv()?,
@@ -68,7 +58,7 @@ pub fn starlingmonkey() -> Result<PathBuf> {
 
 /// Installs the npm packages that the manifest in `sources` lists, and returns their `node_modules`. `sources` is relative to the
 /// workspace.
-fn install_npm_packages(name: &str, sources: &str) -> Result<PathBuf> {
+pub fn install_npm_packages(name: &str, sources: &str) -> Result<PathBuf> {
     let manifest = cargo::workspace().join(sources).join("package.json");
     let files = [manifest.clone()];
     let name = format!("languages/{name}");

@@ -15,13 +15,18 @@ mod test;
 mod cache;
 mod cargo;
 mod chainsaw;
+mod compat;
 mod conda;
+mod cross;
 mod debian;
 mod go;
 mod helm;
 mod languages;
+mod lint;
 mod metadata;
 mod packages;
+mod prerequisites;
+mod stages;
 mod stamp;
 mod toolchain;
 
@@ -35,6 +40,9 @@ use clap::{Parser, Subcommand};
 struct Cli {
     #[command(subcommand)]
     task: Task,
+    /// Install missing system tools with apt. Needs root privileges.
+    #[arg(long, global = true)]
+    apt: bool,
 }
 
 #[derive(Subcommand)]
@@ -43,9 +51,9 @@ enum Task {
     Demo(demo::Demo),
     /// Build the program, and install it in cargo's `bin` folder.
     Install(install::Install),
-    /// Set up what tests need, and run every test.
+    /// Run the tests that need only Rust, or with `--full` every test.
     Test(test::Test),
-    /// Check everything: format, lints, documentation, tests.
+    /// Run what a change must pass: lints, the quick tests, and the tests on real servers and in other languages.
     Ci(test::Ci),
     /// Build the documentation site, and print where it is.
     Book(book::Book),
@@ -60,7 +68,11 @@ enum Task {
 }
 
 fn main() -> ExitCode {
-    let result = match Cli::parse().task {
+    let cli = Cli::parse();
+    if cli.apt {
+        debian::allow();
+    }
+    let result = match cli.task {
         Task::Demo(demo) => demo.run(),
         Task::Install(install) => install.run(),
         Task::Test(test) => test.run(),

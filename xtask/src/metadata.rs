@@ -1,6 +1,5 @@
 //! The packages of the workspace, as `cargo metadata` reports them.
 
-use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use anyhow::{Context as _, Result, ensure};
@@ -23,7 +22,6 @@ pub struct Package {
 #[derive(Deserialize)]
 pub struct Target {
     pub name: String,
-    kind: Vec<String>,
     pub crate_types: Vec<String>,
 }
 
@@ -41,12 +39,5 @@ impl Metadata {
             String::from_utf8_lossy(&output.stderr)
         );
         serde_json::from_slice(&output.stdout).context("cannot parse the output of cargo metadata")
-    }
-
-    /// Returns the names of all integration tests, as `cargo test --test` takes them.
-    pub fn integration_tests(&self) -> BTreeSet<&str> {
-        let targets = self.packages.iter().flat_map(|package| &package.targets);
-        let tests = targets.filter(|target| target.kind == ["test"]);
-        tests.map(|target| target.name.as_str()).collect()
     }
 }

@@ -4,7 +4,6 @@
 use std::fmt::Write as _;
 use std::fs;
 use std::io::Write as _;
-use std::path::{Path, PathBuf};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -340,27 +339,9 @@ fn parameters_provide_the_objects_for_any_owner() {
     );
 }
 
-/// Returns the path of real manifests stored next to the checkout, or `None` if they are missing.
-fn shared_manifests_path(name: &str) -> Option<PathBuf> {
-    let workspace = Path::new(env!("CARGO_MANIFEST_DIR")).parent()?.parent()?;
-    let found = workspace.parent()?.join("shared/data").join(name);
-    let exists = found.exists();
-    if !exists {
-        // Unlike `eprintln!`, a direct write appears in the output even if the test passes.
-        let _ = writeln!(
-            std::io::stderr(),
-            "SKIPPED: a test needs {}, which is missing",
-            found.display()
-        );
-    }
-    exists.then_some(found)
-}
-
 #[test]
 fn dependencies_are_derived_for_a_real_application() {
-    let Some(file) = shared_manifests_path("online-boutique.yaml") else {
-        return;
-    };
+    let file = configurator_tiers::data("online-boutique.yaml");
     let config_map = config_map_with(&fs::read_to_string(file).unwrap());
     let variables = json!(["*_ADDR"]);
     check_error(
@@ -397,9 +378,7 @@ fn dependencies_are_derived_for_a_real_application() {
 
 #[test]
 fn real_manifests_of_many_kinds_are_read() {
-    let Some(folder) = shared_manifests_path("kube-prometheus/manifests") else {
-        return;
-    };
+    let folder = configurator_tiers::data("kube-prometheus/manifests");
     let mut files = Map::new();
     for folder in [folder.join("setup"), folder] {
         for file in fs::read_dir(folder).unwrap() {

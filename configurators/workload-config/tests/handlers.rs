@@ -7,8 +7,6 @@
     reason = "tests"
 )]
 
-use std::io::Write as _;
-
 use configurator_sdk::{
     ErrorKind, HandlerError, Input, InputBuilder, ObjectRef, Output, RequestResult, RequestSink,
 };
@@ -209,19 +207,10 @@ fn a_single_object_is_refused_with_a_hint() {
     .assert_eq(&error.message);
 }
 
-/// Summarizes every Deployment of a real application, if its manifest exists next to the checkout.
+/// Summarizes every Deployment of a real application.
 #[test]
 fn a_real_application_is_summarized() {
-    // The path is relative to the package directory, where cargo runs tests.
-    let path = "../../../shared/data/online-boutique.yaml";
-    let Ok(text) = std::fs::read_to_string(path) else {
-        // Unlike `eprintln!`, a direct write appears in the output even if the test passes.
-        let _ = writeln!(
-            std::io::stderr(),
-            "SKIPPED: a test needs {path}, which is missing"
-        );
-        return;
-    };
+    let text = std::fs::read_to_string(configurator_tiers::data("online-boutique.yaml")).unwrap();
     let documents: Vec<Value> = serde_saphyr::from_multiple(&text).unwrap();
     let batch: Vec<Value> = documents
         .into_iter()

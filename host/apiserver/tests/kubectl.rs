@@ -1,7 +1,5 @@
 //! Tests that run kubectl against the served API, with a real application. They need `kubectl` on the PATH.
 
-use std::io::Write as _;
-use std::path::PathBuf;
 use std::process::Stdio;
 
 use configurator_apiserver::{ApiServer, ServeOptions};
@@ -91,30 +89,9 @@ impl Cluster {
     }
 }
 
-/// Returns the path of a real application with 35 objects, if it is available.
-fn application() -> Option<PathBuf> {
-    data("online-boutique.yaml")
-}
-
-/// Returns the path of third-party manifests, if they are available.
-fn data(name: &str) -> Option<PathBuf> {
-    // The path is relative to the package directory, where cargo runs tests.
-    let path = PathBuf::from("../../../shared/data").join(name);
-    if !path.exists() {
-        // Unlike `eprintln!`, a direct write appears in the output even if the test passes.
-        let _ = writeln!(
-            std::io::stderr(),
-            "SKIPPED: a test needs {}, which is missing",
-            path.display()
-        );
-        return None;
-    }
-    Some(path)
-}
-
 #[tokio::test(flavor = "multi_thread")]
 async fn a_second_apply_of_a_real_application_changes_nothing() {
-    let Some(path) = application() else { return };
+    let path = configurator_tiers::data("online-boutique.yaml");
     for flags in ["", "--server-side"] {
         let cluster = Cluster::start().await;
         let apply = format!("apply {flags} -f {}", path.display());
@@ -141,9 +118,7 @@ async fn a_second_apply_of_a_real_application_changes_nothing() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_quick_start_of_kube_prometheus_runs_twice() {
-    let Some(path) = data("kube-prometheus/manifests") else {
-        return;
-    };
+    let path = configurator_tiers::data("kube-prometheus/manifests");
     let cluster = Cluster::start().await;
     let path = path.display();
     let set_up = format!("apply --server-side -f {path}/setup");
@@ -179,7 +154,7 @@ async fn the_quick_start_of_kube_prometheus_runs_twice() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_real_application_is_inspected_edited_and_deleted() {
-    let Some(path) = application() else { return };
+    let path = configurator_tiers::data("online-boutique.yaml");
     let c = Cluster::start().await;
     c.kubectl(&format!("apply -f {}", path.display())).await;
     let listed = c.kubectl("get deployments,services").await;

@@ -1,8 +1,5 @@
 //! Property tests, and a test with the manifests of a real application.
 
-use std::io::Write as _;
-use std::path::Path;
-
 use configurator_schema::{
     FieldSet, Schema,
     apply::{ApplyRequest, apply},
@@ -279,17 +276,7 @@ fn json_value() -> impl Strategy<Value = Value> {
 
 #[test]
 fn a_real_application_is_valid_and_a_second_apply_changes_nothing() {
-    // The path is relative to the package directory, where cargo runs tests.
-    let path = Path::new("../../../shared/data/online-boutique.yaml");
-    let Ok(text) = std::fs::read_to_string(path) else {
-        // The test harness captures `eprintln!`, but shows a direct write even if the test passes.
-        let _ = writeln!(
-            std::io::stderr(),
-            "SKIPPED: a test needs {}, which is missing",
-            path.display()
-        );
-        return;
-    };
+    let text = std::fs::read_to_string(configurator_tiers::data("online-boutique.yaml")).unwrap();
     let mut count = 0;
     for document in text.split("\n---") {
         let Ok(object) = serde_saphyr::from_str::<Value>(document) else {

@@ -54,6 +54,13 @@ pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
 
 /// Measures real applications, from the start of the cluster through the applies and three rollouts to the end of a drain.
 pub fn in_virtual_time(figures: &mut Vec<(String, f64)>) -> Result<()> {
+    if std::env::var_os(configurator_tiers::DATA).is_none() {
+        eprintln!(
+            "left out: the applications, which need {}",
+            configurator_tiers::DATA
+        );
+        return Ok(());
+    }
     for application in [ONLINE_BOUTIQUE, KUBE_PROMETHEUS] {
         let (mut setups, mut totals) = (Vec::new(), Vec::new());
         for _ in 0..ROUNDS {
@@ -61,19 +68,17 @@ pub fn in_virtual_time(figures: &mut Vec<(String, f64)>) -> Result<()> {
                 .enable_all()
                 .start_paused(true)
                 .build()?;
-            if let Some(elapsed) = runtime.block_on(exercise(&application, Time::Virtual))? {
-                setups.push(elapsed.setup.as_secs_f64());
-                totals.push(elapsed.total.as_secs_f64());
-            }
+            let elapsed = runtime.block_on(exercise(&application, Time::Virtual))?;
+            setups.push(elapsed.setup.as_secs_f64());
+            totals.push(elapsed.total.as_secs_f64());
         }
-        if !totals.is_empty() {
-            let (name, setup, total) = (application.name, median(setups), median(totals));
-            row(
-                &format!("{name} in virtual time"),
-                &format!("{total:.2} s, including {setup:.2} s to start and apply"),
-            );
-            figures.push((format!("{name} in virtual time, s"), total));
-        }
+
+        let (name, setup, total) = (application.name, median(setups), median(totals));
+        row(
+            &format!("{name} in virtual time"),
+            &format!("{total:.2} s, including {setup:.2} s to start and apply"),
+        );
+        figures.push((format!("{name} in virtual time, s"), total));
     }
     Ok(())
 }

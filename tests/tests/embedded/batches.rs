@@ -1,6 +1,5 @@
 //! One failing object in a batch does not affect the others.
 
-
 use anyhow::Result;
 use configurator_host::resource::ClusterConfigurator;
 use configurator_tests::world::World;

@@ -1,6 +1,5 @@
 //! Configurators that are invalid, lack a module or kind at first, or change while they run.
 
-
 use anyhow::{Context as _, Result};
 use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::GuestRuntime;

@@ -1,7 +1,6 @@
 //! `configurator simulate --explore` finds the faults that a module does not tolerate, and reports nothing for a robust module. A world is
 //! one run of the scenario with a set of injected faults.
 
-
 use std::fs;
 
 use anyhow::Result;

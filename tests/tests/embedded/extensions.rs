@@ -1,6 +1,5 @@
 //! Sinks that the embedder of a host adds.
 
-
 use std::sync::{Arc, Mutex};
 
 use anyhow::Result;

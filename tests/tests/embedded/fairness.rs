@@ -1,7 +1,6 @@
 //! Expensive objects do not delay other objects. The tests use virtual time, in which each call takes a declared duration. A poisoned
 //! object fails, runs slowly or overloads the host on purpose.
 
-
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;

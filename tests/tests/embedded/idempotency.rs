@@ -1,7 +1,6 @@
 //! Each HTTP request of a handler takes effect once at an endpoint that honors `Idempotency-Key`. A request with a new cause, such as a
 //! changed object, takes effect again.
 
-
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 

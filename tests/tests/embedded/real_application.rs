@@ -1,13 +1,11 @@
 //! A real application, applied as its users apply it.
 
-
 use std::ops::ControlFlow;
 use std::process::Command;
 
 use anyhow::{Context as _, Result, ensure};
 use configurator_apiserver::ServeOptions;
 use configurator_store::{Store, StoreOptions};
-use configurator_tests::guests;
 use configurator_tests::world::{StoreLocation, World};
 use tokio_util::sync::CancellationToken;
 
@@ -30,9 +28,7 @@ fn kubectl(kubeconfig: &std::path::Path, arguments: &[&str]) -> Result<String> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_deployment_is_configured_and_applying_twice_changes_nothing() -> Result<()> {
-    let Some(manifest) = guests::shared_data("online-boutique.yaml") else {
-        return Ok(());
-    };
+    let manifest = configurator_tiers::data("online-boutique.yaml");
     let manifest = manifest.display().to_string();
     let folder = tempfile::tempdir()?;
     let location = StoreLocation {

@@ -1,8 +1,5 @@
 //! Recording runs and replaying their calls.
 
-#[path = "../../host/guest/tests/fixture/mod.rs"]
-mod fixture;
-
 use std::fs;
 use std::path::Path;
 
@@ -219,7 +216,7 @@ async fn the_program_reports_how_another_module_differs() -> Result<()> {
     assert_eq!(text, "✓ 2 runs with 4 calls, 0 different\n");
 
     let other = folder.path().join("other.wasm");
-    fs::write(&other, fixture::Guest::new().build())?;
+    fs::write(&other, crate::fixture::Guest::new().build())?;
     let differs = replay().arg("--module").arg(&other).output()?;
     let text = String::from_utf8(differs.stdout)?;
     assert_eq!(differs.status.code(), Some(1), "{text}");
@@ -287,7 +284,7 @@ async fn runs_that_cannot_be_replayed_do_not_block_others() -> Result<()> {
 
     fs::write(
         module_path(folder.path(), &gone),
-        fixture::Guest::new().build(),
+        crate::fixture::Guest::new().build(),
     )?;
     let (status, text) = replay()?;
     assert_eq!(status, Some(1), "{text}");
@@ -304,10 +301,10 @@ async fn a_new_module_that_exceeds_a_limit_is_a_difference() -> Result<()> {
     let mut recording = Recording::read(&Recording::find(folder.path())?[0])?;
     recording.limits.deadline = std::time::Duration::from_millis(50);
     let guest = runtime();
-    let endless = fixture::Guest::new()
+    let endless = crate::fixture::Guest::new()
         .body("(loop $again (br $again))")
         .build();
-    let deep = fixture::Guest::new()
+    let deep = crate::fixture::Guest::new()
         .items("(func $deep (call $deep))")
         .body("(call $deep)")
         .build();
@@ -324,7 +321,7 @@ async fn a_new_module_that_exceeds_a_limit_is_a_difference() -> Result<()> {
                 guest.call_blocking(&module, &call.handler, input, &limited.limits, no_log());
             call.result = report.result;
         }
-        let other = fixture::Guest::new().build();
+        let other = crate::fixture::Guest::new().build();
         let other = guest.load_blocking(&other, "another")?;
         let replayed = limited.replay(&guest, &other, MatchMode::Values);
         assert_eq!((replayed.differences.len(), replayed.not_compared), (0, 2));

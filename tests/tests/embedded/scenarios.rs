@@ -1,6 +1,5 @@
 //! Runs every scenario of the project, and checks the simulator's error messages.
 
-
 use std::path::Path;
 
 use anyhow::Result;

@@ -106,9 +106,7 @@ fn c() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn all_languages_configure_a_real_application_identically() -> Result<()> {
-    let Some(application) = scenarios::application()? else {
-        return Ok(());
-    };
+    let application = scenarios::application()?;
     let expected = scenarios::configured_keys("rust", &application).await?;
     assert_eq!(expected.len(), 12, "{expected:?}");
     for language in ["go", "javascript", "python", "c"] {

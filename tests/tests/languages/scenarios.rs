@@ -61,14 +61,12 @@ pub async fn configured_keys(
     Ok(keys)
 }
 
-/// Returns the objects of a real application, if its manifest is next to the checkout.
-pub fn application() -> Result<Option<Vec<Value>>> {
-    let Some(manifest) = guests::shared_data("online-boutique.yaml") else {
-        return Ok(None);
-    };
+/// Returns the objects of a real application.
+pub fn application() -> Result<Vec<Value>> {
+    let manifest = configurator_tiers::data("online-boutique.yaml");
     let mut objects: Vec<Value> = serde_saphyr::from_multiple(&read(&manifest)?)?;
     for object in &mut objects {
         object["metadata"]["namespace"] = "default".into();
     }
-    Ok(Some(objects))
+    Ok(objects)
 }

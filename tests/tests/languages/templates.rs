@@ -32,7 +32,7 @@ fn check(language: &str, test: &str, build: &str) -> Result<()> {
 
 #[test]
 fn rust() -> Result<()> {
-    let _target = shell::lock_cargo_target();
+    let _target = shell::lock_cargo_target().unwrap();
     check("rust", "cargo test --tests", BUILD_EACH)
 }
 

@@ -179,7 +179,7 @@ impl LanguageSetup {
 
 #[test]
 fn rust() -> Result<()> {
-    let _target = shell::lock_cargo_target();
+    let _target = shell::lock_cargo_target().unwrap();
     check(&LanguageSetup {
         language: "rust",
         handler: "src/lib.rs",

@@ -1,6 +1,5 @@
 //! Kills and restarts the program at random points. Every object must end up configured, with no partial writes.
 
-
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -68,7 +67,8 @@ async fn contents(
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn every_object_is_configured_after_fifty_kills() -> Result<()> {
+async fn every_object_is_configured_after_many_kills() -> Result<()> {
+    let kills = configurator_tiers::cases(10, KILLS);
     let folder = tempfile::tempdir()?;
     let folder = folder.path();
     std::fs::write(folder.join("shop.yaml"), manifest(0))?;
@@ -76,10 +76,10 @@ async fn every_object_is_configured_after_fifty_kills() -> Result<()> {
     let started_at = Instant::now();
     program(folder)?.arg("--until-settled").succeeds()?;
     let full_pass = started_at.elapsed().max(Duration::from_millis(200));
-    for round in 1..=KILLS {
+    for round in 1..=kills {
         std::fs::write(folder.join("shop.yaml"), manifest(round))?;
         let mut running = program(folder)?.spawn()?;
-        tokio::time::sleep(spread(full_pass, mix(round))).await;
+        tokio::time::sleep(spread(full_pass, mix(configurator_tiers::seed() + round))).await;
         running.kill()?;
         running.wait()?;
     }
@@ -92,14 +92,14 @@ async fn every_object_is_configured_after_fifty_kills() -> Result<()> {
             let key = format!("appconf/shop/web-{pod}/{key}");
             assert_eq!(
                 keys.get(&key).map(String::as_str),
-                Some(KILLS.to_string().as_str()),
+                Some(kills.to_string().as_str()),
                 "{key}"
             );
             expected.push(key);
         }
         let entry: Value = serde_json::from_str(&keys[&format!("resources/pod/shop/web-{pod}")])?;
         let value: Value = serde_json::from_str(entry["value"].as_str().unwrap_or_default())?;
-        assert_eq!(value["config"]["own"], KILLS.to_string());
+        assert_eq!(value["config"]["own"], kills.to_string());
         expected.push(format!("resources/pod/shop/web-{pod}"));
         expected.push(format!("two/pods.shop.Pod.web-{pod}"));
         expected.push(format!("two/pods.shop.Pod.web-{pod}/web-{pod}"));

@@ -107,25 +107,23 @@ struct Disk {
 }
 
 impl Disk {
-    /// Creates a disk of `kib` KiB. Returns `None` if this user may not mount one.
-    fn create(sandbox: &Sandbox, kib: u32) -> Result<Option<Self>> {
+    /// Creates a disk of `kib` KiB. Fails if this user may not mount one.
+    fn create(sandbox: &Sandbox, kib: u32) -> Result<Self> {
         let mount_point = sandbox.path("disk");
         std::fs::create_dir(&mount_point)?;
         let mut shell = Command::new("unshare");
         shell
             .args(["--map-root-user", "--mount", "sh"])
             .stdin(Stdio::piped());
-        let Ok(mut shell) = Running::start(shell) else {
-            return Ok(None);
-        };
+        let mut shell = Running::start(shell)?;
         let commands = shell.stdin().context("the shell has no stdin")?;
         let mut disk = Self {
             shell,
             commands,
             mount_point,
         };
-        let mount_result = disk.mount(&format!("-t tmpfs -o size={kib}k disk"), "mounted");
-        Ok(mount_result.is_ok().then_some(disk))
+        disk.mount(&format!("-t tmpfs -o size={kib}k disk"), "mounted")?;
+        Ok(disk)
     }
 
     /// Resizes the disk to `kib` KiB.
@@ -154,10 +152,7 @@ impl Disk {
 fn runs_wait_for_disk_space_and_resume_automatically() -> Result<()> {
     let sandbox = Sandbox::new()?;
     sandbox.write("shop.yaml", &shop_manifest())?;
-    let Some(mut disk) = Disk::create(&sandbox, 400)? else {
-        println!("skipped: this user cannot mount a tmpfs");
-        return Ok(());
-    };
+    let mut disk = Disk::create(&sandbox, 400)?;
     // Only the config store is on the small disk, so the API has space for every Pod.
     std::fs::create_dir(sandbox.path("data"))?;
     std::os::unix::fs::symlink(disk.path("config.redb"), sandbox.path("data/config.redb"))?;

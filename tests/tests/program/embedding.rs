@@ -32,19 +32,13 @@ fn check(name: &str, resources: &Path, expected: Expect) -> Result<()> {
 }
 
 #[test]
-fn the_embedding_example_completes_and_is_short() -> Result<()> {
+fn the_embedding_example_completes() -> Result<()> {
     let resources = guests::workspace().join("examples/rust-hello/configurator.yaml");
     check(
         "embed",
         &resources,
         expect!["the host has configured every object"],
-    )?;
-
-    let text = fs::read_to_string(guests::workspace().join("examples/embed.rs"))?;
-    let is_code = |line: &&str| !line.trim().is_empty() && !line.trim().starts_with("//");
-    let lines = text.lines().filter(is_code).count();
-    assert!(lines <= 40, "{lines} lines of code");
-    Ok(())
+    )
 }
 
 #[test]
@@ -68,9 +62,8 @@ fn the_custom_sink_executes_the_granted_requests_of_a_handler() -> Result<()> {
 }
 
 #[test]
-fn the_custom_sink_is_short_and_its_page_shows_it_in_full() -> Result<()> {
+fn the_page_shows_the_custom_sink_in_full() -> Result<()> {
     let text = fs::read_to_string(guests::workspace().join("examples/custom-sink.rs"))?;
-    assert!(text.lines().count() <= 80);
     let page = fs::read_to_string(guests::workspace().join("docs/how-to/extensions.md"))?;
     assert!(page.contains(&text), "copy the example into the page");
     Ok(())

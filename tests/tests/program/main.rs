@@ -10,11 +10,13 @@
 
 mod cache;
 mod conformance;
+mod crash;
 mod debugging;
 mod demo;
 mod disk;
 mod embedding;
 mod flows;
+mod installed;
 mod kubectl;
 mod logs;
 mod memory;
@@ -25,6 +27,7 @@ mod plan;
 mod pod_logs;
 mod probes;
 mod recordings;
+mod reference;
 mod refusals;
 mod rollback;
 mod sandbox;

@@ -187,12 +187,12 @@ fn a_data_folder_that_cannot_be_created_or_written_is_reported() -> Result<()> {
     let closed = sandbox.path("closed");
     std::fs::create_dir(&closed)?;
     std::fs::set_permissions(&closed, std::fs::Permissions::from_mode(0o500))?;
-    if std::fs::write(closed.join("try"), "").is_ok() {
-        println!("skipped: this user can write to read-only folders");
-        return Ok(());
-    }
+    // Root can write to any folder, unless it gives up that capability.
+    let setup =
+        r#"[ $EUID != 0 ] || exec setpriv --bounding-set=-dac_override --inh-caps=-all "$0" "$@""#;
+    let unprivileged = Program::with_shell_setup(setup, "run").folder(&sandbox.path(""));
     check_refused(
-        run("closed"),
+        unprivileged.args("--until-settled --data-dir closed"),
         expect![[r#"
         error: cannot open closed/config.redb: Permission denied (os error 13). Check that its folder exists, is writable and has space left
     "#]],

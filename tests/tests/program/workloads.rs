@@ -126,7 +126,7 @@ fn kubectl_drains_a_node_unless_a_budget_forbids_it() -> Result<()> {
 
 #[test]
 fn kills_during_rollouts_do_not_change_the_end_state() -> Result<()> {
-    for kills in [0, KILLS] {
+    for kills in [0, configurator_tiers::cases(10, KILLS)] {
         let mut cluster = start()?;
         cluster.sandbox.write("job.yaml", JOB)?;
         cluster.kubectl("apply -f job.yaml")?;
@@ -174,6 +174,9 @@ fn workloads_are_refused_on_a_cluster_and_without_their_module() -> Result<()> {
     let refusal = sandbox
         .program("run", "--workloads")
         .env("XDG_CACHE_HOME", sandbox.folder())
+        // Without a working toolchain, the program cannot build the module.
+        .env("RUSTC", "missing-rustc")
+        .env("CARGO_BUILD_JOBS", "0")
         .fails()?;
     assert!(
         refusal.contains("--workloads needs the module workloads.wasm"),

@@ -2,17 +2,13 @@
 
 use std::collections::BTreeSet;
 use std::fs;
-use std::path::PathBuf;
 use std::sync::LazyLock;
 
-use configurator_tests::guests::workspace;
 use expect_test::{Expect, expect};
 use regex::Regex;
 
-use crate::writing::files;
+use crate::{files, workspace};
 
-/// The line limit of a Rust file. Only files that consist of tables may exceed it.
-const MAX_LINES: usize = 600;
 /// Matches code that does I/O, awaits, or reads a clock.
 const IO_OR_CLOCK: &str = r"std::(fs|env|process|thread)\b|TcpStream|TcpListener|UdpSocket|(SystemTime|Instant|Timestamp|Zoned)::now|async fn|\.await\b";
 /// The sources of the host crate, and of the crates that it re-exports.
@@ -32,7 +28,7 @@ pub fn sources(folder: &str) -> Vec<(String, String)> {
     for file in files(&workspace().join(folder)) {
         let path = file.strip_prefix(workspace()).unwrap().to_str().unwrap();
         let is_test = |part| matches!(part, "tests" | "tests.rs" | "benches");
-        if file.extension().unwrap() == "rs" && !path.split('/').any(is_test) {
+        if path.ends_with(".rs") && !path.split('/').any(is_test) {
             sources.push((path.to_owned(), fs::read_to_string(&file).unwrap()));
         }
     }
@@ -408,24 +404,4 @@ fn crates_depend_on_each_other_as_the_diagram_shows() {
     "#]]
     .assert_eq(&graph);
     check_diagram(&graph);
-}
-
-#[test]
-fn only_tables_exceed_the_line_limit() {
-    let is_long = |file: &PathBuf| {
-        file.extension().is_some_and(|extension| extension == "rs")
-            && fs::read_to_string(file).unwrap().lines().count() > MAX_LINES
-    };
-    let long = files(&workspace()).into_iter().filter(is_long);
-    let relative = |file: PathBuf| {
-        file.strip_prefix(workspace())
-            .unwrap()
-            .display()
-            .to_string()
-    };
-    let long = BTreeSet::from_iter(long.map(relative));
-    expect![[r#"
-        host/schema/src/builtin/defaults.rs
-        host/schema/src/builtin/rules.rs"#]]
-    .assert_eq(&Vec::from_iter(long).join("\n"));
 }

@@ -4,11 +4,10 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use configurator_tests::guests::workspace;
 use expect_test::expect;
 use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd};
 
-use crate::writing::files;
+use crate::{files, workspace};
 
 fn pages(folder: &Path) -> Vec<PathBuf> {
     let mut pages = files(&folder.canonicalize().unwrap());

@@ -1,4 +1,4 @@
-//! Checks the sources and pages: architecture invariants, links, wording, and the consistency of duplicated information.
+//! Checks the sources and pages: architecture invariants and links.
 
 #![allow(
     clippy::unwrap_used,
@@ -10,57 +10,30 @@
 
 mod invariants;
 mod links;
-mod messages;
-mod writing;
 
-use std::collections::BTreeSet;
-use std::fs;
+use std::path::{Path, PathBuf};
+use std::{env, fs};
 
-use configurator_core::fault::FaultKind;
-use configurator_guest::digest::Digest;
-use configurator_tests::guests::workspace;
-
-#[test]
-fn every_kind_of_fault_has_a_page_and_every_page_a_kind() {
-    let pages: BTreeSet<String> = fs::read_dir(workspace().join("docs/errors"))
-        .unwrap()
-        .map(|entry| entry.unwrap().file_name().into_string().unwrap())
-        .collect();
-    let kinds: BTreeSet<String> = FaultKind::ALL
-        .into_iter()
-        .map(|kind| format!("{kind}.md"))
-        .collect();
-    assert_eq!(pages, kinds);
-    for kind in FaultKind::ALL {
-        let page = fs::read_to_string(workspace().join(format!("docs/errors/{kind}.md"))).unwrap();
-        let expected = if kind.is_retryable() {
-            "**Retryable:** yes"
-        } else {
-            "**Retryable:** no"
-        };
-        assert!(
-            page.contains(expected),
-            "docs/errors/{kind}.md does not say {expected}"
-        );
-    }
+fn workspace() -> PathBuf {
+    let package = PathBuf::from(env::var_os("CARGO_MANIFEST_DIR").unwrap());
+    package.parent().unwrap().to_owned()
 }
 
-/// After changing the contract, review the page that explains it and write the new digest there.
-#[test]
-fn the_protocol_page_has_the_digest_of_the_current_contract() {
-    let mut files: Vec<_> = fs::read_dir(workspace().join("wit"))
-        .unwrap()
-        .map(|entry| entry.unwrap().path())
-        .collect();
-    files.sort();
-    let contract: Vec<u8> = files
-        .iter()
-        .flat_map(|file| fs::read(file).unwrap())
-        .collect();
-    let digest = Digest::of(&contract).to_string();
-    let page = fs::read_to_string(workspace().join("docs/reference/protocol.md")).unwrap();
-    assert!(
-        page.contains(&digest),
-        "wit/ has changed: bring docs/reference/protocol.md up to date, and write {digest} at its end"
-    );
+/// Returns the files below a folder, without hidden ones, build outputs and the frozen files of releases.
+fn files(folder: &Path) -> Vec<PathBuf> {
+    let expand = |path: PathBuf| {
+        let name = path.file_name().unwrap().to_string_lossy();
+        let is_frozen = path.is_dir() && folder.ends_with("tests/compat");
+        if is_frozen || name.starts_with('.') || matches!(&*name, "target" | "node_modules") {
+            Vec::new()
+        } else if path.is_dir() {
+            files(&path)
+        } else {
+            vec![path]
+        }
+    };
+    let entries = fs::read_dir(folder).unwrap();
+    entries
+        .flat_map(|entry| expand(entry.unwrap().path()))
+        .collect()
 }

@@ -76,7 +76,7 @@ fn rules(rng: &mut Rng) -> Capabilities {
 
 #[tokio::test]
 async fn an_extension_receives_only_requests_that_a_rule_allows() {
-    let seed = super::seed();
+    let seed = configurator_tiers::seed();
     let log = Arc::<Mutex<Vec<_>>>::default();
     let mut sink = Extensions::default();
     for name in &EXTENSIONS[..2] {
@@ -84,7 +84,7 @@ async fn an_extension_receives_only_requests_that_a_rule_allows() {
         sink.add(*name, Arc::new(RecordingExtension { name, log }));
     }
     let (mut sent, mut refused) = (0, 0);
-    for number in 0..super::EXTENSION_CASES {
+    for number in 0..super::cases(super::EXTENSION_CASES) {
         let mut rng = Rng::of(seed, number);
         let request = ExtensionRequest {
             extension: rng.pick(&EXTENSIONS).to_owned(),
@@ -136,7 +136,7 @@ async fn an_extension_receives_only_requests_that_a_rule_allows() {
     }
     println!("{sent} sent, {refused} refused");
     assert!(
-        sent > 100 && refused > 100,
+        sent > super::cases(100) && refused > super::cases(100),
         "too few cases cover one of the outcomes"
     );
 }

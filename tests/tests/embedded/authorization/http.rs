@@ -124,7 +124,7 @@ fn rules(rng: &mut Rng, ports: [u16; 2]) -> Capabilities {
 
 #[tokio::test]
 async fn an_endpoint_receives_only_requests_that_a_rule_allows() {
-    let seed = super::seed();
+    let seed = configurator_tiers::seed();
     let log = Arc::<Mutex<Vec<ReceivedRequest>>>::default();
     let ports = [server(log.clone()).await, server(log.clone()).await];
     let internal = HOSTS.iter().filter_map(|(_, canonical)| *canonical);
@@ -136,7 +136,7 @@ async fn an_endpoint_receives_only_requests_that_a_rule_allows() {
         ..HttpOptions::default()
     });
     let (mut sent, mut refused) = (0, 0);
-    for number in 0..super::HTTP_CASES {
+    for number in 0..super::cases(super::HTTP_CASES) {
         let mut rng = Rng::of(seed, number);
         let (spelling, canonical) = match rng.one_in(4) {
             true => HOSTS[rng.below(HOSTS.len())],
@@ -194,7 +194,7 @@ async fn an_endpoint_receives_only_requests_that_a_rule_allows() {
     }
     println!("{sent} sent, {refused} refused");
     assert!(
-        sent > 200 && refused > 200,
+        sent > super::cases(200) && refused > super::cases(200),
         "too few cases cover one of the outcomes"
     );
 }

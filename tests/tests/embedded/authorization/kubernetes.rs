@@ -17,11 +17,11 @@ use super::{Rules, scope};
 
 #[tokio::test]
 async fn the_api_server_receives_only_requests_that_a_rule_allows() {
-    let seed = super::seed();
+    let seed = configurator_tiers::seed();
     let server = Server::default();
     let sink = KubernetesSink::new(&server.client().into());
     let (mut sent, mut refused, mut hidden) = (0, 0, 0);
-    for number in 0..super::KUBERNETES_CASES {
+    for number in 0..super::cases(super::KUBERNETES_CASES) {
         let mut rng = Rng::of(seed, number);
         let case = generate::case(&mut rng);
         let rules = Rules::new(&mut rng, |rng| generate::rules(rng, &case.request));
@@ -61,14 +61,14 @@ async fn the_api_server_receives_only_requests_that_a_rule_allows() {
                     "revealed\n{}",
                     describe_case()
                 );
-                hidden += u32::from(!expectation.may_read && expectation.is_sent);
+                hidden += u64::from(!expectation.may_read && expectation.is_sent);
                 sent += 1;
             }
         }
     }
     println!("{sent} sent, of which {hidden} with hidden responses; {refused} refused");
     assert!(
-        sent > 2_000 && refused > 2_000 && hidden > 500,
+        sent > super::cases(2_000) && refused > super::cases(2_000) && hidden > super::cases(500),
         "too few cases cover one of the outcomes"
     );
 }

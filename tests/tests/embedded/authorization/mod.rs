@@ -1,7 +1,6 @@
 //! Tests generated requests against generated rules. A slow model of the rules predicts which requests the host sends and which parts of
 //! the responses are visible. The model shares no code with the host.
 
-
 mod extension;
 mod generate;
 mod http;
@@ -102,19 +101,7 @@ fn scope(rng: &mut Rng) -> Scope {
     }
 }
 
-/// The environment variable that sets the seed, to repeat a run.
-const SEED: &str = "CONFIGURATOR_TEST_SEED";
-
-/// Returns the seed from the environment, or else a random one.
-fn seed() -> u64 {
-    use std::hash::{BuildHasher as _, Hasher as _};
-
-    let given = std::env::var(SEED).ok().and_then(|text| text.parse().ok());
-    let random = || {
-        let state = std::collections::hash_map::RandomState::new();
-        state.build_hasher().finish()
-    };
-    let seed = given.unwrap_or_else(random);
-    println!("{SEED}={seed}");
-    seed
+/// Returns the number of cases in this tier.
+fn cases(full: u64) -> u64 {
+    configurator_tiers::cases(full / 8, full)
 }

@@ -271,12 +271,12 @@ async fn execute(
 
 #[tokio::test]
 async fn the_config_store_receives_only_requests_that_a_rule_allows() {
-    let seed = super::seed();
+    let seed = configurator_tiers::seed();
     let store = RecordingStore::default();
     let sink =
         ConfigstoreSink::new(Arc::new(store.clone())).partitions(Arc::new(CurrentPartitions));
     let (mut sent, mut refused) = (0, 0);
-    for number in 0..super::STORE_CASES {
+    for number in 0..super::cases(super::STORE_CASES) {
         let mut rng = Rng::of(seed, number);
         let operations: Vec<ConfigOperation> =
             (0..=rng.below(2)).map(|_| operation(&mut rng)).collect();
@@ -335,7 +335,7 @@ async fn the_config_store_receives_only_requests_that_a_rule_allows() {
     }
     println!("{sent} sent, {refused} refused");
     assert!(
-        sent > 300 && refused > 300,
+        sent > super::cases(300) && refused > super::cases(300),
         "too few cases cover one of the outcomes"
     );
 }
@@ -344,12 +344,12 @@ async fn the_config_store_receives_only_requests_that_a_rule_allows() {
 async fn the_secret_store_receives_only_requests_that_a_rule_allows() {
     const HOST_PREFIX: &str = "configurator.dev/";
     const NAMESPACES_PREFIX: &str = "namespaces/";
-    let seed = super::seed();
+    let seed = configurator_tiers::seed();
     let store = RecordingStore::default();
     let sink = SecretstoreSink::new(Arc::new(store.clone()), Arc::new(RandomSecrets))
         .partitions(Arc::new(CurrentPartitions));
     let (mut sent, mut refused) = (0, 0);
-    for number in 0..super::STORE_CASES {
+    for number in 0..super::cases(super::STORE_CASES) {
         let mut rng = Rng::of(seed, number);
         let mut name = rng.pick(&NAMES).to_owned();
         if rng.one_in(4) {
@@ -435,7 +435,7 @@ async fn the_secret_store_receives_only_requests_that_a_rule_allows() {
     }
     println!("{sent} sent, {refused} refused");
     assert!(
-        sent > 200 && refused > 200,
+        sent > super::cases(200) && refused > super::cases(200),
         "too few cases cover one of the outcomes"
     );
 }

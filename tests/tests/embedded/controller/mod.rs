@@ -1,6 +1,5 @@
 //! Controller behavior for objects and runs that the scenarios in virtual time do not cover.
 
-
 mod failures;
 mod finalizers;
 mod fixture;

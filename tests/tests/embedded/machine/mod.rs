@@ -1,6 +1,5 @@
 //! Machines: phases, trees and flows on a host, with persisted states.
 
-
 mod checkpoints;
 mod control;
 mod failures;

@@ -88,7 +88,9 @@ async fn check_denied(commands: &Api<Command>, command: Command, expected: Expec
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_real_server_checks_the_creator_of_a_command() -> Result<()> {
-    let plane = ControlPlane::start(&Default::default()).await?;
+    let plane =
+        ControlPlane::start(&configurator_tests::controlplane::ControlPlaneOptions::CLUSTER)
+            .await?;
     let world = World::start_on(plane.info().servers().await?, |builder| builder).await?;
     let things = Things { world };
     let client = &things.world.client;

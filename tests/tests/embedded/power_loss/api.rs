@@ -21,7 +21,7 @@ const CONFIG_MAPS: &str = "/api/v1/namespaces/default/configmaps";
 
 #[test]
 fn the_api_is_durable_across_faults_and_power_losses_and_watchers_miss_nothing() {
-    let (count, observers) = play_all::<Api>(HISTORIES);
+    let (count, observers) = play_all::<Api>(configurator_tiers::cases(50, HISTORIES));
     crate::power_loss::assert_all_happened(&count);
     let sum = |part: fn(&Watcher) -> usize| observers.iter().map(part).sum::<usize>();
     let (seen, resumed, expired) = (
@@ -30,7 +30,8 @@ fn the_api_is_durable_across_faults_and_power_losses_and_watchers_miss_nothing()
         sum(|watcher| watcher.expired),
     );
     println!("watchers: {seen} changes seen, {resumed} resumed, {expired} expired");
-    assert!(seen > 100 && resumed > 20 && expired > 5);
+    assert!(seen > 100 && resumed > configurator_tiers::cases(0, 20));
+    assert!(expired > 5 || !configurator_tiers::is_full());
 }
 
 #[test]

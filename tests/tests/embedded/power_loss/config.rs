@@ -18,7 +18,7 @@ const HISTORIES: u64 = 800;
 
 #[test]
 fn the_config_store_is_durable_across_faults_and_power_losses() {
-    let (count, _) = play_all::<Config>(HISTORIES);
+    let (count, _) = play_all::<Config>(configurator_tiers::cases(50, HISTORIES));
     crate::power_loss::assert_all_happened(&count);
 }
 

@@ -78,14 +78,7 @@ pub struct Count {
 
 /// Runs the requested number of histories, and returns their event counts and observers.
 pub fn play_all<S: Subject>(histories: u64) -> (Count, Vec<S::Observer>) {
-    let seed = match std::env::var("POWER_LOSS_SEED") {
-        Ok(seed) => seed.parse().expect("POWER_LOSS_SEED is a number"),
-        Err(_) => {
-            u64::from(std::process::id()) << 32
-                | u64::from(jiff::Timestamp::now().subsec_nanosecond().unsigned_abs())
-        }
-    };
-    println!("POWER_LOSS_SEED={seed}");
+    let seed = configurator_tiers::seed();
     let mut count = Count::default();
     let mut observers = Vec::new();
     for number in 0..histories {
@@ -103,7 +96,7 @@ pub fn play_all<S: Subject>(histories: u64) -> (Count, Vec<S::Observer>) {
                 .collect();
             let events = history.events.join("\n");
             panic!(
-                "history {number} of POWER_LOSS_SEED={seed} (first of POWER_LOSS_SEED={}): {error}\n{}{events}",
+                "history {number} of CONFIGURATOR_TEST_SEED={seed} (first of CONFIGURATOR_TEST_SEED={}): {error}\n{}{events}",
                 seed.wrapping_add(number),
                 calls.concat(),
             );

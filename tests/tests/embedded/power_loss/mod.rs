@@ -2,8 +2,7 @@
 //!
 //! The generated histories contain concurrent calls, faults, process kills and power losses. Each history must be linearizable: acknowledged
 //! writes persist, refused writes have no effect, and no partial write is visible. A watcher must see every change or be instructed to list
-//! again. A failure prints the seed. Set `POWER_LOSS_SEED=…` to replay it.
-
+//! again. A failure prints the seed. Set `CONFIGURATOR_TEST_SEED=…` to replay it.
 
 mod api;
 mod config;
@@ -33,5 +32,10 @@ fn assert_all_happened(count: &Count) {
         count.power_losses,
         count.kills,
     ];
-    assert!(parts.iter().all(|part| *part > 20), "{count:?}");
+    assert!(
+        parts
+            .iter()
+            .all(|part| *part > configurator_tiers::cases(0, 20)),
+        "{count:?}"
+    );
 }

@@ -16,7 +16,7 @@ const HISTORIES: u64 = 700;
 
 #[test]
 fn the_secret_store_is_durable_across_faults_and_power_losses() {
-    let (count, _) = play_all::<Secrets>(HISTORIES);
+    let (count, _) = play_all::<Secrets>(configurator_tiers::cases(50, HISTORIES));
     crate::power_loss::assert_all_happened(&count);
 }
 

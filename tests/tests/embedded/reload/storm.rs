@@ -1,4 +1,4 @@
-//! A thousand reloads while objects change continuously. The host must not drop or duplicate a run, and no run may use two modules.
+//! Many reloads while objects change continuously. The host must not drop or duplicate a run, and no run may use two modules.
 
 use std::collections::BTreeMap;
 
@@ -35,7 +35,7 @@ fn next_module(number: usize, good: &[Vec<u8>]) -> (Result<Vec<u8>, String>, boo
 }
 
 #[tokio::test]
-async fn a_thousand_reloads_under_load_lose_no_run() -> Result<()> {
+async fn reloads_under_load_lose_no_run() -> Result<()> {
     let good: Vec<Vec<u8>> = (0..6).map(|number| variant(&scripted(), number)).collect();
     let (module_source, recorder) = (FakeModuleSource::with(good[5].clone()), RunRecorder::new());
     let world = world(&module_source, &recorder).await?;
@@ -43,7 +43,8 @@ async fn a_thousand_reloads_under_load_lose_no_run() -> Result<()> {
     let mut changes = BTreeMap::new();
     let mut swaps = 0;
     let mut running = digest(&good[5]);
-    for number in 0..RELOADS {
+    let reloads = configurator_tiers::cases(50, RELOADS);
+    for number in 0..reloads {
         let object = format!("o{}", number % OBJECTS);
         let content = number.to_string();
         world.apply(&config_map(&object, &content)).await?;
@@ -73,7 +74,7 @@ async fn a_thousand_reloads_under_load_lose_no_run() -> Result<()> {
     }
     recorder.until_caught_up(&running, &changes).await?;
     world.settled(&["scripted"]).await?;
-    assert!(swaps > RELOADS / 3, "{swaps}");
+    assert!(swaps > reloads / 3, "{swaps}");
     recorder.assert_consistent(&changes, &["root", "write"], &running);
     world.stop().await
 }

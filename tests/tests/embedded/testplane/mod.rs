@@ -1,6 +1,5 @@
 //! IntegrationTests and LoadTests, and the command that runs them.
 
-
 mod cleanup;
 mod cluster;
 mod command;

@@ -71,9 +71,11 @@ steps:
   - {name: replace, resource: {action: Replace, manifest: {$Map, metadata: {name: a}}}}
   - {name: apply, resource: {manifest: {$Map, metadata: {name: "b-${steps.patch.size}"}}}, expectations: {holdsSeconds: 1, allOf: [{function: ResourceExists}]}}
 finally: [{name: delete, resource: {action: Delete, manifest: {$Map, metadata: {name: a}}}}]
-repeat: {count: 23}
+repeat: {count: ROUNDS}
 cleanup: {policy: Always}
 "#;
+    let (rounds, min_kills) = configurator_tiers::cases(("2", 15), ("23", MIN_KILLS));
+    let spec = &spec.replace("ROUNDS", rounds);
     let killer = Arc::new(Killer::default());
     let shared = killer.clone();
     let scene = Scene::customized(
@@ -99,7 +101,7 @@ cleanup: {policy: Always}
         );
     }
     println!("{kills} kills");
-    assert!(kills >= MIN_KILLS, "only {kills} kills");
+    assert!(kills >= min_kills, "only {kills} kills");
     assert_eq!(scene.status().await["message"], "all steps passed");
     assert!(scene.list("{$Map}").await.is_empty());
 }

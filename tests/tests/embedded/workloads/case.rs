@@ -13,8 +13,9 @@ use serde_json::{Value, json};
 use crate::workloads::summary::KINDS;
 
 /// The objects that `create` starts from, by kind.
-static BASES: LazyLock<BTreeMap<String, Value>> =
-    LazyLock::new(|| serde_saphyr::from_str(include_str!("../../../workloads/bases.yaml")).unwrap());
+static BASES: LazyLock<BTreeMap<String, Value>> = LazyLock::new(|| {
+    serde_saphyr::from_str(include_str!("../../../workloads/bases.yaml")).unwrap()
+});
 
 /// An action, after which the cluster settles.
 #[derive(Deserialize)]

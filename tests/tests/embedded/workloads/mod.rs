@@ -1,6 +1,5 @@
 //! The simulated workloads, compared with the real kube-controller-manager and KWOK (Kubernetes WithOut Kubelet).
 
-
 mod applications;
 mod case;
 mod comparison;

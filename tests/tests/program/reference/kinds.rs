@@ -51,7 +51,7 @@ const FILES: [(&str, &str, &str); 7] = [
 
 #[tokio::test(flavor = "multi_thread")]
 async fn each_sdk_has_a_constant_for_each_built_in_kind() -> Result<()> {
-    let plane = ControlPlane::start(&ControlPlaneOptions::default()).await?;
+    let plane = ControlPlane::start(&ControlPlaneOptions::API).await?;
     let discovery = Discovery::new(plane.info().client().await?).run().await?;
     let mut kinds = BTreeMap::new();
     // Two groups have the kind Event. The core group comes first, and wins.

@@ -1,8 +1,8 @@
 //! The generated parts of pages and SDKs match their sources.
 
-
 mod fields;
 mod kinds;
+mod pages;
 mod settings;
 
 use configurator_tests::guests::workspace;

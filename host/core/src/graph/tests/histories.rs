@@ -442,8 +442,10 @@ fn random_histories_meet_the_specification() {
     std::thread::scope(|scope| {
         for thread in 0..threads {
             scope.spawn(move || {
-                for number in (thread..HISTORIES).step_by(usize::try_from(threads).unwrap()) {
-                    let seed = SEED ^ number;
+                for number in (thread..configurator_tiers::cases(2_500, HISTORIES))
+                    .step_by(usize::try_from(threads).unwrap())
+                {
+                    let seed = SEED ^ (configurator_tiers::seed() + number);
                     if let Err(failure) = std::panic::catch_unwind(|| run(seed)) {
                         eprintln!("the history of seed {seed:#x} failed");
                         std::panic::resume_unwind(failure);

@@ -89,19 +89,20 @@ fn the_engine_follows_the_specification() {
     });
 }
 
+fn seed() -> [u8; 32] {
+    let mut seed = *SEED;
+    seed[..8].copy_from_slice(&configurator_tiers::seed().to_le_bytes());
+    seed
+}
+
 fn compare(half: u8) {
     let config = Config {
-        cases: CASES / 2,
+        cases: configurator_tiers::cases(5_000, CASES) / 2,
         failure_persistence: None,
         ..Config::default()
     };
-    let mut seed = *SEED;
+    let mut seed = seed();
     seed[31] = half;
-    eprintln!(
-        "{} cases from the seed {:?}",
-        config.cases,
-        String::from_utf8_lossy(&seed)
-    );
     let rng = TestRng::from_seed(RngAlgorithm::ChaCha, &seed);
     let shape = prop::collection::vec(any::<u8>(), 0..80);
     let events = prop::collection::vec(any::<[u8; 3]>(), 0..40);
@@ -128,11 +129,11 @@ fn compare(half: u8) {
 #[test]
 fn a_state_from_another_declaration_stays_valid() {
     let config = Config {
-        cases: CASES / 10,
+        cases: configurator_tiers::cases(5_000, CASES) / 10,
         failure_persistence: None,
         ..Config::default()
     };
-    let rng = TestRng::from_seed(RngAlgorithm::ChaCha, SEED);
+    let rng = TestRng::from_seed(RngAlgorithm::ChaCha, &seed());
     let shape = || prop::collection::vec(any::<u8>(), 0..80);
     let events = || prop::collection::vec(any::<[u8; 3]>(), 0..40);
     TestRunner::new_with_rng(config, rng)

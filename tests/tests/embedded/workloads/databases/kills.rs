@@ -30,8 +30,13 @@ pub struct Kills {
 
 impl Kills {
     pub fn count(&self) -> usize {
-        self.points.lock().unwrap().len()
+        self.points.lock().unwrap().len() / interval()
     }
+}
+
+/// Returns the number of new writes from one kill to the next.
+fn interval() -> usize {
+    configurator_tiers::cases(10, 1)
 }
 
 /// The lifetime of one host.
@@ -70,9 +75,11 @@ impl HostLifetime {
     }
 
     fn kill_if_new(&self, point: String) {
+        let mut points = self.kills.points.lock().unwrap();
         if self.kills.is_enabled
             && !self.killed.is_cancelled()
-            && self.kills.points.lock().unwrap().insert(point)
+            && points.insert(point)
+            && points.len().is_multiple_of(interval())
         {
             self.killed.cancel();
         }

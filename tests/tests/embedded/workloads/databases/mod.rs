@@ -42,7 +42,10 @@ async fn play_all(world: &World, time: Time) -> Result<()> {
         ensure!(failures.is_empty(), "with kills: {is_killed}\n{failures}");
         let kills: usize = results.into_iter().flatten().sum();
         println!("{kills} kills");
-        assert!(!is_killed || kills >= KILLS, "{kills} kills");
+        assert!(
+            !is_killed || kills >= configurator_tiers::cases(20, KILLS),
+            "{kills} kills"
+        );
     }
     Ok(())
 }

@@ -1,0 +1,29 @@
+//! Suites that run mostly on the embedded API and stores.
+
+#![allow(
+    clippy::unwrap_used,
+    clippy::expect_used,
+    clippy::panic,
+    clippy::indexing_slicing,
+    reason = "tests"
+)]
+
+#[path = "../../../host/guest/tests/fixture/mod.rs"]
+mod fixture;
+
+mod authorization;
+mod batches;
+mod controller;
+mod declarations;
+mod explore;
+mod extensions;
+mod fairness;
+mod idempotency;
+mod machine;
+mod power_loss;
+mod real_application;
+mod recording;
+mod reload;
+mod scenarios;
+mod testplane;
+mod workloads;

@@ -1,0 +1,26 @@
+//! Suites that run on real servers, with their counterparts on the embedded ones.
+
+#![allow(
+    clippy::unwrap_used,
+    clippy::expect_used,
+    clippy::panic,
+    clippy::indexing_slicing,
+    reason = "tests"
+)]
+
+#[path = "../../../host/guest/tests/fixture/mod.rs"]
+mod fixture;
+
+mod api_conformance;
+mod bad_servers;
+mod deploy;
+mod end_to_end;
+mod faults;
+mod foreign_clients;
+mod manifests;
+mod registry;
+mod samples;
+mod sets;
+mod shards;
+mod sink_conformance;
+mod tenancy;

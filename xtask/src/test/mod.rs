@@ -1,0 +1,179 @@
+//! `cargo xtask test` and `cargo xtask ci`. `tests/tiers/README.md` explains the tiers.
+
+mod catalog;
+mod need;
+mod runner;
+mod setup;
+
+use std::ops::RangeInclusive;
+
+use anyhow::{Result, ensure};
+
+use self::catalog::{Catalog, Selection};
+use self::need::{Need, Tier};
+use crate::prerequisites::{
+    CC, CURL, GIT, GO, JAVA, MAVEN, NODE, PYTHON, SHELLCHECK, SKOPEO, UMOCI, require,
+};
+use crate::release::Release;
+use crate::stages::Stages;
+use crate::{cargo, compat, cross, languages, lint, packages};
+
+type Check = fn() -> Result<()>;
+
+/// The areas of the full tier that do not consist of Rust tests.
+const CHECKS: [(&str, Check); 5] = [
+    ("sdks", test_sdks),
+    ("features", check_features),
+    ("packaging", rehearse_release),
+    ("platforms", cross::check),
+    ("api", compat::check_api),
+];
+
+/// Runs the quick tier or the full tier.
+#[derive(clap::Args)]
+pub struct Test {
+    /// Run the full tier: every test, with full counts and a new seed.
+    #[arg(long)]
+    full: bool,
+    /// Run only one area, or one module of tests such as `sets::kills`. CONTRIBUTING.md lists the areas.
+    area: Option<String>,
+}
+
+impl Test {
+    /// Runs the tests.
+    pub fn run(self) -> Result<()> {
+        let mut stages = Stages::default();
+        let area = self.area.as_deref();
+        if let Some((name, check)) = CHECKS.into_iter().find(|check| Some(check.0) == area) {
+            return stages.run(name, check);
+        }
+        let is_everything = self.full && area.is_none();
+        require(match is_everything {
+            true => &[
+                CC, CURL, GIT, GO, JAVA, MAVEN, NODE, PYTHON, SHELLCHECK, SKOPEO, UMOCI,
+            ],
+            false => &[CC],
+        })?;
+        let tier = if self.full { Tier::Full } else { Tier::Quick };
+        run_tests(Tier::Quick..=tier, area, &mut stages)?;
+        if is_everything {
+            for (name, check) in CHECKS {
+                stages.run(name, check)?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Runs every check that a change must pass.
+#[derive(clap::Args)]
+pub struct Ci {
+    /// Leave out the tests of `cargo xtask test`.
+    #[arg(long)]
+    skip_quick: bool,
+    /// Run only the checks of format, lints and documentation.
+    #[arg(long, conflicts_with_all = ["skip_quick", "area"])]
+    lint: bool,
+    /// Run only the tests of one area or module, and no other check.
+    area: Option<String>,
+}
+
+impl Ci {
+    /// Runs the checks.
+    pub fn run(self) -> Result<()> {
+        require(&[CC, CURL, GIT, GO, NODE, PYTHON])?;
+        let mut stages = Stages::default();
+        if self.area.is_none() {
+            lint::run(&mut stages)?;
+            if self.lint {
+                return Ok(());
+            }
+            stages.run("sdks", test_sdks)?;
+        }
+        let first = if self.skip_quick {
+            Tier::Ci
+        } else {
+            Tier::Quick
+        };
+        run_tests(first..=Tier::Ci, self.area.as_deref(), &mut stages)
+    }
+}
+
+/// Runs the Rust tests whose first tier is one of `tiers`.
+fn run_tests(tiers: RangeInclusive<Tier>, area: Option<&str>, stages: &mut Stages) -> Result<()> {
+    let mut variables = setup::variables(*tiers.end())?;
+    let catalog = Catalog::read()?;
+    let tests = stages.run("build", runner::build)?;
+    // Other systems do not compile every test.
+    if cfg!(target_os = "linux") {
+        catalog.check(&tests)?;
+    }
+    let selection = catalog.select(&tests, &tiers, area, &Need::unavailable());
+    let left_out = describe_left_out(&selection, *tiers.end());
+    ensure!(
+        !selection.tests.is_empty(),
+        "the area has no tests to run; name a module of tests, or one of: {}\n{left_out}",
+        Vec::from_iter(catalog.areas().chain(CHECKS.map(|check| check.0))).join(", ")
+    );
+    let tools = selection.needs.iter().flat_map(|need| need.tools());
+    require(&Vec::from_iter(tools.copied()))?;
+    let servers = setup::prepare(&selection.needs, &mut variables, stages)?;
+    if area.is_none() && tiers.contains(&Tier::Quick) {
+        stages.run("documentation tests", || {
+            cargo::run(&["test", "--quiet", "--workspace", "--doc"])
+        })?;
+    }
+    let result = stages.run("tests", || {
+        let shared = servers.map(|servers| servers.start(1)).transpose()?;
+        variables.extend(shared.iter().flat_map(|shared| shared.variables()));
+        runner::run(&selection.tests, &variables)
+    });
+    println!("\n{left_out}");
+    result?;
+    let passed = selection.tests.len();
+    println!(
+        "{passed} passed, 0 failed, {} skipped",
+        tests.len() - passed
+    );
+    Ok(())
+}
+
+fn describe_left_out(selection: &Selection, tier: Tier) -> String {
+    let mut text = "Left out:\n".to_owned();
+    for (reason, count) in &selection.skipped {
+        text += &format!("  {count} tests that {reason}\n");
+    }
+    if tier != Tier::Ci {
+        text += &format!(
+            "  format, lints and documentation: `{}`\n",
+            Tier::Ci.command()
+        );
+    }
+    if tier != Tier::Full {
+        let command = Tier::Full.command();
+        text += &format!(
+            "  full counts, packaging, other platforms, and the comparison of the API: `{command}`\n"
+        );
+    }
+    text
+}
+
+fn test_sdks() -> Result<()> {
+    languages::test(&languages::tools()?)
+}
+
+/// Checks the host as an embedder without default features builds it.
+fn check_features() -> Result<()> {
+    cargo::run(&[
+        "check",
+        "--package=configurator-host",
+        "--no-default-features",
+    ])
+}
+
+fn rehearse_release() -> Result<()> {
+    require(&[CC, CURL, GO, NODE, PYTHON, SHELLCHECK, SKOPEO, UMOCI])?;
+    cargo::build_program()?;
+    packages::check(&languages::tools()?)?;
+    Release::rehearsal().run()
+}

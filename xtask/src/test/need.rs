@@ -1,0 +1,104 @@
+//! The tiers, and the needs that put a test into one.
+
+use std::env;
+use std::process::Command;
+
+use serde::Deserialize;
+
+use crate::prerequisites::{CURL, GIT, GO, JAVA, MAVEN, NODE, PYTHON, Tool};
+
+/// A set of tests. Each tier includes the tiers before it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Tier {
+    Quick,
+    Ci,
+    Full,
+}
+
+impl Tier {
+    /// Returns the command that runs the tier.
+    pub fn command(self) -> &'static str {
+        match self {
+            Self::Quick => "cargo xtask test",
+            Self::Ci => "cargo xtask ci",
+            Self::Full => "cargo xtask test --full",
+        }
+    }
+}
+
+/// Something that a test needs besides Rust, in the order of the tiers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Need {
+    Data,
+    Linux,
+    Mount,
+    Tools,
+    Servers,
+    Languages,
+    Slow,
+    Upstream,
+    Clients,
+    Release,
+}
+
+impl Need {
+    /// Returns the first tier that meets the need.
+    pub fn tier(self) -> Tier {
+        match self {
+            Self::Data | Self::Linux | Self::Mount => Tier::Quick,
+            Self::Tools | Self::Servers | Self::Languages => Tier::Ci,
+            Self::Slow | Self::Upstream | Self::Clients | Self::Release => Tier::Full,
+        }
+    }
+
+    /// Returns the words that follow "these tests need".
+    pub fn description(self) -> &'static str {
+        match self {
+            Self::Data => "CONFIGURATOR_TEST_DATA (see tests/tiers/README.md)",
+            Self::Linux => "Linux",
+            Self::Mount => "permission to mount a file system",
+            Self::Tools => "kubectl, Helm or other tools",
+            Self::Servers => "real servers",
+            Self::Languages => "Go, Node.js and Python",
+            Self::Slow => "much time",
+            Self::Upstream => "servers built from source",
+            Self::Clients => "the clients and suites of other projects",
+            Self::Release => "the program of the last release",
+        }
+    }
+
+    /// Returns the programs that the user must provide.
+    pub fn tools(self) -> &'static [Tool] {
+        match self {
+            Self::Data | Self::Linux | Self::Mount | Self::Slow => &[],
+            Self::Tools => &[CURL, GIT],
+            Self::Servers | Self::Upstream => &[GO],
+            Self::Languages => &[GO, NODE, PYTHON],
+            Self::Clients => &[GO, JAVA, MAVEN, PYTHON],
+            Self::Release => &[GIT],
+        }
+    }
+
+    /// Returns the needs that no task can meet on this computer.
+    pub fn unavailable() -> Vec<Self> {
+        let mount = Command::new("unshare")
+            .args([
+                "--map-root-user",
+                "--mount",
+                "mount",
+                "-t",
+                "tmpfs",
+                "probe",
+            ])
+            .arg(env::temp_dir())
+            .output();
+        let probes = [
+            (Self::Data, env::var_os(configurator_tiers::DATA).is_some()),
+            (Self::Linux, cfg!(target_os = "linux")),
+            (Self::Mount, mount.is_ok_and(|mount| mount.status.success())),
+        ];
+        let failed = probes.into_iter().filter(|(_, is_met)| !is_met);
+        failed.map(|(need, _)| need).collect()
+    }
+}

@@ -1,0 +1,87 @@
+//! Builds and starts what the selected tests need.
+
+use std::collections::BTreeSet;
+use std::env;
+use std::hash::{BuildHasher as _, RandomState};
+
+use anyhow::{Context as _, Result, ensure};
+use configurator_tiers::{DATA, FULL, SEED};
+
+use super::need::{Need, Tier};
+use crate::controlplane::{self, Servers};
+use crate::go::Optimize;
+use crate::stages::Stages;
+use crate::{chainsaw, compat, guests, helm, kubectl, languages};
+
+/// The paths that the folder of third-party manifests must contain.
+const MANIFESTS: [&str; 2] = ["online-boutique.yaml", "kube-prometheus/manifests"];
+
+/// Returns the variables that set the counts, the seed and the data of a tier.
+pub fn variables(tier: Tier) -> Result<Vec<(String, String)>> {
+    let is_full = tier == Tier::Full;
+    let seed = match env::var(SEED) {
+        Ok(text) => (text.parse()).with_context(|| {
+            format!("{SEED} is `{text}`; set it to the seed that a run printed")
+        })?,
+        Err(_) if is_full => RandomState::new().hash_one(()) as u32,
+        Err(_) => 0,
+    };
+    eprintln!("xtask: {SEED}={seed}");
+    let mut variables = vec![
+        (FULL.into(), u8::from(is_full).to_string()),
+        (SEED.into(), seed.to_string()),
+        ("PROPTEST_RNG_SEED".into(), seed.to_string()),
+        // Go compilers and clients run briefly, and spend much of that time collecting garbage.
+        ("GOGC".into(), "400".into()),
+    ];
+    if let Some(folder) = env::var_os(DATA) {
+        // Each test runs in the folder of its crate.
+        let folder = env::current_dir()?.join(folder);
+        for path in MANIFESTS.map(|name| folder.join(name)) {
+            ensure!(
+                path.exists(),
+                "{} is missing; correct or unset {DATA}, as tests/tiers/README.md describes",
+                path.display()
+            );
+        }
+        variables.push((DATA.into(), folder.display().to_string()));
+    }
+    Ok(variables)
+}
+
+/// Builds the modules and meets the needs. Returns the server programs, if a test needs them.
+pub fn prepare(
+    needs: &BTreeSet<Need>,
+    variables: &mut Vec<(String, String)>,
+    stages: &mut Stages,
+) -> Result<Option<Servers>> {
+    stages.run("Rust modules", || guests::precompile(&guests::build(&[])?))?;
+    if needs.iter().any(|need| need.tier() > Tier::Quick) {
+        variables.push(("PATH".into(), kubectl::install()?));
+        helm::install()?;
+    }
+    if needs.contains(&Need::Languages) {
+        stages.run("other modules", || {
+            guests::precompile(&guests::build_non_rust(&languages::tools()?)?)
+        })?;
+    }
+    if needs.contains(&Need::Clients) {
+        stages.run("clients", || {
+            controlplane::build_clients()?;
+            chainsaw::source()
+        })?;
+    }
+    if needs.contains(&Need::Release) {
+        stages.run("released program", compat::released_program)?;
+    }
+    if !needs.contains(&Need::Servers) && !needs.contains(&Need::Upstream) {
+        return Ok(None);
+    }
+    stages.run("servers", || {
+        controlplane::build_registry()?;
+        Ok(Some(match needs.contains(&Need::Upstream) {
+            true => controlplane::build(Optimize::HotPackages)?,
+            false => controlplane::packaged()?,
+        }))
+    })
+}
