@@ -74,7 +74,7 @@ jobs:
       - name: Run the unit tests and the installed program
         if: runner.os == 'macOS'
         run: |
-          cargo xtask guests integration-test load-test pod-config rust-hello scripted stages workloads
+          cargo xtask guests --quick integration-test load-test pod-config rust-hello scripted stages workloads
           cargo build --locked --workspace --bin configurator --example demo
           cargo test --locked --workspace --lib --no-fail-fast
           cargo test --locked --workspace --test program -- installed::
