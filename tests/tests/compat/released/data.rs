@@ -91,13 +91,9 @@ pub async fn continue_work(
     assert_eq!(before.config["visitor-bob"], "present");
     assert_eq!(before.secrets["books-token"], (2, "token-of-autumn".into()));
 
-    let printed = host()
-        .args("--until-settled -f manifests/set.yaml -f manifests/flow.yaml")
-        .succeeds()?;
-    assert!(
-        printed.contains("✓ shops default/books"),
-        "no run: {printed}"
-    );
+    let running = host().start()?;
+    running.until_printed("✓ shops default/books")?;
+    stop(running)?;
     assert_eq!(stored().await?, before);
 
     let running = host().start()?;

@@ -7,19 +7,21 @@ use super::fixture::{Fixture, unpack_into};
 
 const PASSED: &str = "1 passed, 0 failed";
 
-/// Gives a project today's SDK, runs its unit tests with the script `test`, builds it, and runs its scenario.
-pub fn check(language: &str, test: &str) -> Result<()> {
-    let folder = shell::empty_folder(&format!("released-{language}"))?;
+/// Gives a project today's SDK, and runs a script in it. Each test needs its own `name`.
+pub fn run(name: &str, language: &str, script: &str) -> Result<String> {
+    let folder = shell::empty_folder(&format!("released-{name}"))?;
     unpack_into("sources", &folder)?;
-    let script = format!(
-        "configurator new {language} today
-        mv today/sdk projects/{language}
-        cd projects/{language}
-        {test}
-        configurator build --no-revision
-        configurator simulate ."
-    );
-    let printed = shell::run(&folder, &script)?;
+    let upgrade = format!("configurator new {language} today; mv today/sdk projects/{language}");
+    shell::run(
+        &folder,
+        &format!("{upgrade}; cd projects/{language}; {script}"),
+    )
+}
+
+/// Runs a script in a project. Then builds the project, and runs its scenario.
+pub fn check(language: &str, script: &str) -> Result<()> {
+    let script = format!("{script}; configurator build --no-revision; configurator simulate .");
+    let printed = run(language, language, &script)?;
     ensure!(printed.contains(PASSED), "{printed}");
     Ok(())
 }

@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 
-use super::projects::check;
+use super::projects::{check, run};
 
 #[test]
 fn go() -> Result<()> {
@@ -14,12 +14,16 @@ fn javascript() -> Result<()> {
     check("javascript", "npm install; npm test")
 }
 
+/// Building and compiling a Python module takes over a minute, so the full tier does that.
 #[test]
 fn python() -> Result<()> {
-    check(
+    let printed = run(
+        "python-tests",
         "python",
-        "python3 -m venv .venv; PYTHONPATH=sdk python3 -m unittest",
-    )
+        "PYTHONPATH=sdk python3 -m unittest",
+    )?;
+    assert!(printed.contains("Ran 2 tests"), "{printed}");
+    Ok(())
 }
 
 #[test]

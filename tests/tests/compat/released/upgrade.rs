@@ -230,3 +230,8 @@ fn the_released_program_reads_a_new_data_folder_and_new_recordings() -> Result<(
     succeed(command(&released, &fixture, "replay runs"))?;
     Ok(())
 }
+
+#[test]
+fn the_python_project_builds_with_the_new_sdk() -> Result<()> {
+    super::projects::check("python", "python3 -m venv .venv")
+}
