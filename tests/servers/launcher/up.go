@@ -78,6 +78,8 @@ func up() error {
 			if err := out.Encode(p.info); err != nil {
 				return err
 			}
+			// This program outlives its test for a moment, and a test runner waits until all copies of the test's output are closed.
+			os.Stderr.Close()
 			commands = lines
 		case line := <-commands:
 			if err := out.Encode(p.execute(line)); err != nil {

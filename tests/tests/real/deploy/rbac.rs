@@ -424,6 +424,9 @@ fn chart_values_contain_the_same_rules() {
 fn no_bundled_configurator_needs_a_wildcard() {
     for folder in std::fs::read_dir(crate::deploy::cluster::file("configurators")).unwrap() {
         let folder = folder.unwrap().path();
+        if !folder.is_dir() {
+            continue;
+        }
         let printed = rbac(&[Path::new(&folder)], "");
         let rules = printed.lines().filter(|line| !line.starts_with('#'));
         assert!(

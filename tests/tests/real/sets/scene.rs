@@ -1,6 +1,6 @@
 //! The fixture for tests of desired sets. Each [`Scene`] has its own host and namespace. An *owner* is an object whose run returns a set.
 
-use std::sync::Mutex;
+use std::sync::{Mutex, OnceLock};
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
@@ -439,23 +439,21 @@ impl Scene {
     /// Waits until the Configurator's status lists a failure of this owner, and returns the failure.
     pub async fn failure(&self, owner: &str) -> Result<String> {
         let api: Api<ClusterConfigurator> = Api::all(self.world.client.clone());
-        let found = || async {
-            let status = api.get(&self.name).await?.status.unwrap_or_default();
-            let mut failures = status.failures.into_iter();
-            let failure = failures.find(|failure| failure.name == owner);
-            Ok::<Option<String>, anyhow::Error>(
-                failure.map(|failure| format!("{}: {}", failure.kind, failure.message)),
-            )
-        };
+        // Keep the failure that ends the wait, because a host that has just started may clear the list.
+        let found = OnceLock::new();
         let description = format!("{owner} has failed");
-        let waiting = self
-            .world
-            .until(&description, || async { Ok(found().await?.is_some()) });
+        let waiting = self.world.until(&description, || async {
+            let status = api.get(&self.name).await?.status.unwrap_or_default();
+            if let Some(failure) = status.failures.iter().find(|failure| failure.name == owner) {
+                found.get_or_init(|| format!("{}: {}", failure.kind, failure.message));
+            }
+            Ok(found.get().is_some())
+        });
         if let Err(error) = waiting.await {
             let set = self.object_set(owner).await?.map(|set| set.status);
             return Err(error.context(format!("its set is {set:?}")));
         }
-        found().await?.context("the owner has no failure")
+        found.into_inner().context("the owner has no failure")
     }
 
     /// Returns the names of the ConfigMaps that are members of any set, in the order of their last writes.

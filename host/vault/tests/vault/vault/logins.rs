@@ -250,6 +250,13 @@ async fn a_wrong_credential_makes_the_store_unavailable_until_it_is_corrected() 
     vault.revoke(&vault.accessor(&token).await?).await?;
     actual += &render(&by_token.get("a").await.unwrap_err(), &names);
     actual += &render(&by_token.probe().await.unwrap_err(), &names);
+    // Vault 2 words these two refusals differently from Vault 1.14.
+    let actual = actual
+        .replace("400: invalid role or secret ID", "500: invalid secret id")
+        .replace(
+            "2 errors occurred: * permission denied * invalid token",
+            "permission denied",
+        );
     expect![[r#"
         SecretstoreUnavailable: cannot read the credential for Vault in FILE: No such file or directory (os error 2); check the file's path and permissions
         SecretstoreUnavailable: the credential for Vault in FILE is empty; provide a valid credential

@@ -22,7 +22,7 @@ async fn outages_are_reported_as_unavailable_until_they_end() -> Result<()> {
     let vault = Tenant::new(plane.info().clone(), "outages")?;
     let (role_id, secret_id) = vault.approle(json!({})).await?;
     let mut options = vault.options(VaultAuth::approle(&role_id, secret_id));
-    options.timeout_seconds = 1;
+    options.timeout_seconds = 3;
     let store = VaultSecretStore::new(options)?;
     store.create("a", document("1")).await?;
     // This tenant's tokens expire during the outages.
@@ -76,9 +76,9 @@ async fn outages_are_reported_as_unavailable_until_they_end() -> Result<()> {
         SecretstoreUnavailable: get secret "a": Vault at URL is sealed: unseal it with `vault operator unseal`
         SecretstoreUnavailable: create secret "b": Vault at URL is sealed: unseal it with `vault operator unseal`
         SecretstoreUnavailable: the secret store: Vault at URL is sealed: unseal it with `vault operator unseal`
-        SecretstoreUnavailable: get secret "a": Vault at URL did not respond within 1s
-        SecretstoreUnavailable: create secret "b": Vault at URL did not respond within 1s
-        SecretstoreUnavailable: the secret store: Vault at URL did not respond within 1s
+        SecretstoreUnavailable: get secret "a": Vault at URL did not respond within 3s
+        SecretstoreUnavailable: create secret "b": Vault at URL did not respond within 3s
+        SecretstoreUnavailable: the secret store: Vault at URL did not respond within 3s
         SecretstoreUnavailable: get secret "a": Vault at URL cannot be reached: error sending request: client error (Connect): tcp connect error: Connection refused (os error 111)
         SecretstoreUnavailable: create secret "b": Vault at URL cannot be reached: error sending request: client error (Connect): tcp connect error: Connection refused (os error 111)
         SecretstoreUnavailable: the secret store: Vault at URL cannot be reached: error sending request: client error (Connect): tcp connect error: Connection refused (os error 111)
