@@ -28,8 +28,5 @@ fn python() -> Result<()> {
 
 #[test]
 fn c() -> Result<()> {
-    check(
-        "c",
-        "python3 -m venv .venv; CC='.venv/bin/python-zig cc' sh sdk/test.sh .",
-    )
+    check("c", "python3 -m venv .venv; sh sdk/test.sh .")
 }
