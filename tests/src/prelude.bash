@@ -1,4 +1,4 @@
-# Runs before each script. TOOLS is the folder in which `cargo xtask test` installed the build tools.
+# Runs before each script. TOOLS is the folder in which `cargo xtask ci` installed the build tools.
 
 # Merge the output streams, and end background jobs with the shell.
 exec 2>&1
@@ -13,7 +13,7 @@ rustup() { :; }
 .venv/bin/pip() {
   local package=${2//-/_}
   if [ $# != 2 ] || [ "$1" != install ] || [ ! -d "$TOOLS"/venv/lib/python*/site-packages/"${package/==/-}".dist-info ]; then
-    echo "pip $*: this version is missing from $TOOLS/venv; use the version that cargo xtask test installs"
+    echo "pip $*: this version is missing from $TOOLS/venv; use the version that cargo xtask ci installs"
     return 1
   fi
 }

@@ -1,4 +1,4 @@
-# Cases for the simulated and the real workload controllers. tests/tests/workloads/case.rs describes the steps.
+# Cases for the simulated and the real workload controllers. tests/tests/embedded/workloads/case.rs describes the steps.
 # A Pod with `schedulerName: none` stays pending on both clusters.
 
 ReplicaSet scales up and down:

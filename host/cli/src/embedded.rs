@@ -141,5 +141,10 @@ pub fn write_private(file: &Path, text: &str) -> anyhow::Result<()> {
         new.sync_all()?;
         std::fs::rename(&temporary, file)
     };
-    write().with_context(|| format!("cannot write {}", file.display()))
+    write().map_err(|error| {
+        anyhow::anyhow!(
+            "cannot write {}: {error}. Check that its folder is writable and has space left",
+            file.display()
+        )
+    })
 }

@@ -3,4 +3,4 @@ package main
 import "syscall"
 
 // attributes keep Ctrl-C from a server, and let the kernel kill the server if this program dies.
-var attributes = syscall.SysProcAttr{Setsid: true, Pdeathsig: syscall.SIGKILL}
+var attributes = syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}

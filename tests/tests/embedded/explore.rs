@@ -76,7 +76,7 @@ fn check(spec: &str, expected: Expect) {
     let folder = TempDir::new().unwrap();
     let scenario = scenario(&folder, spec).unwrap();
     let exploration = Exploration {
-        max_calls: 300,
+        max_calls: configurator_tiers::cases(120, 300),
         ..Exploration::default()
     };
     let explored = simulator().unwrap().explore(&scenario, &exploration);
@@ -426,7 +426,7 @@ parameters:
     let scenario = scenario(&folder, spec)?;
     let exploration = Exploration {
         seed: 7,
-        max_calls: 400,
+        max_calls: configurator_tiers::cases(150, 400),
     };
     let simulator = simulator()?;
     let first = simulator.explore(&scenario, &exploration)?;

@@ -16,7 +16,7 @@ fn kubectl(kubeconfig: &std::path::Path, arguments: &[&str]) -> Result<String> {
         .arg(kubeconfig)
         .args(arguments)
         .output()
-        .context("kubectl is needed: `cargo xtask test` installs it")?;
+        .context("kubectl is needed: `cargo xtask ci` installs it")?;
     let text = String::from_utf8_lossy(&output.stdout).into_owned();
     ensure!(
         output.status.success(),

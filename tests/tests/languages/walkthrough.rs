@@ -69,7 +69,7 @@ impl Walkthrough {
 
     fn kubectl(&self, arguments: &str) -> Result<()> {
         let output = self.command(arguments).output();
-        let output = output.context("kubectl is needed: `cargo xtask test` installs it")?;
+        let output = output.context("kubectl is needed: `cargo xtask ci` installs it")?;
         ensure!(output.status.success(), "kubectl {arguments}: {output:?}");
         Ok(())
     }

@@ -87,8 +87,8 @@ impl Cluster {
     fn run_tool(&self, program: &Path, arguments: &str) -> Result<String> {
         let output = self.tool(program, arguments).output();
         let program = program.display();
-        let output = output
-            .with_context(|| format!("{program} is needed: `cargo xtask test` installs it"))?;
+        let output =
+            output.with_context(|| format!("{program} is needed: `cargo xtask ci` installs it"))?;
         let stderr = String::from_utf8_lossy(&output.stderr);
         ensure!(
             output.status.success(),

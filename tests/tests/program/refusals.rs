@@ -194,7 +194,7 @@ fn a_data_folder_that_cannot_be_created_or_written_is_reported() -> Result<()> {
     check_refused(
         unprivileged.args("--until-settled --data-dir closed"),
         expect![[r#"
-        error: cannot open closed/config.redb: Permission denied (os error 13). Check that its folder exists, is writable and has space left
+        error: cannot write closed/format-version: Permission denied (os error 13). Check that its folder is writable and has space left
     "#]],
     );
     Ok(())

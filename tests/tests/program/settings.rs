@@ -126,6 +126,7 @@ fn an_error_in_the_settings_is_reported_with_its_location() -> Result<()> {
               |
             1 | data_dir = 
               |            ^
+            string values must be quoted, expected literal string
         "#]],
         ),
     ];

@@ -390,7 +390,7 @@ fn crates_depend_on_each_other_as_the_diagram_shows() {
         host/cli: apiserver background build core etcd guest host schema simulator store vault
         host/cluster: core tasks
         host/core:
-        host/etcd: core sinks tasks
+        host/etcd: core sinks store tasks
         host/guest: background core wasmtime
         host/modules: cluster core guest network resource
         host/network: core
@@ -400,7 +400,7 @@ fn crates_depend_on_each_other_as_the_diagram_shows() {
         host/sinks: background cluster core network store
         host/store:
         host/tasks: core
-        host/vault: core sinks tasks
+        host/vault: core sinks store tasks
     "#]]
     .assert_eq(&graph);
     check_diagram(&graph);

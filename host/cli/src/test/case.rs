@@ -100,7 +100,8 @@ impl Case {
         object: Value,
     ) -> anyhow::Result<(Api<DynamicObject>, String)> {
         let api = objects::api(client, API_VERSION, self.kind.kind, self.namespace()).await;
-        let api = api.context("cannot find the kind; docs/how-to/testing.md shows how to install it")?;
+        let api =
+            api.context("cannot find the kind; docs/how-to/testing.md shows how to install it")?;
         let mut request = Request::new(api.resource_url())
             .create(&PostParams::default(), serde_json::to_vec(&object)?)?;
         *request.uri_mut() = format!("{}?fieldValidation=Strict", api.resource_url()).parse()?;

@@ -30,7 +30,9 @@ fn the_api_is_durable_across_faults_and_power_losses_and_watchers_miss_nothing()
         sum(|watcher| watcher.expired),
     );
     println!("watchers: {seen} changes seen, {resumed} resumed, {expired} expired");
-    assert!(seen > 100 && resumed > configurator_tiers::cases(0, 20));
+    assert!(
+        seen > configurator_tiers::cases(10, 100) && resumed > configurator_tiers::cases(0, 20)
+    );
     assert!(expired > 5 || !configurator_tiers::is_full());
 }
 

@@ -27,7 +27,7 @@ fn examples(folder: &Folder) -> Program {
     let data = guests::cache().unwrap().join("chainsaw/source/testdata");
     assert!(
         data.is_dir(),
-        "{} is missing: run `cargo xtask test`",
+        "{} is missing: run `cargo xtask test --full upstream`",
         data.display()
     );
     folder.write_objects("dns.yaml", [parse(DNS)]);

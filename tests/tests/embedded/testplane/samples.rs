@@ -141,12 +141,11 @@ fn the_tests_detect_95_percent_of_mutations() -> Result<()> {
     let requests: Vec<usize> = requests.collect::<Result<_>>()?;
     let (mut detected, mut total) = (0, 0);
     for (files, request_count) in suites.iter().zip(&requests) {
-        let count = (configurator_tiers::cases(20, MUTATIONS) * request_count)
-            .div_ceil(requests.iter().sum());
+        let count = (MUTATIONS * request_count).div_ceil(requests.iter().sum());
         detected += mutate(files, count)?.0;
         total += count;
     }
     println!("{detected} of {total} mutations were detected");
-    assert!(detected * 100 >= total * configurator_tiers::cases(80, 95));
+    assert!(detected * 100 >= total * 95);
     Ok(())
 }

@@ -1,6 +1,6 @@
 //! Tests `deploy/` and `configurator rbac`: their output, whether a real cluster accepts it, and whether it is sufficient.
 //!
-//! `cargo xtask test` installs Helm. kubectl must be on the PATH.
+//! `cargo xtask ci` installs Helm. kubectl must be on the PATH.
 
 mod chart;
 mod cluster;

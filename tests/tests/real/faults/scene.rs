@@ -40,8 +40,6 @@ const DELETED: std::ops::Range<usize> = 30..35;
 const MID_WORK_PODS: usize = 4;
 /// A duration that exceeds all backoffs of a scene combined.
 const TOTAL_BACKOFF_BOUND: Duration = Duration::from_secs(1);
-/// The time allowed to converge to the fault-free state after the fault ends.
-const CONVERGENCE_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A host that runs `pod-config` on its own Pods. `name` is also its namespace and its prefix in the stores.
 pub struct Scene {

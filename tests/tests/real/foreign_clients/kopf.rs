@@ -14,7 +14,7 @@ fn start(cluster: &Cluster) -> Program {
     let packages = guests::cache().unwrap().join("kopf");
     assert!(
         packages.is_dir(),
-        "kopf is not installed: run the tests with `cargo xtask test`"
+        "kopf is not installed: run the tests with `cargo xtask test --full upstream`"
     );
     let handlers = guests::workspace().join("tests/servers/kopf/handlers.py");
     let mut command = Command::new("python3");

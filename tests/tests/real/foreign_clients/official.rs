@@ -28,7 +28,7 @@ fn java(cluster: &Cluster) -> Command {
     let packages = guests::cache().unwrap().join("java");
     assert!(
         packages.is_dir(),
-        "the client for Java is not installed: run the tests with `cargo xtask test`"
+        "the client for Java is not installed: run the tests with `cargo xtask test --full upstream`"
     );
     let mut command = Command::new("java");
     command

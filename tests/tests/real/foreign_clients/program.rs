@@ -21,7 +21,7 @@ impl Program {
         let path = guests::cache().unwrap().join("controlplane/clients");
         assert!(
             path.is_file(),
-            "the clients are not built: run the tests with `cargo xtask test`"
+            "the clients are not built: run the tests with `cargo xtask test --full upstream`"
         );
         let mut command = Command::new(path);
         command

@@ -49,6 +49,21 @@ async fn expire_leases(servers: &Servers, scene: &str) -> Result<()> {
     Ok(())
 }
 
+/// Deletes the Configurators of a scene that has ended. Otherwise, every later host on the shared API would have to read them.
+pub async fn delete_configurators(client: kube::Client, scene: &str) -> Result<()> {
+    let all: Api<ClusterConfigurator> = Api::all(with_retries(&client));
+    let selector = ListParams::default().labels(&format!("{SCENE}={scene}"));
+    // No host is left to remove the finalizers.
+    let release = Patch::Merge(json!({"metadata": {"finalizers": null}}));
+    for configurator in all.list_metadata(&selector).await? {
+        all.patch_metadata(&configurator.name_any(), &PatchParams::default(), &release)
+            .await?;
+    }
+    all.delete_collection(&DeleteParams::default(), &selector)
+        .await?;
+    Ok(())
+}
+
 /// Lets a host run in virtual time, if `clock` is set.
 fn with_clock(builder: HostBuilder, clock: Option<VirtualClock>) -> HostBuilder {
     match clock {
@@ -74,7 +89,9 @@ macro_rules! on_both {
             #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
             async fn real() -> anyhow::Result<()> {
                 let scene = $crate::sets::scene::Scene::real(stringify!($name)).await?;
-                ($test)(scene).await
+                let (client, name) = (scene.world.client.clone(), scene.name.clone());
+                let result: anyhow::Result<()> = ($test)(scene).await;
+                result.and($crate::sets::scene::delete_configurators(client, &name).await)
             }
         }
     };

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
+use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use configurator_host::resource::ClusterConfigurator;
@@ -17,9 +18,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::activity::Activity;
-use super::{
-    CHANGED, CONVERGENCE_TIMEOUT, DELETED, Options, PODS, Scene, is_internal_key, pod, with_retries,
-};
+use super::{CHANGED, DELETED, Options, PODS, Scene, is_internal_key, pod, with_retries};
 
 /// The end state of a scene, normalized for comparison across scenes.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -83,6 +82,8 @@ impl Scene {
             .baseline
             .as_ref()
             .context("the scene has no baseline")?;
+        // Only the full tier checks how fast the host converges, because that depends on the load of the machine.
+        let timeout = Duration::from_secs(configurator_tiers::cases(180, 30));
         self.end_fault();
         let start = tokio::time::Instant::now();
         let mut last = None;
@@ -98,10 +99,7 @@ impl Scene {
                 polling.pause().await;
             }
         };
-        if tokio::time::timeout(CONVERGENCE_TIMEOUT, waiting)
-            .await
-            .is_err()
-        {
+        if tokio::time::timeout(timeout, waiting).await.is_err() {
             anyhow::bail!(
                 "{}: the state differs from the fault-free state: {last:#?}; {:?}",
                 self.name,
@@ -109,9 +107,7 @@ impl Scene {
             );
         }
         let elapsed = start.elapsed();
-        self.world
-            .settled_within(&[&self.name], CONVERGENCE_TIMEOUT)
-            .await?;
+        self.world.settled_within(&[&self.name], timeout).await?;
         let activity = with_retries(async || self.activity().await).await?;
         println!(
             "{}: converged {elapsed:?} after the fault ended: {activity}",
