@@ -34,6 +34,9 @@ pub fn variables(tier: Tier) -> Result<Vec<(String, String)>> {
         // Go compilers and clients run briefly, and spend much of that time collecting garbage.
         ("GOGC".into(), "400".into()),
     ];
+    if is_full {
+        variables.push(("NEXTEST_PROFILE".into(), "full".into()));
+    }
     if let Some(folder) = env::var_os(DATA) {
         // Each test runs in the folder of its crate.
         let folder = env::current_dir()?.join(folder);
