@@ -76,7 +76,7 @@ fn check(spec: &str, expected: Expect) {
     let folder = TempDir::new().unwrap();
     let scenario = scenario(&folder, spec).unwrap();
     let exploration = Exploration {
-        max_calls: configurator_tiers::cases(120, 300),
+        max_calls: 300,
         ..Exploration::default()
     };
     let explored = simulator().unwrap().explore(&scenario, &exploration);
