@@ -4,20 +4,24 @@
 
 mod client;
 mod failure;
+mod metadata;
 mod name;
 mod options;
 mod session;
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
+use std::sync::{Arc, Once};
 
 use async_trait::async_trait;
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_sinks::random::random;
-use configurator_sinks::secretstore::{Secret, SecretStore, version_conflict};
+use configurator_sinks::secretstore::{
+    STATE_KEY, Secret, SecretStore, is_host_secret, version_conflict,
+};
 use configurator_store::format::{self, FormatError};
 use configurator_tasks::clock::{Clock, SystemClock};
+use percent_encoding::percent_decode_str;
 use reqwest::Method;
 use serde::Deserialize;
 use serde_json::json;
@@ -27,6 +31,7 @@ use tokio::sync::OnceCell;
 pub use self::client::VaultError;
 use self::client::{Client, Request, VaultResponse};
 use self::failure::{ErrorHint, Step, VaultFailure};
+use self::metadata::Metadata;
 use self::name::{encode_path, is_path, path_of};
 pub use self::options::{SecretText, VaultAuth, VaultOptions};
 use self::session::Sessions;
@@ -45,14 +50,15 @@ pub struct VaultSecretStore {
     prefix: String,
     /// A marker that the store sets once it has confirmed that the mount is version 2.
     is_mount_checked: OnceCell<()>,
+    expiry_warning: Once,
 }
 
 /// The result of looking up a name.
 enum Lookup {
     /// A secret.
     Secret(Secret),
-    /// No secret exists. `last_version` is the version of the deleted secret, or 0 if Vault has no record of the name.
-    None { last_version: u64 },
+    /// No secret is readable. The metadata describes the last version, if Vault has a record of the name.
+    None(Metadata),
 }
 
 /// The result of a write with check-and-set.
@@ -85,11 +91,6 @@ struct NotFoundBody {
 #[derive(Deserialize)]
 struct DeletedSecret {
     metadata: Metadata,
-}
-
-#[derive(Deserialize)]
-struct Metadata {
-    version: u64,
 }
 
 #[derive(Deserialize)]
@@ -170,6 +171,7 @@ impl VaultSecretStore {
             mount,
             prefix,
             is_mount_checked: OnceCell::new(),
+            expiry_warning: Once::new(),
         })
     }
 
@@ -191,6 +193,7 @@ impl VaultSecretStore {
                 check_format(data).map_err(|error| {
                     Fault::new(FaultKind::ResourceGeneric, format!("{subject}: {error}"))
                 })?;
+                self.warn_of_expiry(name, &metadata);
                 Ok(Lookup::Secret(Secret {
                     version: metadata.version,
                     value: value_of(data).map_err(|error| {
@@ -201,25 +204,76 @@ impl VaultSecretStore {
                     })?,
                 }))
             }
-            404 => Ok(Lookup::None {
-                last_version: self.confirm_absence(subject, &response)?,
-            }),
+            404 => match self.confirm_absence(subject, &response)? {
+                last if name == STATE_KEY && last.version > 0 => Err(self.hidden_state_key(&last)),
+                last => Ok(Lookup::None(last)),
+            },
             _ => Err(refusal(subject, &response)),
+        }
+    }
+
+    fn warn_of_expiry(&self, name: &str, metadata: &Metadata) {
+        if metadata.expires() {
+            self.expiry_warning.call_once(|| {
+                tracing::warn!(
+                    "Vault will expire the secret {name:?}, and possibly others; {}",
+                    self.remedy(name, metadata)
+                );
+            });
+        }
+    }
+
+    /// Returns the fault for a state key that Vault no longer returns. Like a wrong mount, this counts as an outage, so the runs resume
+    /// when the operator restores the key.
+    fn hidden_state_key(&self, last: &Metadata) -> Fault {
+        unavailable(format!(
+            "the state key has expired or was deleted in Vault, and a new key would invalidate all inventories and machine states; {}",
+            self.remedy(STATE_KEY, last)
+        ))
+    }
+
+    /// Returns the version that a new secret replaces. Fails if that version has expired, because its value may still be in use. The host
+    /// may replace its own histories of sets.
+    fn version_to_replace(&self, name: &str, last: &Metadata) -> Result<u64, Fault> {
+        if !last.expires() || is_host_secret(name) {
+            return Ok(last.version);
+        }
+        let message = format!(
+            "the secret {name:?} has expired in Vault, and its value may still be in use; {}, or use `destroy` instead of `undelete` to allow a new value",
+            self.remedy(name, last)
+        );
+        Err(Fault::new(FaultKind::ResourceGeneric, message))
+    }
+
+    /// Describes how an operator restores a version.
+    fn remedy(&self, name: &str, metadata: &Metadata) -> String {
+        let (mount, version) = (&self.mount, metadata.version);
+        let encoded = path_of(&self.prefix, name);
+        let path = percent_decode_str(&encoded)
+            .decode_utf8_lossy()
+            .replace('\'', r"'\''");
+        match metadata.destroyed {
+            true => {
+                format!("version {version} is destroyed, so restore '{mount}/{path}' from a backup")
+            }
+            false => format!(
+                "make sure that `delete_version_after` is 0s on the mount and on the secret, then run `vault kv undelete -mount={mount} -versions={version} '{path}'`"
+            ),
         }
     }
 
     /// Checks that a 404 comes from the KV engine. A 404 from a proxy does not prove that a secret or folder is absent.
     ///
-    /// Returns the last version of a deleted secret, and otherwise 0.
-    fn confirm_absence(&self, subject: &str, response: &VaultResponse) -> Result<u64, Fault> {
+    /// Returns the metadata of a deleted secret, and otherwise version 0.
+    fn confirm_absence(&self, subject: &str, response: &VaultResponse) -> Result<Metadata, Fault> {
         if response.error_hint() == ErrorHint::NoHandler {
             return Err(self.no_mount(subject));
         }
         let failed = |failure: VaultFailure| failure.fault(Step::Request, subject);
         let NotFoundBody { data, errors } = response.read().map_err(failed)?;
         match (data, errors) {
-            (Some(deleted), _) => Ok(deleted.metadata.version),
-            (None, Some(errors)) if errors.is_empty() => Ok(0),
+            (Some(deleted), _) => Ok(deleted.metadata),
+            (None, Some(errors)) if errors.is_empty() => Ok(Metadata::default()),
             (None, _) => Err(failed(response.unreadable())),
         }
     }
@@ -309,7 +363,10 @@ impl VaultSecretStore {
         if response.is_success() {
             let written: Data<Metadata> = response.read().map_err(failed)?;
             return match written.data {
-                Some(Metadata { version }) => Ok(WriteOutcome::Version(version)),
+                Some(metadata) => {
+                    self.warn_of_expiry(name, &metadata);
+                    Ok(WriteOutcome::Version(metadata.version))
+                }
                 None => Err(failed(response.unreadable())),
             };
         }
@@ -381,7 +438,7 @@ impl SecretStore for VaultSecretStore {
     async fn get(&self, name: &str) -> Result<Option<Secret>, Fault> {
         match self.read(&format!("get secret {name:?}"), name).await? {
             Lookup::Secret(secret) => Ok(Some(secret)),
-            Lookup::None { .. } => Ok(None),
+            Lookup::None(_) => Ok(None),
         }
     }
 
@@ -391,7 +448,7 @@ impl SecretStore for VaultSecretStore {
         for _ in 0..MAX_CONFLICTS {
             let last_version = match self.read(&subject, name).await? {
                 Lookup::Secret(secret) => return Ok((secret, false)),
-                Lookup::None { last_version } => last_version,
+                Lookup::None(last) => self.version_to_replace(name, &last)?,
             };
             match self.write(&subject, name, last_version, &value).await? {
                 WriteOutcome::Version(version) => return Ok((Secret { version, value }, true)),
@@ -412,8 +469,8 @@ impl SecretStore for VaultSecretStore {
             Lookup::Secret(secret) if secret.version == version => version,
             Lookup::Secret(secret) if secret.value == value => return Ok((secret, false)),
             Lookup::Secret(secret) => return Err(version_conflict(name, version, secret.version)),
-            Lookup::None { last_version } if version == 0 => last_version,
-            Lookup::None { .. } => return Err(version_conflict(name, version, 0)),
+            Lookup::None(last) if version == 0 => self.version_to_replace(name, &last)?,
+            Lookup::None(_) => return Err(version_conflict(name, version, 0)),
         };
         match self.write(&subject, name, last_version, &value).await? {
             WriteOutcome::Version(version) => Ok((Secret { version, value }, true)),

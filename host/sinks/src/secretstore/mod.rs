@@ -36,6 +36,9 @@ const MAX_NAME: usize = 512;
 /// The maximum size of a secret's value, in bytes.
 const MAX_VALUE: usize = 1 << 20;
 
+/// The name of the key with which the host seals its state. No request can access it.
+pub const STATE_KEY: &str = "configurator.dev/state-key";
+
 /// Returns whether a secret belongs to the host itself. No request can access such a secret.
 pub fn is_host_secret(name: &str) -> bool {
     configurator_core::partition::strip_partition(name).starts_with("configurator.dev/")
@@ -62,6 +65,9 @@ impl std::fmt::Debug for Secret {
 /// - If two callers create a secret concurrently, both get the value that the first one wrote. Only an update overwrites a secret. If two
 ///   updates target the same version, one wins.
 /// - An acknowledged write survives a crash.
+/// - The store never overwrites a secret that is damaged or has expired, unless it is the history of a set.
+/// - Reading [`STATE_KEY`] fails if the store has a record of the key but cannot return it, even after a deletion. The host would otherwise
+///   create a new key.
 #[async_trait]
 pub trait SecretStore: Send + Sync + 'static {
     /// Returns the secret with this name.

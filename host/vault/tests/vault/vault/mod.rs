@@ -1,6 +1,7 @@
 //! The tests. This module gives their names the prefix by which `tests/tiers/real.toml` selects them.
 
 mod data;
+mod expiry;
 mod logins;
 mod outages;
 mod proxy;
