@@ -6,9 +6,13 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use configurator_core::handler::CallLimits;
+use configurator_core::handler::{CallLimits, HandlerInput};
 use configurator_core::run::Call;
 use configurator_guest::call_queue::CallQueue;
+use configurator_guest::log::LogSink;
+use configurator_guest::module::Module;
+use configurator_guest::report::CallReport;
+use configurator_guest::runtime::GuestRuntime;
 
 use crate::clock::SharedClock;
 
@@ -22,6 +26,30 @@ pub enum CallMode {
     Inline,
     /// Runs calls on the task's thread, and each call takes a declared time. Tests in virtual time use this mode.
     Charged(ChargedCalls),
+}
+
+impl CallMode {
+    /// Calls a handler on the thread that this mode requires, without charging time for it.
+    pub(crate) async fn call(
+        &self,
+        guest: &GuestRuntime,
+        module: &Arc<Module>,
+        handler: &str,
+        input: &Arc<HandlerInput>,
+        limits: CallLimits,
+        log: LogSink,
+    ) -> CallReport {
+        match self {
+            Self::Parallel => {
+                guest
+                    .call(module, handler, input.clone(), limits, log)
+                    .await
+            }
+            Self::Inline | Self::Charged(_) => {
+                guest.call_blocking(module, handler, input, &limits, log)
+            }
+        }
+    }
 }
 
 /// A function that returns the duration of a call.

@@ -21,6 +21,7 @@ pub mod executor;
 mod idempotency;
 pub mod ledger;
 pub mod preview;
+mod random_keys;
 mod readiness;
 pub mod recording;
 pub mod redaction;

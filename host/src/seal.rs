@@ -10,11 +10,7 @@ use hmac::{Hmac, KeyInit, Mac};
 use sha2::Sha256;
 use tokio::sync::OnceCell;
 
-use crate::sinks::secretstore::SecretStore;
-
-/// The name of the key in the secret store. No capability lets a handler reach it. See
-/// [`Capabilities`](configurator_core::capability::Capabilities).
-const KEY_NAME: &str = "configurator.dev/state-key";
+use crate::sinks::secretstore::{STATE_KEY, SecretStore};
 
 /// The key that seals machine states. All hosts that share objects must use the same key.
 #[derive(Clone)]
@@ -98,7 +94,12 @@ impl HostKey {
         Self::new(store, self.key.get().cloned())
     }
 
-    /// Returns the key. Creates the key if it is missing from the secret store.
+    /// Returns the key if the host already has it.
+    pub(crate) fn cached(&self) -> Option<&StateKey> {
+        self.key.get()
+    }
+
+    /// Returns the key. Creates the key only if the secret store has no record of it.
     ///
     /// # Errors
     /// Fails if the secret store is unreachable, or the stored value is not a valid key.
@@ -108,20 +109,20 @@ impl HostKey {
 
     async fn read(&self) -> Result<StateKey, Fault> {
         let invalid = |message: String| Fault::new(FaultKind::ResourceGeneric, message);
-        let secret = match self.store.get(KEY_NAME).await? {
+        let secret = match self.store.get(STATE_KEY).await? {
             Some(secret) => secret,
             None => {
                 let text = URL_SAFE_NO_PAD.encode(random::<32>()?);
                 let text = Document::of(&text).map_err(|error| invalid(error.to_string()))?;
                 // If another host created the key first, its key wins.
-                self.store.create(KEY_NAME, text).await?.0
+                self.store.create(STATE_KEY, text).await?.0
             }
         };
         let text: String = secret.value.read().unwrap_or_default();
         let bytes = URL_SAFE_NO_PAD.decode(text).ok();
         let bytes = bytes.and_then(|bytes| <[u8; 32]>::try_from(bytes).ok());
         bytes.map(StateKey::new).ok_or_else(|| {
-            invalid(format!("the secret {KEY_NAME:?} is not a valid state key: it must be 32 bytes in URL-safe Base64"))
+            invalid(format!("the secret {STATE_KEY:?} is not a valid state key: it must be 32 bytes in URL-safe Base64; restore its earlier value from a backup, because a new key invalidates all inventories and machine states"))
         })
     }
 }

@@ -38,6 +38,7 @@ pub(crate) struct PendingCall<'w> {
     pub(crate) input: &'w HandlerInput,
     pub(crate) limits: &'w CallLimits,
     pub(crate) log: LogSink,
+    pub(crate) random_key: Option<[u8; 32]>,
 }
 
 /// The instance or memory that an attempt starts with.
@@ -187,6 +188,7 @@ impl Caller {
             input,
             limits,
             log,
+            random_key,
         } = call;
         let stopwatch = Stopwatch::start();
         let _running = self.ticker.running();
@@ -194,7 +196,7 @@ impl Caller {
         let context = &input.context;
         let (mut store, live, calls) = match start {
             Start::New(memory) => {
-                let wasi = Wasi::new(context.now, context.seed);
+                let wasi = Wasi::new(context.now, context.seed, *random_key);
                 let limiter = MemoryLimiter::new(limits.memory, memory);
                 (self.store(CallState::new(limiter, log, wasi)), None, 0)
             }
@@ -206,7 +208,7 @@ impl Caller {
                 } = *instance;
                 let state = store.data_mut();
                 state.log = log;
-                state.wasi.restart(context.now, context.seed);
+                state.wasi.restart(context.now, context.seed, *random_key);
                 (store, Some(live), calls)
             }
         };
@@ -288,7 +290,7 @@ impl Caller {
         memory: Reservation,
     ) -> Result<Result<(ModuleDescription, u64), CallFault>, InstanceRequirement> {
         let log = CallLog::new(self.log_limits, no_log());
-        let wasi = Wasi::new(Timestamp::default(), 0);
+        let wasi = Wasi::new(Timestamp::default(), 0, None);
         let stopwatch = Stopwatch::start();
         let _running = self.ticker.running();
         let limiter = MemoryLimiter::new(limits.memory, memory);

@@ -5,7 +5,7 @@
 //! types of `configurator-core`, and the API exposes no wasmtime types.
 //!
 //! A guest can only compute. It has no files, network or environment. Its clock is the call's `now` and its randomness comes from the
-//! call's `seed`, so the same input gives the same output.
+//! call's `seed` and [key](runtime::GuestRuntime::with_random_key), so the same input and key give the same output.
 //!
 //! ```
 //! use configurator_guest::options::GuestOptions;

@@ -69,6 +69,14 @@ impl Module {
         &self.metadata.imports
     }
 
+    /// Returns whether the module imports `wasi:random/random`, the source of secure random numbers.
+    #[must_use]
+    pub fn imports_secure_random(&self) -> bool {
+        self.imports()
+            .iter()
+            .any(|name| name.starts_with("wasi:random/random"))
+    }
+
     /// Returns the version of `configurator:handler` that the module was built for, such as `0.1.0`.
     #[must_use]
     pub fn world_version(&self) -> &str {

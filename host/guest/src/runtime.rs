@@ -39,6 +39,7 @@ const COMPILER_STACK: usize = 4 << 20;
 #[derive(Clone)]
 pub struct GuestRuntime {
     inner: Arc<Inner>,
+    random_key: Option<[u8; 32]>,
 }
 
 struct Inner {
@@ -119,7 +120,18 @@ impl GuestRuntime {
         };
         Ok(Self {
             inner: Arc::new(inner),
+            random_key: None,
         })
+    }
+
+    /// Returns a handle to the same runtime, whose calls get `wasi:random/random` from a cryptographic generator with this key. The same
+    /// key gives the same numbers. Without a key, anyone who knows the input's `seed` can compute them.
+    #[must_use]
+    pub fn with_random_key(&self, key: [u8; 32]) -> Self {
+        Self {
+            inner: Arc::clone(&self.inner),
+            random_key: Some(key),
+        }
     }
 
     /// Loads a module. Compiles it or takes it from the cache, checks its exports and imports, and calls `describe`. If the module is
@@ -226,7 +238,7 @@ impl GuestRuntime {
     /// CPU time.
     ///
     /// # Guarantees
-    /// The same module and input give the same output, unless the call hits one of `limits`. A guest cannot harm the host or other calls.
+    /// The same module, input and key give the same output, unless the call hits a limit. A guest cannot harm the host or other calls.
     /// If the future is dropped before its turn, the call does not run. When the maximum number of calls is running, the future waits for
     /// its turn. Owners alternate, and the calls of one owner run in order, except that low-priority calls come last. If no memory is free,
     /// the call waits for memory without holding a turn, in the order of [`MemoryBudget`].
@@ -246,7 +258,7 @@ impl GuestRuntime {
         limits: CallLimits,
         log: LogSink,
     ) -> CallReport {
-        let inner = &self.inner;
+        let (inner, random_key) = (&self.inner, self.random_key);
         let mut queue_time = Duration::ZERO;
         let mut need = InstanceRequirement::Any;
         let checked = check_call(
@@ -271,6 +283,7 @@ impl GuestRuntime {
                 input: &input,
                 limits: &limits,
                 log: log.clone(),
+                random_key,
             };
             let start = match inner.admit(&call, need, &mut queued).await {
                 Ok(start) => start,
@@ -287,6 +300,7 @@ impl GuestRuntime {
                     input: &input,
                     limits: &limits,
                     log,
+                    random_key,
                 };
                 shared.caller.attempt(&call, start).await
             };
@@ -329,6 +343,7 @@ impl GuestRuntime {
             input,
             limits,
             log,
+            random_key: self.random_key,
         })
     }
 }

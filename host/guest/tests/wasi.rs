@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex};
 use configurator_core::handler::{CallFault, CallLimits, HandlerInput};
 use configurator_core::time::Timestamp;
 use configurator_guest::log::LogSink;
+use configurator_guest::runtime::GuestRuntime;
 use expect_test::{Expect, expect};
 
 use crate::fixture::{Guest, input, runtime};
@@ -150,6 +151,43 @@ fn randomness_comes_from_the_seed() {
     let mut other = HandlerInput::clone(&input("{}"));
     other.context.seed += 1;
     assert_ne!(run(&guest, &Arc::new(other)).0, first);
+}
+
+#[test]
+fn secure_randomness_comes_from_the_key_of_each_call() {
+    let guest = Guest::new()
+        .imports("import wasi:random/random@0.2.0;", "")
+        .items(&format!(
+            r#"(import "wasi:random/random@0.2.0" "get-random-u64" (func $random (result i64)))
+               (import "wasi:random/random@0.2.0" "get-random-bytes" (func $bytes (param i64 i32)))
+               {HEX}"#
+        ))
+        .body(
+            r#"(call $hex (call $random))
+               (call $bytes (i64.const 8) (i32.const 96)) (call $hex (i64.load (i32.load (i32.const 96))))"#,
+        );
+    let runtime = runtime();
+    let module = runtime.load_blocking(guest.build(), "a.wasm").unwrap();
+    assert!(module.imports_secure_random());
+    let limits = CallLimits {
+        instance_calls: 4,
+        ..CallLimits::default()
+    };
+    let draw = |runtime: &GuestRuntime| {
+        let lines = Arc::new(Mutex::new(Vec::<String>::new()));
+        let sink_lines = Arc::clone(&lines);
+        let sink: LogSink = Arc::new(move |line| sink_lines.lock().unwrap().push(line.message));
+        let report = runtime.call_blocking(&module, "root", &input("{}"), &limits, sink);
+        report.result.unwrap();
+        lines.lock().unwrap().clone()
+    };
+    let first = draw(&runtime.with_random_key([1; 32]));
+    assert_ne!(first[0], first[1]);
+    let other = draw(&runtime.with_random_key([2; 32]));
+    assert!(other.iter().all(|number| !first.contains(number)));
+    assert_eq!(draw(&runtime.with_random_key([1; 32])), first);
+    // Scenarios and recordings depend on the sequence without a key.
+    assert_eq!(draw(&runtime), ["63cbe1e459320dd7", "044c3cd7f43c661c"]);
 }
 
 #[test]

@@ -263,6 +263,7 @@ impl<'a> World<'a> {
             .secret_store(self.secrets.clone())
             .secret_generator(NamedSecrets)
             .state_key(StateKey::new([0; 32]))
+            .predictable_random()
             .default_policy(DefaultPolicy::Allowed)
             .http_sink(self.http.clone())
             .decorate_sinks(move |sinks| match workloads {

@@ -27,6 +27,7 @@ use crate::executor::Executor;
 use crate::metrics::Metrics;
 use crate::modules::ModuleSource;
 use crate::observer::SharedObserver;
+use crate::random_keys::RandomKeys;
 use crate::recording::Recorder;
 use crate::scope::HostScope;
 use crate::seal::HostKey;
@@ -47,6 +48,8 @@ pub(crate) struct HostContext {
     pub(crate) response_budget: ResponseBudget,
     pub(crate) guest: GuestRuntime,
     pub(crate) call_mode: CallMode,
+    /// The keys from which calls get secure random numbers.
+    pub(crate) random_keys: Arc<RandomKeys>,
     pub(crate) modules: Arc<dyn ModuleSource>,
     pub(crate) executor: Executor,
     pub(crate) declarative: DeclarativeRequests,

@@ -41,6 +41,7 @@ use crate::executor::Executor;
 use crate::metrics::Metrics;
 use crate::modules::{ModuleDirectory, ModuleSource, PanicGuard, PolicyCheckedSource};
 use crate::observer::{NoObserver, RunObserver, SharedObserver};
+use crate::random_keys::RandomKeys;
 use crate::recording::Recorder;
 use crate::scope::HostScope;
 use crate::seal::{HostKey, StateKey};
@@ -124,6 +125,7 @@ pub struct HostBuilder {
     sharding: Option<Sharding>,
     scope: HostScope,
     state_key: Option<StateKey>,
+    has_predictable_random: bool,
 }
 
 impl HostBuilder {
@@ -367,8 +369,16 @@ impl HostBuilder {
         self
     }
 
-    /// Sets the key that seals machine states. Default: the key in the secret store under `configurator.dev/state-key`. The host creates
-    /// that key if it is missing.
+    /// Derives all random numbers of handlers from the `seed` in their input, as scenarios do. Use this only in tests, because anyone who
+    /// knows a run's id can compute the numbers. Default: secure random numbers depend on the [state key](Self::state_key).
+    #[must_use]
+    pub fn predictable_random(mut self) -> Self {
+        self.has_predictable_random = true;
+        self
+    }
+
+    /// Sets the key that seals machine states, and from which handlers get secure random numbers. Default: the key in the secret store
+    /// under `configurator.dev/state-key`. The host creates that key if the store has no record of it.
     #[must_use]
     pub fn state_key(mut self, key: StateKey) -> Self {
         self.state_key = Some(key);
@@ -398,6 +408,11 @@ impl HostBuilder {
             None => Arc::new(EmbeddedSecretStore::memory(&SealingKey::random()?)),
         };
         let state_key = Arc::new(HostKey::new(secret_store.clone(), self.state_key));
+        let random_keys = RandomKeys::new(
+            state_key.clone(),
+            clock.clone(),
+            !self.has_predictable_random,
+        );
         let max_retry_after = self.max_retry_after.unwrap_or(DEFAULT_MAX_RETRY_AFTER);
         let generator = self
             .secret_generator
@@ -496,6 +511,7 @@ impl HostBuilder {
             claims,
             scope: self.scope,
             state_key,
+            random_keys: Arc::new(random_keys),
             flows: watch::Sender::new(None),
             client: retrying_client,
             config_store,

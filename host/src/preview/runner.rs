@@ -364,16 +364,19 @@ impl<'a> Runner<'a> {
                 ..run.configurator().limits
             },
         );
-        let report = match self.host.call_mode {
-            CallMode::Parallel => {
-                guest
-                    .call(&module, &call.handler, call.input.clone(), limits, no_log())
-                    .await
+        // A preview never gets the key of the real call, so it cannot reveal that call's random values.
+        let (mode, handler, input) = (&self.host.call_mode, &call.handler, &call.input);
+        let report = mode
+            .call(guest, &module, handler, input, limits, no_log())
+            .await;
+        if self.host.random_keys.apply_to(&module) {
+            // Any other sequence shows whether the result has random values.
+            let guest = guest.with_random_key([0; 32]);
+            let other = mode.call(&guest, &module, handler, input, limits, no_log());
+            if other.await.result != report.result {
+                self.journal.approximate_from_now(Approximation::Generated);
             }
-            CallMode::Inline | CallMode::Charged(_) => {
-                guest.call_blocking(&module, &call.handler, &call.input, &limits, no_log())
-            }
-        };
+        }
         Ok(report.result)
     }
 

@@ -15,8 +15,9 @@ use futures::FutureExt as _;
 use super::parts::{self, Part};
 use super::placeholder::{Placeholders, ReplaceError, Replacer};
 use super::recorder::Recorder;
-use super::{RecordedCall, Recording, recorded_form};
+use super::{RecordedCall, Recording, random_values, recorded_form, result_as_json};
 use crate::call_mode::CallMode;
+use crate::tasks::mutex::lock;
 
 /// The maximum number of calls per recording. Pipelines can make thousands in one run, and each call keeps its input and output in memory.
 const MAX_CALLS: usize = 128;
@@ -37,6 +38,10 @@ struct OriginalCall<M> {
     input: Arc<HandlerInput>,
     result: Result<HandlerOutput, CallFault>,
     results: Vec<RequestResult>,
+    /// True if the call had a key for secure random numbers. A replay has only the seed.
+    is_keyed: bool,
+    /// The result of the same call without the key, if that result differs.
+    seeded_result: Option<Result<HandlerOutput, CallFault>>,
 }
 
 impl<M: Clone + Send + 'static> RecordingInProgress<M> {
@@ -75,7 +80,16 @@ impl<M: Clone + Send + 'static> RecordingInProgress<M> {
             input: input.clone(),
             result: result.clone(),
             results: Vec::new(),
+            is_keyed: false,
+            seeded_result: None,
         });
+    }
+
+    /// Records that the last call had a key for secure random numbers.
+    pub(crate) fn mark_keyed(&mut self) {
+        if let Some(call) = self.calls.last_mut() {
+            call.is_keyed = true;
+        }
     }
 
     /// Records the request results of the last call.
@@ -107,6 +121,28 @@ impl<M: Clone + Send + 'static> RecordingInProgress<M> {
         }
     }
 
+    /// Collects the random values of these calls, and of earlier calls for the same objects.
+    fn learn_random_values(&mut self) -> Result<(), ReplaceError> {
+        let (recent, uids) = (&self.recorder.random_values, &self.recording.uids);
+        let mut all: Vec<Document> = uids.iter().flat_map(|uid| lock(recent).of(uid)).collect();
+        for call in &self.calls {
+            if let Some(seeded) = &call.seeded_result {
+                let values =
+                    random_values::find(&result_as_json(&call.result), &result_as_json(seeded));
+                let values = Document::of(&values).map_err(|_| ReplaceError)?;
+                lock(recent).add(uids, &values);
+                all.push(values);
+            }
+        }
+        // The objects of a batch share their values.
+        all.sort_by(|left, right| left.as_str().cmp(right.as_str()));
+        all.dedup();
+        for values in &mut all {
+            self.placeholders.learn(&Part::Secret(values));
+        }
+        Ok(())
+    }
+
     fn replace_secrets(mut self, end: String) -> Result<EndedRecording<M>, ReplaceError> {
         let mut inputs = Vec::new();
         for call in &mut self.calls {
@@ -119,6 +155,7 @@ impl<M: Clone + Send + 'static> RecordingInProgress<M> {
             parts.for_each(|part| self.placeholders.learn(&part));
             inputs.push(input);
         }
+        self.learn_random_values()?;
         let replacer = self.placeholders.into_replacer()?;
         let mut waiting = VecDeque::new();
         let mut recording = self.recording;
@@ -130,6 +167,7 @@ impl<M: Clone + Send + 'static> RecordingInProgress<M> {
                 replacer.replace(part)?;
             }
             let has_placeholders = repeated_plan_source(&recording.calls, &input).is_some()
+                || call.seeded_result.is_some()
                 || input != *call.input
                 || is_in_result(&replacer, &mut call.result);
             let result = match has_placeholders {
@@ -171,12 +209,23 @@ impl RecordingInProgress<Arc<Module>> {
             .await;
     }
 
-    /// Writes the recording. First repeats each call that involved secrets, with placeholders and in a fresh instance.
-    async fn write(self, end: &'static str, guest: GuestRuntime, mode: CallMode) {
+    /// Writes the recording. First repeats each call that had a random key without the key, and each call that involved secrets with
+    /// placeholders. Each repeated call has a fresh instance.
+    async fn write(mut self, end: &'static str, guest: GuestRuntime, mode: CallMode) {
         let limits = CallLimits {
             instance_calls: 1,
             ..self.recording.limits
         };
+        for call in &mut self.calls {
+            if call.is_keyed {
+                let (module, handler, input) = (&call.module, &call.handler, &call.input);
+                let seeded = mode
+                    .call(&guest, module, handler, input, limits, no_log())
+                    .await
+                    .result;
+                call.seeded_result = (seeded != call.result).then_some(seeded);
+            }
+        }
         let Some(mut ended) = self.end(end).await else {
             return;
         };
@@ -187,12 +236,9 @@ impl RecordingInProgress<Arc<Module>> {
             input,
         }) = ended.next_call()
         {
-            let report = match mode {
-                CallMode::Parallel => guest.call(&module, &handler, input, limits, no_log()).await,
-                CallMode::Inline | CallMode::Charged(_) => {
-                    guest.call_blocking(&module, &handler, &input, &limits, no_log())
-                }
-            };
+            let report = mode
+                .call(&guest, &module, &handler, &input, limits, no_log())
+                .await;
             ended.set_result(index, report.result);
         }
         ended.save().await;

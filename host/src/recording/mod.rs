@@ -5,6 +5,7 @@ mod in_progress;
 mod index;
 mod parts;
 mod placeholder;
+mod random_values;
 mod recorder;
 mod replay;
 mod ring;
@@ -62,7 +63,7 @@ pub struct Recording {
 ///
 /// If the handler's input or output contained a secret, the host repeats the call and records only the repeated call. That call receives a
 /// different seed, and placeholders of the same length and character classes. The recording holds only digests of the values that the
-/// handler writes to the secret store.
+/// handler writes to the secret store. Values that the handler derived from secure random numbers count as secrets.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct RecordedCall {

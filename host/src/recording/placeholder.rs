@@ -419,7 +419,7 @@ fn data_values<'s>(secret: &'s Map<String, Value>, field: &str) -> impl Iterator
 }
 
 /// Parses a string that contains a JSON object or array.
-fn parse_embedded_json(text: &str) -> Option<Value> {
+pub(super) fn parse_embedded_json(text: &str) -> Option<Value> {
     let is_json = text.trim_start().starts_with(['{', '[']);
     is_json.then(|| serde_json::from_str(text).ok()).flatten()
 }

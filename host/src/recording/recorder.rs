@@ -14,6 +14,7 @@ use futures::future::BoxFuture;
 use prometheus_client::metrics::counter::Counter;
 
 use super::in_progress::RecordingInProgress;
+use super::random_values::RecentValues;
 use super::ring::Ring;
 use super::{Backlog, IndexEntry, Recording, VERSION};
 use crate::clock::SharedClock;
@@ -43,6 +44,7 @@ pub struct Recorder {
     records_all: bool,
     /// The key from which the recorder derives placeholders for secrets.
     key: [u8; 32],
+    pub(super) random_values: Mutex<RecentValues>,
     sequence: AtomicU64,
     /// True after a failed write, so that the log has one line for a series of failures.
     is_failing: AtomicBool,
@@ -69,6 +71,7 @@ impl Recorder {
             ring: Mutex::new(ring.map_err(|error| failed(error.to_string()))?),
             records_all: true,
             key,
+            random_values: Mutex::default(),
             sequence: AtomicU64::new(0),
             is_failing: AtomicBool::new(false),
             dropped: Counter::default(),

@@ -8,6 +8,8 @@ mod clock;
 
 mod io;
 
+mod keystream;
+
 mod random;
 
 mod refused;
@@ -77,21 +79,21 @@ pub(crate) struct Wasi {
 }
 
 impl Wasi {
-    /// Creates the state for a run with this time and random seed.
-    pub(crate) fn new(now: Timestamp, seed: u64) -> Self {
+    /// Creates the state for a run with this time, random seed and random key.
+    pub(crate) fn new(now: Timestamp, seed: u64, key: Option<[u8; 32]>) -> Self {
         let mut table = ResourceTable::new();
         table.set_max_capacity(MAX_HANDLES);
         Self {
             table,
             clock: VirtualClock::new(now),
-            random: Random::new(seed),
+            random: Random::new(seed, key),
         }
     }
 
-    /// Resets the time and the seed for another run. The instance keeps its handles.
-    pub(crate) fn restart(&mut self, now: Timestamp, seed: u64) {
+    /// Resets the time and the generators for another run. The instance keeps its handles.
+    pub(crate) fn restart(&mut self, now: Timestamp, seed: u64, key: Option<[u8; 32]>) {
         self.clock.restart(now);
-        self.random = Random::new(seed);
+        self.random = Random::new(seed, key);
     }
 
     fn push<T: Send + 'static>(&mut self, entry: T) -> wasmtime::Result<Resource<T>> {

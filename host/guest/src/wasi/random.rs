@@ -1,56 +1,84 @@
-//! Implements `wasi:random` with deterministic random numbers, derived from the seed in the handler's input.
+//! Implements `wasi:random` with deterministic random numbers, derived from the call's key or from the seed in its input.
 
 use super::bindings::wasi::random::{insecure, insecure_seed, random};
+use super::keystream::Keystream;
 use crate::state::CallState;
 
 /// The maximum number of bytes that a guest may request at once.
 const MAX_BYTES: u64 = 1 << 20;
 
-/// A SplitMix64 generator. It is unsuitable for cryptographic keys. Handlers are deterministic, so the host generates such keys for them.
-pub(super) struct Random(u64);
+/// The generators of one call.
+pub(super) struct Random {
+    /// The state of a SplitMix64 generator, which is predictable. Scenarios and recordings depend on its sequence.
+    state: u64,
+    /// The generator of the secure interface. Without it, all interfaces share the predictable generator.
+    secure: Option<Keystream>,
+}
 
 impl Random {
-    pub(super) const fn new(seed: u64) -> Self {
-        Self(seed)
+    pub(super) fn new(seed: u64, key: Option<[u8; 32]>) -> Self {
+        Self {
+            state: seed,
+            secure: key.map(Keystream::new),
+        }
     }
 
     fn next(&mut self) -> u64 {
-        self.0 = self.0.wrapping_add(0x9E37_79B9_7F4A_7C15);
-        let mut z = self.0;
+        self.state = self.state.wrapping_add(0x9E37_79B9_7F4A_7C15);
+        let mut z = self.state;
         z = (z ^ (z >> 30)).wrapping_mul(0xBF58_476D_1CE4_E5B9);
         z = (z ^ (z >> 27)).wrapping_mul(0x94D0_49BB_1331_11EB);
         z ^ (z >> 31)
     }
 
-    fn bytes(&mut self, len: u64) -> wasmtime::Result<Vec<u8>> {
-        if len > MAX_BYTES {
-            return Err(wasmtime::Error::msg(format!(
-                "the guest asked for {len} random bytes at once; the limit is {MAX_BYTES}"
-            )));
+    fn fill(&mut self, bytes: &mut [u8]) {
+        for chunk in bytes.chunks_mut(8) {
+            for (to, from) in chunk.iter_mut().zip(self.next().to_le_bytes()) {
+                *to = from;
+            }
         }
-        let len = usize::try_from(len).unwrap_or(0);
-        let mut bytes = Vec::with_capacity(len + 8);
-        while bytes.len() < len {
-            bytes.extend_from_slice(&self.next().to_le_bytes());
-        }
-        bytes.truncate(len);
-        Ok(bytes)
     }
+
+    fn fill_securely(&mut self, zeros: &mut [u8]) -> wasmtime::Result<()> {
+        let Some(secure) = &mut self.secure else {
+            self.fill(zeros);
+            return Ok(());
+        };
+        secure
+            .fill(zeros)
+            .map_err(|_| wasmtime::Error::msg("the host cannot generate random bytes"))
+    }
+}
+
+/// Returns a buffer of zeros for a guest's request.
+fn buffer(len: u64) -> wasmtime::Result<Vec<u8>> {
+    if len > MAX_BYTES {
+        return Err(wasmtime::Error::msg(format!(
+            "the guest asked for {len} random bytes at once; the limit is {MAX_BYTES}"
+        )));
+    }
+    Ok(vec![0; usize::try_from(len).unwrap_or(0)])
 }
 
 impl random::Host for CallState {
     fn get_random_bytes(&mut self, len: u64) -> wasmtime::Result<Vec<u8>> {
-        self.wasi.random.bytes(len)
+        let mut bytes = buffer(len)?;
+        self.wasi.random.fill_securely(&mut bytes)?;
+        Ok(bytes)
     }
 
     fn get_random_u64(&mut self) -> wasmtime::Result<u64> {
-        Ok(self.wasi.random.next())
+        let mut bytes = [0; 8];
+        self.wasi.random.fill_securely(&mut bytes)?;
+        Ok(u64::from_le_bytes(bytes))
     }
 }
 
 impl insecure::Host for CallState {
     fn get_insecure_random_bytes(&mut self, len: u64) -> wasmtime::Result<Vec<u8>> {
-        self.wasi.random.bytes(len)
+        let mut bytes = buffer(len)?;
+        self.wasi.random.fill(&mut bytes);
+        Ok(bytes)
     }
 
     fn get_insecure_random_u64(&mut self) -> wasmtime::Result<u64> {

@@ -3,14 +3,18 @@
 use std::sync::Arc;
 
 use configurator_core::document::Document;
+use configurator_core::fault::Fault;
 use configurator_core::handler::{CallFault, CallLimits, HandlerError, HandlerOutput, Outcome};
-use configurator_core::run::{Call, Step};
-use configurator_guest::log::{LogLevel, LogLine, LogSink};
+use configurator_core::run::{Call, Step, host_failure};
+use configurator_guest::log::{LogLevel, LogLine, LogSink, no_log};
+use configurator_guest::module::Module;
 use configurator_guest::report::CallReport;
+use configurator_guest::runtime::GuestRuntime;
 use tracing::Instrument as _;
 
 use super::Driver;
 use crate::call_mode::CallMode;
+use crate::random_keys;
 
 impl Driver {
     pub(super) async fn call(&mut self, call: &Call) -> Step {
@@ -31,20 +35,21 @@ impl Driver {
         );
         let log = self.log_sink(call, span.clone());
         let module = context.rollout.module_for(self.run.called_module());
+        let keyed = match self.keyed_guest(call, &module, limits).await {
+            Ok(keyed) => keyed,
+            Err(fault) => {
+                let reaction = fault.kind.reaction();
+                return self.run.on_host_failure(host_failure(fault, reaction));
+            }
+        };
         context.observer.before_call(&self.run, call, &module);
         let calling = async {
             if let CallMode::Charged(calls) = &context.call_mode {
                 calls.charge(call, &limits, &context.clock).await;
             }
-            let (guest, handler) = (&context.guest, &call.handler);
-            match &context.call_mode {
-                CallMode::Parallel => {
-                    let called = guest.call(&module, handler, call.input.clone(), limits, log);
-                    called.instrument(span.clone()).await
-                }
-                CallMode::Inline | CallMode::Charged(_) => span
-                    .in_scope(|| guest.call_blocking(&module, handler, &call.input, &limits, log)),
-            }
+            let (mode, guest) = (&context.call_mode, keyed.as_ref().unwrap_or(&context.guest));
+            let called = mode.call(guest, &module, &call.handler, &call.input, limits, log);
+            called.instrument(span.clone()).await
         };
         let has_reserve = || self.responses.has_reserve();
         let called = self.slot.call(calling, &context.clock, has_reserve);
@@ -61,6 +66,9 @@ impl Driver {
         if let Some(recording) = &mut self.recording {
             let digest = self.run.step_module().map(|module| module.digest());
             recording.add_call(&call.handler, &module, digest, &call.input, &result);
+            if keyed.is_some() {
+                recording.mark_keyed();
+            }
         }
         if let Ok(output) = &mut result {
             context.observer.alter_output(&self.run, call, output);
@@ -73,6 +81,36 @@ impl Driver {
             .call(key, outcome_of(&result), cost.cpu_time, cost.log_dropped);
         context.observer.after_call(&self.run, call, &result);
         self.run.on_call(result, context.clock.now())
+    }
+
+    /// Returns the runtime with the key for a call's secure random numbers, or `None` if the call needs no key.
+    async fn keyed_guest(
+        &self,
+        call: &Call,
+        module: &Arc<Module>,
+        limits: CallLimits,
+    ) -> Result<Option<GuestRuntime>, Fault> {
+        let context = &*self.context;
+        if !context.random_keys.apply_to(module) {
+            return Ok(None);
+        }
+        let limits = CallLimits {
+            instance_calls: 1,
+            ..limits
+        };
+        let result_with = move |key: [u8; 32]| async move {
+            let (mode, guest) = (&context.call_mode, context.guest.with_random_key(key));
+            let called = mode.call(&guest, module, &call.handler, &call.input, limits, no_log());
+            called.await.result
+        };
+        let identity = random_keys::identity(&self.run, call);
+        let choosing = Box::pin(context.random_keys.key_for(&identity, result_with));
+        let has_reserve = || self.responses.has_reserve();
+        let key = self
+            .slot
+            .call(choosing, &context.clock, has_reserve)
+            .await?;
+        Ok(Some(context.guest.with_random_key(key)))
     }
 
     fn log_sink(&self, call: &Call, span: tracing::Span) -> LogSink {

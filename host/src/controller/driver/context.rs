@@ -24,6 +24,7 @@ use crate::ledger::Ledger;
 use crate::metrics::Metrics;
 use crate::objects;
 use crate::observer::SharedObserver;
+use crate::random_keys::RandomKeys;
 use crate::recording::Recorder;
 use crate::redaction::Redactor;
 use crate::sets::{SetRun, Sets};
@@ -37,6 +38,8 @@ pub struct RunContext {
     pub guest: GuestRuntime,
     /// The mode in which the host calls handlers.
     pub call_mode: CallMode,
+    /// The keys from which calls get secure random numbers.
+    pub(crate) random_keys: Arc<RandomKeys>,
     /// Selects the module for each new run.
     pub rollout: Arc<Rollout>,
     /// Executes the requests that handlers return.

@@ -111,6 +111,7 @@ impl Reconciler {
             machine: store.map(|store| Arc::new(MachineContext::new(store, pinned_modules))),
             guest: host.guest.clone(),
             call_mode: host.call_mode.clone(),
+            random_keys: host.random_keys.clone(),
             rollout: Arc::new(Rollout::new(module, rolled_back)),
             executor: host.executor.clone(),
             responses: host.response_budget.clone(),

@@ -27,7 +27,7 @@ fn in_progress(folder: &std::path::Path) -> RecordingInProgress<Handler> {
         module: String::new(),
         limits: CallLimits::default(),
         objects: Vec::new(),
-        uids: Vec::new(),
+        uids: vec!["uid-1".into()],
         calls: Vec::new(),
         end: String::new(),
     };
@@ -285,6 +285,34 @@ fn a_random_secret_is_regenerated_from_another_seed() {
         recorded_call.result,
         recorded_form(Ok(generate_secret(&recorded_call.input)))
     );
+}
+
+#[test]
+fn secure_random_values_are_replaced_in_results_and_in_later_recordings() {
+    fn output_with(token: &str) -> HandlerOutput {
+        let data = json!({"header": format!("Bearer {token}"), "user": "administrator"});
+        HandlerOutput {
+            data: Some(document(&data)),
+            ..HandlerOutput::default()
+        }
+    }
+    let seeded: Handler = |input| output_with(&input.context.seed.to_string());
+    let folder = tempfile::TempDir::new().unwrap();
+    let mut first = in_progress(folder.path());
+    let mut later =
+        RecordingInProgress::new(first.recorder.clone(), [7; 32], first.recording.clone());
+    let (empty, echo) = (input(&json!({})), json!([SECRET, "administrator"]));
+    call(&mut first, seeded, &empty, &[result(SinkName::Http, &echo)]);
+    first.calls[0].result = Ok(output_with(SECRET));
+    first.calls[0].seeded_result = Some(Ok(seeded(&empty)));
+    call(&mut later, seeded, &input(&echo), &[]);
+    for recording in [finish(first), finish(later)] {
+        let text = text_of(&recording);
+        assert!(!text.contains(SECRET), "{text}");
+        assert_eq!(text.matches("administrator").count(), 2, "{text}");
+        let recorded = &recording.calls[0];
+        assert_eq!(recorded.result, Ok(seeded(&recorded.input)));
+    }
 }
 
 #[test]

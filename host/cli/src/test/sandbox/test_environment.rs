@@ -179,6 +179,7 @@ impl<'a> TestEnvironment<'a> {
             .call_mode(CallMode::Inline)
             .event_delay(event_delay(sandbox))
             .state_key(StateKey::new([0; 32]))
+            .predictable_random()
             .secret_generator(NamedSecrets)
             .seed(seed),
         };
