@@ -12,6 +12,7 @@
 //! when a Pod uses them.
 
 mod address;
+pub(crate) mod deletion;
 mod pod_spec;
 mod workload;
 

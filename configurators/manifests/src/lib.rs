@@ -16,6 +16,7 @@ pub mod root;
 pub mod set;
 pub mod source;
 
+mod name;
 mod pattern;
 
 use configurator_sdk::Handler;

@@ -3,6 +3,11 @@
 use configurator_sdk::HandlerError;
 use serde_json::Value;
 
+use crate::name::shorten;
+
+/// The maximum length of an entry name that the host accepts, in bytes.
+const MAX_ENTRY_NAME: usize = 256;
+
 /// An object with its identifying fields.
 #[derive(Debug, Clone)]
 pub struct Object {
@@ -40,7 +45,7 @@ impl Object {
         Ok(objects)
     }
 
-    /// Returns the name of the object's entry in the set, such as `Deployment.apps shop/web`.
+    /// Returns the name of the object's entry in the set, such as `Deployment.apps shop/web`. Shortens a name that is too long.
     pub fn entry_name(&self) -> String {
         let Object {
             group,
@@ -50,10 +55,11 @@ impl Object {
             ..
         } = self;
         let dot = if group.is_empty() { "" } else { "." };
-        match self.has_explicit_namespace {
+        let full = match self.has_explicit_namespace {
             true => format!("{kind}{dot}{group} {namespace}/{name}"),
             false => format!("{kind}{dot}{group} {name}"),
-        }
+        };
+        shorten(&full, MAX_ENTRY_NAME)
     }
 }
 

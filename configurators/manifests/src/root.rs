@@ -9,12 +9,16 @@ use serde_json::Value;
 
 use crate::application::{Application, Metadata, ObjectOptions};
 use crate::documents;
+use crate::name::shorten;
 use crate::object::Object;
 use crate::set;
 use crate::source::{APPLICATION, ConfigMap, REVISION};
 
 /// The name of the request for the ConfigMaps.
 pub const MANIFESTS: &str = "manifests";
+
+/// The maximum length of a label value in Kubernetes.
+const MAX_LABEL_VALUE: usize = 63;
 
 /// The retry delay while a ConfigMap is missing.
 const RETRY_DELAY: Duration = Duration::from_secs(10);
@@ -27,7 +31,8 @@ pub fn root(input: &Input) -> Result<Output, HandlerError> {
     let application: Application = input.object()?;
     let Metadata { name, namespace } = &application.metadata;
     let labels = format!(
-        "{APPLICATION}={name},{REVISION}={}",
+        "{APPLICATION}={},{REVISION}={}",
+        shorten(name, MAX_LABEL_VALUE),
         application.spec.revision
     );
     let list = CONFIG_MAP.list(namespace).labels(labels);
@@ -44,8 +49,13 @@ pub fn apply(input: &Input) -> Result<Output, HandlerError> {
     let mut found: Vec<ConfigMap> = input.result(MANIFESTS)?.objects()?;
     let expected = application.spec.config_maps;
     if found.len() < expected {
+        let label = shorten(&application.metadata.name, MAX_LABEL_VALUE);
+        let hint = match label == application.metadata.name {
+            true => String::new(),
+            false => format!(" with the label {APPLICATION}={label}"),
+        };
         let message = format!(
-            "revision {:?} has {} of {expected} ConfigMaps; create the others",
+            "revision {:?} has {} of {expected} ConfigMaps; create the others{hint}",
             application.spec.revision,
             found.len()
         );

@@ -8,7 +8,7 @@ use configurator_sdk::{DesiredEntry, DesiredSet, HandlerError, Readiness};
 use crate::application::{
     ObjectOptions, OnConflict, OnDelete, OnExisting, OnImmutable, Rule, Selector,
 };
-use crate::dependencies::Dependencies;
+use crate::dependencies::{Dependencies, deletion};
 use crate::object::Object;
 
 /// Returns the set of these objects.
@@ -40,6 +40,15 @@ pub fn of(objects: Vec<Object>, options: &ObjectOptions) -> Result<DesiredSet, H
         }
     }
     let mut set = DesiredSet::new();
+    if let Some(order) = deletion::order(&objects, &dependencies) {
+        let name_of = |index: usize| names.get(index).map(String::as_str);
+        let groups: Vec<Vec<&str>> = order
+            .into_iter()
+            .map(|group| group.into_iter().filter_map(name_of).collect())
+            .collect();
+        let slices: Vec<&[&str]> = groups.iter().map(Vec::as_slice).collect();
+        set = set.terminate(&slices);
+    }
     let described = names.iter().zip(objects).zip(rules).enumerate();
     for (index, ((name, object), rules)) in described {
         let mut entry = DesiredEntry::new(name, object.content);

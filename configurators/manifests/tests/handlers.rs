@@ -197,6 +197,119 @@ fn services_that_the_api_server_calls_come_first() {
     );
 }
 
+#[test]
+fn long_names_give_distinct_entry_names_that_fit() {
+    let entry_name = |name: &str| {
+        let object = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}});
+        let output = apply(json!({}), &[config_map_with(&object.to_string())]).unwrap();
+        output.desired.unwrap().entries.remove(0).name
+    };
+    let fitting = "a".repeat(246);
+    assert_eq!(entry_name(&fitting), format!("ConfigMap {fitting}"));
+    let long = entry_name(&"a".repeat(253));
+    assert_eq!(long.len(), 256);
+    assert_ne!(long, entry_name(&"a".repeat(252)));
+    // The names of some kinds, such as roles, may have multi-byte characters.
+    assert_eq!(entry_name(&"é".repeat(200)).len(), 255);
+}
+
+#[test]
+fn an_application_with_a_long_name_reports_the_label_that_it_selects() {
+    let mut object = application(json!({"revision": "1", "configMaps": 1}));
+    object["metadata"]["name"] = json!("a".repeat(253));
+    let found = RequestResult::answered(
+        MANIFESTS,
+        RequestSink::Kubernetes,
+        std::iter::empty::<Value>(),
+    );
+    let input = Input::builder().object(object).result(found).build();
+    let label = format!("/application={}-8e8f6581e0ff9e30", "a".repeat(46));
+    let output = HANDLERS.call("root", &input).unwrap().to_string();
+    assert!(output.contains(&label), "{output}");
+    let message = HANDLERS.call("apply", &input).unwrap_err().message;
+    assert!(message.ends_with(&label), "{message}");
+}
+
+const OPERATOR: &str = r"
+{apiVersion: v1, kind: Namespace, metadata: {name: space, namespace: space}}
+---
+{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: definition}, spec: {group: s.example, names: {kind: Bucket}}}
+---
+{apiVersion: rbac.authorization.k8s.io/v1, kind: ClusterRole, metadata: {name: role, namespace: space}}
+---
+{apiVersion: rbac.authorization.k8s.io/v1, kind: RoleBinding, metadata: {name: binding}, roleRef: {kind: ClusterRole, name: role}}
+---
+{apiVersion: apps/v1, kind: Deployment, metadata: {name: operator}, spec: {template: {metadata: {labels: {app: operator}}, spec: {}}}}
+---
+{apiVersion: v1, kind: Service, metadata: {name: service}, spec: {selector: {app: operator}}}
+---
+{apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingWebhookConfiguration, metadata: {name: webhook}, webhooks: [{clientConfig: {service: {namespace: apps, name: service}}}]}
+---
+{apiVersion: v1, kind: Pod, metadata: {name: web}, spec: {volumes: [{persistentVolumeClaim: {claimName: claim}}]}}
+---
+{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: claim}}
+---
+{apiVersion: s.example/v1, kind: Bucket, metadata: {name: bucket}}
+";
+
+/// Returns the groups of the `terminate` order.
+fn deletion_groups(yaml: &str, spec: Value) -> Vec<Vec<String>> {
+    let output = apply(spec, &[config_map_with(yaml)]).unwrap();
+    let orders = output.desired.unwrap().orders;
+    orders.map(|orders| orders.terminate).unwrap_or_default()
+}
+
+fn check_deletion(spec: Value, expected: Expect) {
+    let mut groups = Vec::new();
+    for group in deletion_groups(OPERATOR, spec) {
+        let names = group
+            .iter()
+            .filter_map(|name| name.rsplit([' ', '/']).next());
+        groups.push(Vec::from_iter(names).join(" "));
+    }
+    expected.assert_eq(&groups.join(" | "));
+}
+
+#[test]
+fn an_operator_is_deleted_after_its_objects_and_before_its_permissions() {
+    check_deletion(
+        json!({}),
+        expect![
+            "bucket | definition | webhook web | operator service | binding claim | role | space"
+        ],
+    );
+}
+
+#[test]
+fn the_dependents_of_a_custom_object_are_deleted_before_it() {
+    let rule = json!({"match": {"kind": "PersistentVolumeClaim"}, "dependsOn": [{"kind": "Bucket", "name": "bucket"}]});
+    check_deletion(
+        json!({"rules": [rule]}),
+        expect![
+            "web | claim | bucket | definition | webhook | operator service | binding | role | space"
+        ],
+    );
+}
+
+#[test]
+fn a_cycle_gives_no_order_of_deletion() {
+    let rule = json!({"match": {"kind": "ClusterRole"}, "dependsOn": [{"kind": "RoleBinding", "name": "binding"}]});
+    assert!(deletion_groups(OPERATOR, json!({"rules": [rule]})).is_empty());
+}
+
+#[test]
+fn large_groups_of_a_deletion_are_not_adjacent() {
+    let mut yaml = String::new();
+    for (version, kind) in [("v1", "Pod"), ("rbac.authorization.k8s.io/v1", "Role")] {
+        for number in 0..400 {
+            let object = json!({"apiVersion": version, "kind": kind, "metadata": {"name": format!("n{number}")}, "spec": {}});
+            writeln!(yaml, "---\n{object}").unwrap();
+        }
+    }
+    let groups = deletion_groups(&yaml, json!({}));
+    assert_eq!(Vec::from_iter(groups.iter().map(Vec::len)), [400, 1, 399]);
+}
+
 const CALLS: &str = r"
 {apiVersion: apps/v1, kind: Deployment, metadata: {name: web}, spec: {template: {metadata: {labels: {app: web}}, spec: {containers: [
   {env: [{name: CART_ADDR, value: 'cart:80'}, {name: SELF_ADDR, value: web}, {name: WORLD_ADDR, value: api.example.com}, {name: OTHER, value: nothing}]}]}}}}

@@ -30,6 +30,12 @@ pub(super) fn references(pod_spec: &Value) -> Vec<(&'static str, &str)> {
     found.0
 }
 
+/// Returns the names of the PersistentVolumeClaims that a Pod uses.
+pub(super) fn claims(pod_spec: &Value) -> impl Iterator<Item = &str> {
+    items(pod_spec, "/volumes")
+        .filter_map(|volume| volume.pointer("/persistentVolumeClaim/claimName")?.as_str())
+}
+
 /// Returns the init containers and containers of a Pod.
 pub(super) fn containers(pod_spec: &Value) -> impl Iterator<Item = &Value> {
     let lists = ["/initContainers", "/containers"];
