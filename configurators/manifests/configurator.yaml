@@ -24,7 +24,7 @@ spec:
       - {apiGroups: [apps], resources: [daemonsets, deployments, statefulsets], namespaces: *all, verbs: *verbs}
       - {apiGroups: [batch], resources: [cronjobs, jobs], namespaces: *all, verbs: *verbs}
       - {apiGroups: [autoscaling], resources: [horizontalpodautoscalers], namespaces: *all, verbs: *verbs}
-      - {apiGroups: [networking.k8s.io], resources: [ingresses, networkpolicies], namespaces: *all, verbs: *verbs}
+      - {apiGroups: [networking.k8s.io], resources: [ingressclasses, ingresses, networkpolicies], namespaces: *all, verbs: *verbs}
       - {apiGroups: [policy], resources: [poddisruptionbudgets], namespaces: *all, verbs: *verbs}
       - {apiGroups: [storage.k8s.io], resources: [storageclasses], namespaces: *all, verbs: *verbs}
       # These kinds grant permissions. Remove any that your manifests do not contain.

@@ -16,6 +16,7 @@ pub mod root;
 pub mod set;
 pub mod source;
 
+mod helm;
 mod name;
 mod pattern;
 

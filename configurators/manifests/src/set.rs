@@ -9,6 +9,7 @@ use crate::application::{
     ObjectOptions, OnConflict, OnDelete, OnExisting, OnImmutable, Rule, Selector,
 };
 use crate::dependencies::{Dependencies, deletion};
+use crate::helm;
 use crate::object::Object;
 
 /// Returns the set of these objects.
@@ -16,7 +17,8 @@ use crate::object::Object;
 /// # Errors
 /// Fails fatally if the list of objects is empty, two objects have the same name, a rule matches no object, or an address names a Service
 /// that is neither among the objects nor in `addresses.external`.
-pub fn of(objects: Vec<Object>, options: &ObjectOptions) -> Result<DesiredSet, HandlerError> {
+pub fn of(mut objects: Vec<Object>, options: &ObjectOptions) -> Result<DesiredSet, HandlerError> {
+    let hooks = Vec::from_iter(objects.extract_if(.., |object| !helm::is_installed(object)));
     if objects.is_empty() {
         return Err(HandlerError::fatal("the manifests have no objects"));
     }
@@ -25,6 +27,11 @@ pub fn of(objects: Vec<Object>, options: &ObjectOptions) -> Result<DesiredSet, H
     let mut dependencies = Dependencies::of(&objects, options.addresses.as_ref())?;
     let mut rules: Vec<Vec<&Rule>> = vec![Vec::new(); objects.len()];
     for (number, rule) in options.rules.iter().enumerate() {
+        if hooks.iter().any(|hook| rule.objects.matches(hook))
+            && !objects.iter().any(|object| rule.objects.matches(object))
+        {
+            continue;
+        }
         let matched = select(&objects, &rule.objects, || format!("rules[{number}].match"))?;
         for (index, selector) in rule.depends_on.iter().enumerate() {
             let location = || format!("rules[{number}].dependsOn[{index}]");
@@ -51,7 +58,11 @@ pub fn of(objects: Vec<Object>, options: &ObjectOptions) -> Result<DesiredSet, H
     }
     let described = names.iter().zip(objects).zip(rules).enumerate();
     for (index, ((name, object), rules)) in described {
+        let is_kept = helm::is_kept(&object);
         let mut entry = DesiredEntry::new(name, object.content);
+        if is_kept {
+            entry = entry.on_delete(configurator_sdk::OnDelete::Retain);
+        }
         for needed in dependencies.of_object(index) {
             if let Some(name) = names.get(needed) {
                 entry = entry.depends_on(name);

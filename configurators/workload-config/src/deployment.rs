@@ -119,6 +119,10 @@ impl Metadata<'_> {
 
     /// Returns the name for a request about the object. It is unique within a batch, because it contains the namespace and the name.
     pub fn request_name(&self, prefix: &str) -> String {
-        [prefix, "/", &self.namespace, "/", &self.name].concat()
+        match [prefix, "/", &self.namespace, "/", &self.name].concat() {
+            // The protocol allows 256 bytes.
+            name if name.len() > 256 => [prefix, "/", &self.uid].concat(),
+            name => name,
+        }
     }
 }
