@@ -138,6 +138,14 @@ pub fn check(
         timeout: check_duration("spec.deletion.timeout", spec.deletion.timeout)?,
     };
     let mut watch = watch::watch(&spec.watch)?;
+    if spec.status_conditions {
+        watch.fields.keep_generation();
+    }
+    let max_resync_delay = match (spec.retry.max_resync_delay, watch.resync_period) {
+        (Some(delay), _) => check_duration("spec.retry.maxResyncDelay", delay)?,
+        (None, Some(_)) => RetryPolicy::default().max_resync_delay,
+        (None, None) => Duration::ZERO,
+    };
     let mut rules = capabilities(&spec.capabilities)?;
     let mut partition = Partition::default();
     if key.namespace.is_empty() {
@@ -228,8 +236,11 @@ pub fn check(
             max_attempts: spec.retry.max_attempts.max(1),
             initial_delay: check_duration("spec.retry.initialDelay", spec.retry.initial_delay)?,
             max_delay: check_duration("spec.retry.maxDelay", spec.retry.max_delay)?,
+            recovers: true,
+            max_resync_delay,
             ..RetryPolicy::default()
         },
+        status_conditions: spec.status_conditions,
     };
     modules::check_uses(spec, &configurator)?;
     Ok(configurator)
@@ -324,6 +335,8 @@ fn set_options(
         idle_after: interval("spec.sets.idleAfter", spec.idle_after)?,
         adopted_managers: spec.adopted_managers.clone().into(),
         rerun_on_member_change: spec.rerun_on_member_change,
+        prune_early: spec.prune_early,
+        wait_for_status: spec.wait_for_status,
         undo: spec.undo.as_ref().map(|undo| UndoOptions {
             keep: undo.keep as usize,
             max_bytes: undo.max_bytes as usize,

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use k8s_openapi::api::core::v1::ObjectReference;
 use kube::Client;
-use kube::runtime::events::{Event, EventType, Recorder, Reporter};
+
 use tokio::sync::mpsc;
 
 use configurator_core::configurator::Configurator;
@@ -13,6 +13,8 @@ use configurator_core::request::{ObjectRef, api_version};
 
 use crate::metrics::Metrics;
 use crate::resource::kind_of;
+
+mod recorder;
 
 /// The capacity of the Event queue. The publisher drops and counts further Events.
 pub const QUEUE_CAPACITY: usize = 1024;
@@ -103,6 +105,14 @@ impl HostEvent {
         }
     }
 
+    /// Lets the Event join only a series with the same message.
+    pub(crate) fn distinct(self) -> Self {
+        Self {
+            action: format!("{CONFIGURE} {:x}", crate::objects::hash(&self.message)),
+            ..self
+        }
+    }
+
     /// Creates a warning Event.
     #[must_use]
     pub fn warning(subject: Subject, reason: &str, message: String) -> Self {
@@ -142,16 +152,13 @@ impl Publisher {
 /// Publishes queued Events until every [`Publisher`] is dropped. Logs and discards an Event that it cannot publish. Each Event waits up to
 /// `delay` so that later Events can join its batch.
 pub async fn publish(client: Client, mut events: mpsc::Receiver<HostEvent>, delay: Duration) {
-    let recorder = Recorder::new(
-        client,
-        Reporter {
-            controller: "configurator".into(),
-            instance: None,
-        },
-    );
+    let mut recorder = recorder::Recorder::new(client);
     while let Some(batch) = next_batch(&mut events, delay).await {
         for event in batch {
-            record(&recorder, event).await;
+            let object = event.subject.key.clone();
+            if let Err(error) = recorder.record(event).await {
+                tracing::debug!(%error, %object, "an Event could not be published");
+            }
         }
     }
 }
@@ -170,30 +177,6 @@ async fn next_batch<T>(events: &mut mpsc::Receiver<T>, delay: Duration) -> Optio
         let _ = tokio::time::timeout(delay, fill).await;
     }
     Some(batch)
-}
-
-async fn record(recorder: &Recorder, event: HostEvent) {
-    let HostEvent {
-        subject,
-        is_warning,
-        reason,
-        action,
-        message,
-    } = event;
-    let published = Event {
-        type_: if is_warning {
-            EventType::Warning
-        } else {
-            EventType::Normal
-        },
-        reason,
-        note: Some(truncate(message, MAX_NOTE)),
-        action: truncate(action, MAX_ACTION),
-        secondary: None,
-    };
-    if let Err(error) = recorder.publish(&published, &subject.reference()).await {
-        tracing::debug!(%error, object = %subject.key, "an Event could not be published");
-    }
 }
 
 fn truncate(mut message: String, max_bytes: usize) -> String {

@@ -29,6 +29,7 @@ use crate::suspect_requests::{self, SuspectRequests};
 
 mod graph;
 mod preview;
+mod warnings;
 
 /// The `Idempotency-Key` of each HTTP request that gets one, by the request's name.
 pub(crate) type IdempotencyKeys = BTreeMap<String, String>;
@@ -70,6 +71,8 @@ pub struct Executor {
     clock: SharedClock,
     declarative: DeclarativeRequests,
     metrics: Arc<Metrics>,
+    /// Publishes the warnings of servers.
+    publisher: Option<crate::events::Publisher>,
 }
 
 /// The outcome of executing a plan.
@@ -118,6 +121,7 @@ impl Executor {
             clock,
             declarative,
             metrics,
+            publisher: None,
         }
     }
 
@@ -222,6 +226,10 @@ impl Executor {
                 own_write,
             }
         };
+        let scope = || Scope {
+            warnings: self.warning_handler(run, owner(step, run), redactor),
+            ..scope(step, run, keys)
+        };
         match &step.action {
             PlannedAction::Keep(result) => StepResult::unchanged(result.clone()),
             PlannedAction::Await(awaited) => StepResult::unchanged(awaited.result.clone()),
@@ -233,7 +241,7 @@ impl Executor {
             PlannedAction::Send(operation) if request.is_declarative => {
                 let job = DeclarativeJob {
                     operation: (**operation).clone(),
-                    scope: scope(step, run, keys),
+                    scope: scope(),
                     request_name: request.name.clone(),
                     owner: owner(step, run).map(|member| {
                         Subject::watched(run.configurator(), &member.key, &member.uid)
@@ -261,7 +269,7 @@ impl Executor {
                     operation = %request.operation,
                     fault = tracing::field::Empty,
                 );
-                let mut scope = scope(step, run, keys);
+                let mut scope = scope();
                 let suspect_permit = match suspects {
                     Some(suspects) => suspects.acquire(index, sink, responses).await,
                     None => None,
@@ -344,6 +352,7 @@ pub(crate) fn scope_for(run: &Run, object: Option<&RunMember>, request_name: &st
         timeout: None,
         fences: Vec::new(),
         companion: Companion::default(),
+        warnings: crate::sinks::warnings::WarningHandler::default(),
         reservation: ResponseReservation::default(),
     }
 }

@@ -291,6 +291,59 @@ impl Permissions {
         }
     }
 
+    /// Grants what the host needs to remove its finalizers in a namespace that is being deleted. The grant is cluster-wide, because the
+    /// Roles of that namespace are gone by then.
+    pub fn grant_finalizers(&mut self, configurator: &Configurator, watched: &WatchedResource) {
+        let everywhere = &Scope::Everywhere;
+        if configurator.deletion.detection != DeletionDetection::Finalizer
+            || watched_scopes(configurator, watched).contains(everywhere)
+        {
+            return;
+        }
+        let ApiResource { group, plural, .. } = resource::kind_of(&configurator.key);
+        self.grant(
+            everywhere,
+            &configurator.watch.group,
+            &watched.plural,
+            &[],
+            &["list", "patch"],
+        );
+        if configurator.sets.is_some() {
+            self.grant(everywhere, &group, "objectsets", &[], &["list", "patch"]);
+        }
+        if !configurator.key.namespace.is_empty() {
+            self.grant(
+                everywhere,
+                &group,
+                &plural,
+                &[&configurator.key.name],
+                &["patch"],
+            );
+        }
+        self.notes.insert("The grant `finalizers` lets the deletion of a namespace end. The host uses it to remove its own finalizers, but RBAC cannot \
+             restrict it to that. To omit it, pass --no-finalizers.".to_owned());
+    }
+
+    /// Grants what the host needs to tell whether a volume claim of a set waits for its first consumer. The host also works without it.
+    pub fn grant_storage_classes(&mut self, configurator: &Configurator) {
+        let mut resources = configurator
+            .capabilities
+            .kubernetes
+            .iter()
+            .flat_map(|rule| &rule.resources);
+        if configurator.sets.is_some()
+            && resources.any(|resource| resource == "persistentvolumeclaims")
+        {
+            self.grant(
+                &Scope::Everywhere,
+                "storage.k8s.io",
+                "storageclasses",
+                &[],
+                &["get"],
+            );
+        }
+    }
+
     /// Grants read access to the sources of a Configurator's modules.
     pub fn grant_modules(&mut self, spec: &resource::ConfiguratorSpec) {
         for (_, plural, ObjectRef { namespace, name }) in spec
@@ -344,7 +397,7 @@ impl Permissions {
         let status = format!("{}/status", watched.plural);
         let uses_finalizer = configurator.deletion.detection == DeletionDetection::Finalizer;
         for scope in &scopes {
-            if writes_status && watched.has_status {
+            if (writes_status || configurator.status_conditions) && watched.has_status {
                 self.grant(scope, &watch.group, &status, &[], &["patch"]);
             }
             if uses_finalizer {

@@ -97,6 +97,19 @@ impl Redactor {
         }
     }
 
+    /// Returns a redactor without the secrets that occur in a text which the readers can see anyway.
+    pub(crate) fn except_in(&self, visible: &str) -> Self {
+        Self {
+            needles: self
+                .needles
+                .iter()
+                .filter(|needle| !visible.contains(*needle))
+                .cloned()
+                .collect(),
+            finder: OnceLock::new(),
+        }
+    }
+
     /// Returns whether the redactor knows no secrets.
     #[must_use]
     pub fn is_empty(&self) -> bool {

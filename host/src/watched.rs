@@ -21,6 +21,9 @@ use serde_json::{Map, Value};
 
 /// The annotation that cancels a machine's work in progress when set to `true`.
 const CANCELLED: &str = "cancelled";
+/// The finalizer of an object that is being deleted with the propagation policy `Orphan`.
+pub(crate) const ORPHAN: &str = "orphan";
+
 /// The name of the metadata field.
 const METADATA: &str = "metadata";
 
@@ -161,6 +164,11 @@ impl LazyObject {
         is_marked_cancelled(Some(self.metadata()))
     }
 
+    /// Returns the entries of `managedFields` that hosts have written.
+    pub(crate) fn host_managers(&self) -> &[Value] {
+        crate::objects::items(self.metadata(), "/managedFields")
+    }
+
     fn metadata(&self) -> &Value {
         self.metadata.get_or_init(|| {
             let text = self.field(METADATA).unwrap_or("null");
@@ -203,6 +211,10 @@ impl LazyObject {
             .filter(|_| self.has_finalizer(finalizer));
         let is_cancelled = configurator.machine.is_some() && self.is_cancelled();
         let mut metadata = self.metadata.take().unwrap_or_default();
+        let generation = metadata
+            .get("generation")
+            .filter(|_| configurator.status_conditions)
+            .cloned();
         let managed_fields = metadata
             .as_object_mut()
             .and_then(|metadata| metadata.remove("managedFields"));
@@ -234,7 +246,10 @@ impl LazyObject {
         }
         // The cancellation mark affects the digest even if annotations are not among the declared fields.
         const MARK: &str = "";
-        if is_cancelled {
+        if let Some(generation) = generation {
+            // Each generation needs a run that reports it as observed.
+            fields.insert(MARK.into(), vec![generation, is_cancelled.into()].into());
+        } else if is_cancelled {
             fields.insert(MARK.into(), true.into());
         }
         let mut object = Value::Object(fields);

@@ -58,6 +58,8 @@ rbac:
   create: true
   # Cluster-wide rules.
   cluster: []
+  # Cluster-wide rules with which the host removes its finalizers in a namespace that is being deleted.
+  finalizers: []
   # Rules for each namespace, by name.
   namespaces: {}
   # Rules of the ServiceAccounts that Configurators act as, by namespace, then by name.

@@ -1,4 +1,5 @@
 description: A Namespace gets its ConfigMap
+recovery: true
 objects:
   - {apiVersion: v1, kind: Namespace, metadata: {name: shop}}
 expect:

@@ -109,6 +109,8 @@ enum Command {
     Logs(logs::LogsArgs),
     /// Retry the permanently failed objects of a Configurator.
     Retry(ConfiguratorArgs),
+    /// End the deletions that wait for a Configurator, without their cleanup.
+    Release(configurators::release::ReleaseArgs),
     /// Stop a Configurator from starting runs.
     Suspend(ConfiguratorArgs),
     /// Resume a suspended Configurator.
@@ -225,6 +227,7 @@ pub fn main() -> ExitCode {
         Command::Events(args) => events::events(&args),
         Command::Logs(args) => logs::logs(&args),
         Command::Retry(args) => control::retry(&args),
+        Command::Release(args) => configurators::release::release(&args),
         Command::Suspend(args) => control::set_suspended(&args, true),
         Command::Resume(args) => control::set_suspended(&args, false),
         Command::Rollback(args) => rollback::rollback(&args),

@@ -44,6 +44,10 @@ pub struct RbacArgs {
     /// Omit the permission to write the status of watched objects. Use this if no handler returns `statuses`.
     #[arg(long)]
     no_statuses: bool,
+    /// Omit the cluster-wide role with which the host removes its finalizers in a namespace that is being deleted. Such a deletion may then
+    /// need `configurator release`.
+    #[arg(long)]
+    no_finalizers: bool,
     #[command(flatten)]
     connection: ConnectionArgs,
     /// Output format.
@@ -102,6 +106,10 @@ async fn permissions(args: &RbacArgs) -> anyhow::Result<AllPermissions> {
             .with_context(|| description.clone())?;
         all.host.grant_configurator(&configurator, &watched);
         all.host.grant_modules(&read.spec);
+        all.host.grant_storage_classes(&configurator);
+        if !args.no_finalizers {
+            all.finalizers.grant_finalizers(&configurator, &watched);
+        }
         let permissions = match &configurator.service_account {
             Some(account) => all.accounts.entry(account.clone()).or_default(),
             None => &mut all.host,
@@ -157,6 +165,8 @@ async fn watched_resource(client: &Client, watch: &Watch) -> anyhow::Result<Watc
 #[derive(Default)]
 struct AllPermissions {
     host: Permissions,
+    /// The host's permissions for namespaces that are being deleted.
+    finalizers: Permissions,
     accounts: BTreeMap<ServiceAccount, Permissions>,
 }
 
@@ -261,6 +271,11 @@ impl AllPermissions {
             name: name.to_owned(),
         };
         let mut documents = manifests_for(&self.host, name, &host)?;
+        documents.extend(manifests_for(
+            &self.finalizers,
+            &format!("{name}-finalizers"),
+            &host,
+        )?);
         for (account, permissions) in &self.accounts {
             let name = format!("{name}-{}", account.name);
             documents.extend(manifests_for(permissions, &name, account)?);
@@ -270,7 +285,15 @@ impl AllPermissions {
 
     /// Renders the permissions as values for the Helm chart.
     fn values(&self) -> anyhow::Result<String> {
-        let mut rbac = Values::default();
+        let mut rbac = Values {
+            finalizers: self
+                .finalizers
+                .granted
+                .values()
+                .flat_map(merged_rules)
+                .collect(),
+            ..Values::default()
+        };
         for (scope, granted) in &self.host.granted {
             let rules = merged_rules(granted);
             match scope {
@@ -301,7 +324,7 @@ impl AllPermissions {
                 .to_owned();
         let accounts = self.accounts.values();
         let notes: BTreeSet<&String> = accounts
-            .chain([&self.host])
+            .chain([&self.host, &self.finalizers])
             .flat_map(|permissions| &permissions.notes)
             .collect();
         for note in notes {
@@ -381,6 +404,8 @@ struct Subject {
 #[serde(rename_all = "camelCase")]
 struct Values {
     cluster: Vec<Rule>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    finalizers: Vec<Rule>,
     namespaces: BTreeMap<String, Vec<Rule>>,
     /// The rules of each ServiceAccount, by namespace and then by name.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]

@@ -37,6 +37,8 @@ pub struct StatusBody {
 struct StatusBodyDetails {
     retry_after_seconds: Option<u64>,
     #[serde(default)]
+    name: String,
+    #[serde(default)]
     causes: Vec<StatusBodyCause>,
 }
 
@@ -55,6 +57,7 @@ impl StatusBody {
             message: status.message.clone(),
             reason: status.reason.clone(),
             details: status.details.as_ref().map(|details| StatusBodyDetails {
+                name: details.name.clone(),
                 retry_after_seconds: (details.retry_after_seconds > 0)
                     .then(|| details.retry_after_seconds.into()),
                 causes: details
@@ -73,6 +76,15 @@ impl StatusBody {
     /// deleted. The message then reveals nothing about the object's content.
     pub fn was_refused_before_reading(&self) -> bool {
         self.message.contains(" is forbidden: User \"") || self.is_terminating()
+    }
+
+    /// Returns whether a 404 with this body is about an object. Otherwise the server does not serve the path, and the object may exist.
+    pub fn names_object(&self) -> bool {
+        objects::names_object(
+            self.details.as_ref().map(|details| &*details.name),
+            &self.reason,
+            &self.message,
+        )
     }
 
     fn is_terminating(&self) -> bool {
@@ -246,11 +258,28 @@ pub fn is_uid_mismatch(status: &kube::core::Status) -> bool {
 /// Returns whether a server has refused a change to an immutable field. Kubernetes has no status reason for this, so this function inspects
 /// the message.
 pub fn is_immutable(fault: &Fault) -> bool {
-    const PHRASES: [&str; 5] = [
+    // A smaller volume claim and a removed storage version of a CRD are left out, because a recreation would destroy data.
+    const PHRASES: &[&str] = &[
         // The leading space prevents a match in a field path.
         " immutable",
         "updates to statefulset spec",
-        "pod updates may not change",
+        "pod updates may not",
+        "node updates may not",
+        "updates to parameters are forbidden",
+        "updates to provisioner are forbidden",
+        "updates to reclaimPolicy are forbidden",
+        "updates to driverName are forbidden",
+        "may not be changed in an update",
+        "may not be updated",
+        "may not remove or update",
+        "may not add AppArmor",
+        "can not be modified",
+        "can not be unset",
+        "can only be modified in tandem",
+        "must be less than or equal to previous value",
+        "must not update from",
+        "no mutations or deletions",
+        "only deletion is allowed",
         "cannot change roleRef",
         "may not change once set",
     ];

@@ -4,6 +4,7 @@ use std::hash::{DefaultHasher, Hash, Hasher as _};
 use std::time::Duration;
 
 pub use configurator_core::field::text;
+pub use configurator_core::kubernetes_call::path_segment;
 use http::header::{ACCEPT, CONTENT_TYPE, HeaderValue};
 use kube::Client;
 use kube::api::{
@@ -152,16 +153,58 @@ pub fn api_for(client: Client, resource: &ApiResource, namespace: &str) -> Api<D
     }
 }
 
+/// Returns `None` for a response which proves that an object does not exist.
+///
+/// # Errors
+/// Passes on all other errors, including the 404 for a version that the server does not serve.
+pub fn if_exists<T>(response: Result<T, kube::Error>) -> Result<Option<T>, kube::Error> {
+    match response {
+        Err(kube::Error::Api(status))
+            if status.code == 404
+                && names_object(
+                    status.details.as_ref().map(|details| &*details.name),
+                    &status.reason,
+                    &status.message,
+                ) =>
+        {
+            Ok(None)
+        }
+        response => response.map(Some),
+    }
+}
+
+/// Returns whether a 404 with these parts is about an object, as opposed to a path.
+pub(crate) fn names_object(name: Option<&str>, reason: &str, message: &str) -> bool {
+    name.is_some_and(|name| !name.is_empty())
+        || reason == "NotFound"
+            && !message.starts_with("the server could not find the requested resource")
+}
+
+/// Returns the field selector for the object with this name.
+#[must_use]
+pub fn name_selector(name: &str) -> String {
+    let name = name
+        .replace('\\', "\\\\")
+        .replace(',', "\\,")
+        .replace('=', "\\=");
+    format!("metadata.name={name}")
+}
+
+/// Reads the metadata of an object. Returns `None` if it does not exist.
+pub async fn get_metadata(
+    api: &Api<DynamicObject>,
+    name: &str,
+) -> Result<Option<kube::core::ObjectMeta>, kube::Error> {
+    Ok(if_exists(api.get_metadata(&path_segment(name)).await)?.map(|object| object.metadata))
+}
+
 /// Reads an object and deserializes it into `T`. Returns `None` if it does not exist.
 pub async fn get_json<T: DeserializeOwned>(
     api: &Api<DynamicObject>,
     name: &str,
 ) -> Result<Option<T>, kube::Error> {
-    let request = Request::new(api.resource_url()).get(name, &GetParams::default());
-    match send_json(api, request).await {
-        Err(kube::Error::Api(status)) if status.code == 404 => Ok(None),
-        response => response.map(Some),
-    }
+    let request = Request::new(api.resource_url()).get(&path_segment(name), &GetParams::default());
+    if_exists(send_json(api, request).await)
 }
 
 /// Applies `body`, and returns the object as JSON.
@@ -171,7 +214,8 @@ pub async fn apply_json(
     params: &PatchParams,
     body: &Value,
 ) -> Result<Value, kube::Error> {
-    let request = Request::new(api.resource_url()).patch(name, params, &Patch::Apply(body));
+    let request =
+        Request::new(api.resource_url()).patch(&path_segment(name), params, &Patch::Apply(body));
     send_json(api, request).await
 }
 
@@ -183,7 +227,7 @@ pub async fn json_patch(
 ) -> Result<Value, kube::Error> {
     // kube sends a merge patch as plain JSON, so only the media type has to change.
     let (params, patch) = (PatchParams::default(), Patch::Merge(operations));
-    let mut request = Request::new(api.resource_url()).patch(name, &params, &patch);
+    let mut request = Request::new(api.resource_url()).patch(&path_segment(name), &params, &patch);
     if let Ok(request) = &mut request {
         let media_type = HeaderValue::from_static("application/json-patch+json");
         request.headers_mut().insert(CONTENT_TYPE, media_type);
@@ -201,7 +245,7 @@ pub async fn apply_status(
     let requests = Request::new(api.resource_url());
     send_json(
         api,
-        requests.patch_subresource("status", name, params, &Patch::Apply(body)),
+        requests.patch_subresource("status", &path_segment(name), params, &Patch::Apply(body)),
     )
     .await
 }
@@ -234,7 +278,8 @@ pub async fn apply(
     )
     .await?;
     let name = text(object, "/metadata/name");
-    let request = Request::new(api.resource_url()).patch(name, params, &Patch::Apply(object));
+    let request =
+        Request::new(api.resource_url()).patch(&path_segment(name), params, &Patch::Apply(object));
     WrittenObject::send(client, request).await?;
     if text(object, "/kind") == "CustomResourceDefinition" {
         wait_until_served(client, object).await?;

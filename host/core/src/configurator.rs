@@ -67,6 +67,8 @@ pub struct Configurator {
     pub concurrency: usize,
     /// The policy for retrying failures.
     pub retry: RetryPolicy,
+    /// True if the host keeps conditions and `observedGeneration` in the status of the watched objects.
+    pub status_conditions: bool,
 }
 
 /// The selection of objects that a Configurator watches.
@@ -142,6 +144,10 @@ pub struct SetOptions {
     pub adopted_managers: Arc<[String]>,
     /// Starts a new run on every change of a member. The new run replaces a run that waits for members.
     pub rerun_on_member_change: bool,
+    /// True if pruning does not wait until the entries are ready.
+    pub prune_early: bool,
+    /// True if an object is not healthy before it has a status, provided that its kind has the subresource.
+    pub wait_for_status: bool,
     /// The limits of the history of each set. If `None`, the host keeps no history.
     pub undo: Option<UndoOptions>,
     /// The teardown of the sets, while the Configurator is being deleted. The sets terminate, although their owners remain.
@@ -243,7 +249,7 @@ pub struct Deletion {
     pub detection: DeletionDetection,
     /// The chain to run. If it is empty, nothing runs.
     pub phases: Vec<Phase>,
-    /// The maximum time that a finalizer may hold an object.
+    /// The maximum time that a finalizer may hold an object. [`Duration::MAX`] means no limit.
     pub timeout: Duration,
 }
 

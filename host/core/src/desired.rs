@@ -7,6 +7,7 @@ pub mod difference;
 pub mod history;
 pub mod managed_fields;
 pub mod marks;
+mod normalize;
 pub mod store_mark;
 pub mod writes;
 

@@ -38,6 +38,7 @@ pub(crate) fn configurator() -> Configurator {
         uid: "c-uid".into(),
         generation: 1,
         suspend: false,
+        status_conditions: false,
         record: None,
         watch: Watch {
             group: String::new(),
@@ -215,6 +216,8 @@ pub(crate) fn set_options() -> SetOptions {
         max_watches: 500,
         teardown: None,
         rerun_on_member_change: false,
+        prune_early: false,
+        wait_for_status: false,
         idle_after: Duration::from_mins(1),
         adopted_managers: [].into(),
         max_prune_percent: 50,

@@ -53,6 +53,8 @@ pub struct Graph {
     waves: Vec<u32>,
     /// The groups and kinds whose definitions are entries.
     kinds: HashSet<(String, String)>,
+    /// True if pruning does not wait until the entries are ready.
+    prunes_early: bool,
 }
 
 /// The reason why entries do not form a valid graph.
@@ -208,7 +210,13 @@ impl Graph {
             update,
             waves,
             kinds,
+            prunes_early: false,
         })
+    }
+
+    /// Sets whether plans prune without waiting until the entries are ready. Default: false.
+    pub const fn set_prunes_early(&mut self, prunes_early: bool) {
+        self.prunes_early = prunes_early;
     }
 
     /// Returns the entries in their original order.

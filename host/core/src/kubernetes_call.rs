@@ -10,6 +10,8 @@ mod generated_name;
 mod patch;
 mod path;
 
+pub use path::path_segment;
+
 use std::fmt;
 use std::sync::Arc;
 

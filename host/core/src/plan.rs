@@ -381,6 +381,21 @@ impl Failure {
         }
     }
 
+    /// Returns whether the cause may end without a change to the object or the module. That is not so for a fatal error or an invalid
+    /// output. A request with an unknown outcome must not be repeated at all.
+    #[must_use]
+    pub fn may_pass(&self) -> bool {
+        match self.fault.kind {
+            FaultKind::OutcomeUnknown => false,
+            FaultKind::RetryExceedLimit => true,
+            _ => {
+                self.reaction != Reaction::Fail
+                    || !self.request_name.is_empty()
+                    || !self.is_caused_by_module
+            }
+        }
+    }
+
     /// Returns the retry delay that the handler or the server requested. A delay from the handler applies unchanged. The host caps a
     /// server's delay.
     #[must_use]

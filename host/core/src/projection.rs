@@ -6,6 +6,8 @@ use serde::Deserialize;
 use serde::de::{DeserializeSeed, Deserializer, IgnoredAny, MapAccess, SeqAccess, Visitor};
 use serde_json::{Map, Value};
 
+mod copy;
+
 /// The JSONPaths of the parts to keep. An empty projection keeps everything.
 ///
 /// Paths use a subset of JSONPath: `.a.b`, `['a.b']`, `[0]` and `[*]`, with an optional leading `$`. A path selects everything below it. A
@@ -72,12 +74,25 @@ impl Projection {
         paths.find_map(|path| first(path, object))
     }
 
-    /// Copies the values at the paths from `from` to `to`, and removes from `to` the values that `from` lacks. Matches list items by index.
-    /// Does not copy the fields that every projection keeps.
+    /// Copies the values at the paths from `from` to `to`, and removes from `to` the values that `from` lacks. Pairs list items by their
+    /// keys, or by index in a list without keys. Does not copy the fields that every projection keeps.
     pub fn copy(&self, from: &Value, to: &mut Value) {
         let configured = self.paths.len().saturating_sub(ALWAYS_KEPT.len());
+        let from = copy::Source::of(from);
         for path in self.paths.iter().take(configured) {
-            copy(path, from, to);
+            from.copy(path, to);
+        }
+    }
+
+    /// Also keeps `metadata.generation`.
+    pub fn keep_generation(&mut self) {
+        if !self.keeps_all() {
+            self.paths.insert(
+                0,
+                ["metadata", "generation"]
+                    .map(|name| Segment::Field(name.to_owned()))
+                    .into(),
+            );
         }
     }
 
@@ -125,60 +140,6 @@ fn first<'v>(path: &[Segment], value: &'v Value) -> Option<&'v Value> {
         }
         (Segment::Wildcard, Value::Array(items)) => items.iter().find_map(|item| first(rest, item)),
         _ => None,
-    }
-}
-
-/// Copies the value at this path from `from` to `to`.
-fn copy(path: &[Segment], from: &Value, to: &mut Value) {
-    let Some((segment, rest)) = path.split_first() else {
-        to.clone_from(from);
-        return;
-    };
-    match (segment, from, to) {
-        (Segment::Field(name), Value::Object(from), Value::Object(to)) => {
-            copy_field(name, rest, from, to);
-        }
-        (Segment::Wildcard, Value::Object(from), Value::Object(to)) => {
-            let names: Vec<String> = from.keys().chain(to.keys()).cloned().collect();
-            for name in names {
-                copy_field(&name, rest, from, to);
-            }
-        }
-        (Segment::Index(index), Value::Array(from), Value::Array(to)) => {
-            if let (Some(from), Some(to)) = (from.get(*index), to.get_mut(*index)) {
-                copy(rest, from, to);
-            }
-        }
-        (Segment::Wildcard, Value::Array(from), Value::Array(to)) => {
-            for (from, to) in from.iter().zip(to) {
-                copy(rest, from, to);
-            }
-        }
-        _ => {}
-    }
-}
-
-fn copy_field(
-    name: &str,
-    rest: &[Segment],
-    from: &Map<String, Value>,
-    to: &mut Map<String, Value>,
-) {
-    match (from.get(name), rest.is_empty()) {
-        (Some(from), true) => drop(to.insert(name.to_owned(), from.clone())),
-        (None, true) => drop(to.remove(name)),
-        (Some(from), false) => {
-            let is_list = matches!(from, Value::Array(_));
-            if !is_list || to.contains_key(name) {
-                let to = to.entry(name).or_insert_with(|| Value::Object(Map::new()));
-                copy(rest, from, to);
-            }
-        }
-        (None, false) => {
-            if let Some(to) = to.get_mut(name) {
-                copy(rest, &Value::Object(Map::new()), to);
-            }
-        }
     }
 }
 

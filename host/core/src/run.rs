@@ -153,6 +153,8 @@ pub struct Run {
     applied: AppliedObjects,
     pending: Effects,
     effects: Effects,
+    /// The number of statuses at the last call of [`take_statuses`](Self::take_statuses).
+    taken_statuses: usize,
     departed: Vec<DepartedMember>,
     secrets: Vec<Document>,
     leaf: Option<Box<LeafRun>>,
@@ -206,6 +208,7 @@ impl Run {
             applied: AppliedObjects::new(),
             pending: Effects::default(),
             effects: Effects::default(),
+            taken_statuses: 0,
             departed: Vec::new(),
             secrets,
             module,
@@ -296,10 +299,14 @@ impl Run {
         std::mem::take(&mut self.effects.events)
     }
 
-    /// Takes the statuses that are ready to publish. Call this only at the end of the run, because all statuses of a run
-    /// form a single apply.
+    /// Takes the statuses that are ready to publish. If there is a new one, the result repeats those taken earlier, because an apply
+    /// removes the fields that it omits.
     pub fn take_statuses(&mut self) -> Vec<StatusUpdate> {
-        std::mem::take(&mut self.effects.statuses)
+        let statuses = &self.effects.statuses;
+        match std::mem::replace(&mut self.taken_statuses, statuses.len()) < statuses.len() {
+            true => statuses.clone(),
+            false => Vec::new(),
+        }
     }
 
     /// Returns the distinct responses of the secret store in this run, so that the host can redact them from its output.

@@ -17,9 +17,9 @@ pub struct DeletionSpec {
     #[serde(default)]
     #[schemars(length(max = 64))]
     pub phases: Vec<ChainPhaseSpec>,
-    /// The maximum time that a finalizer delays the deletion of an object. The timeout does not apply while the object's desired set has
-    /// members.
-    #[serde(default = "default_deletion_timeout")]
+    /// The maximum time that a finalizer delays the deletion of an object. Without it, the host keeps trying and never gives up. It does not
+    /// apply to a Configurator with sets.
+    #[serde(default = "no_timeout", skip_serializing_if = "is_no_timeout")]
     pub timeout: Duration,
     /// The action to take on the desired sets when you delete the Configurator itself. A desired set consists of the members (objects, keys
     /// and secrets) that the host maintains for one watched object, its owner.
@@ -51,8 +51,13 @@ pub enum DeletionBySpec {
     Finalizer,
 }
 
-fn default_deletion_timeout() -> Duration {
-    std::time::Duration::from_secs(600).into()
+/// Returns the value that stands for an absent timeout.
+fn no_timeout() -> Duration {
+    std::time::Duration::MAX.into()
+}
+
+fn is_no_timeout(timeout: &Duration) -> bool {
+    *timeout == no_timeout()
 }
 
 impl Default for DeletionSpec {
@@ -60,7 +65,7 @@ impl Default for DeletionSpec {
         Self {
             by: DeletionBySpec::default(),
             phases: Vec::new(),
-            timeout: default_deletion_timeout(),
+            timeout: no_timeout(),
             sets: SetsDeletionSpec::default(),
         }
     }

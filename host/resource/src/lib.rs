@@ -147,6 +147,10 @@ pub struct ConfiguratorSpec {
     /// Settings for retrying failed runs.
     #[serde(default)]
     pub retry: RetrySpec,
+    /// Keeps `observedGeneration` and the conditions `Ready`, `Reconciling` and `Stalled` in the status of each watched object. The kind needs
+    /// the `status` subresource, and a schema that allows these fields.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub status_conditions: bool,
 }
 
 impl ConfiguratorSpec {

@@ -47,6 +47,10 @@ pub struct RetrySpec {
     /// The maximum delay between two attempts.
     #[serde(default = "default_max_delay")]
     pub max_delay: Duration,
+    /// The longest wait for the early resync of an object that has failed on a request or used up its attempts. `0s` disables early resyncs.
+    /// Defaults to `5m`, or to `0s` if `watch.resyncPeriod` is `0s`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub max_resync_delay: Option<Duration>,
 }
 
 fn default_deadline() -> Duration {
@@ -104,6 +108,7 @@ impl Default for RetrySpec {
             max_attempts: default_attempts(),
             initial_delay: default_initial_delay(),
             max_delay: default_max_delay(),
+            max_resync_delay: None,
         }
     }
 }

@@ -46,6 +46,14 @@ pub struct SetsSpec {
     /// owner's status from its members. By default, the host calls no handler when a member progresses. Requires `spec.chain`.
     #[serde(default)]
     pub rerun_on_member_change: bool,
+    /// Deletes the members that no longer have an entry at once, instead of after all entries are ready. Set this if a new member needs
+    /// something that an old one holds, such as a node port.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub prune_early: bool,
+    /// Counts an object as healthy only after it has a status, if its kind has the `status` subresource. By default, a custom object without
+    /// a status is healthy.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub wait_for_status: bool,
     /// Keeps earlier revisions of each set in the secret store, so that `configurator undo` can restore them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub undo: Option<UndoSpec>,
@@ -122,6 +130,8 @@ impl Default for SetsSpec {
             idle_after: default_idle_after(),
             adopted_managers: default_adopted_managers(),
             rerun_on_member_change: false,
+            prune_early: false,
+            wait_for_status: false,
             undo: None,
         }
     }

@@ -39,6 +39,9 @@ pub struct ConfiguratorStatus {
     /// Objects that failed. The list has at most 50 items, and ends with the newest failure.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub failures: Vec<FailureStatus>,
+    /// Objects whose last attempt failed, and that have attempts left. The list has at most 50 items, and ends with the newest failure.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub retrying: Vec<FailureStatus>,
     /// Objects that are delayed because a server temporarily refused a request or did not respond. The list has at most 50 items, and ends
     /// with the newest refusal.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -136,6 +139,9 @@ pub struct HostStatus {
     /// This host's objects that failed. The list has at most 50 items, and ends with the newest failure.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub failures: Vec<FailureStatus>,
+    /// Objects whose last attempt failed, and that have attempts left. The list has at most 50 items, and ends with the newest failure.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub retrying: Vec<FailureStatus>,
     /// This host's objects that are delayed because a server temporarily refused a request or did not respond. The list has at most 50
     /// items, and ends with the newest refusal.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -166,7 +172,7 @@ pub struct CountsStatus {
     pub delayed: u64,
 }
 
-/// An object that failed. The host processes it again at its next change or resync.
+/// An object that failed.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq)]
 #[serde(rename_all = "camelCase")]
 pub struct FailureStatus {

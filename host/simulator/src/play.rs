@@ -264,6 +264,7 @@ impl<'a> World<'a> {
             .secret_generator(NamedSecrets)
             .state_key(StateKey::new([0; 32]))
             .predictable_random()
+            .recovery(self.scenario.recovery)
             .default_policy(DefaultPolicy::Allowed)
             .http_sink(self.http.clone())
             .decorate_sinks(move |sinks| match workloads {

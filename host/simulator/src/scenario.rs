@@ -32,6 +32,10 @@ pub struct Scenario {
     /// True to simulate Nodes and workloads. The simulator does not record the runs of their controllers or inject faults into them.
     #[serde(default)]
     pub workloads: bool,
+    /// True to let the host recover from failures as it does on a cluster, with early resyncs and continued deletions, and to record its
+    /// diagnostic Events. The scenario does not wait for these attempts, so let time pass with a step.
+    #[serde(default)]
+    pub recovery: bool,
     /// The maximum number of handler calls for one object at one instant of virtual time. Exceeding it fails the scenario with `NoProgress`.
     #[serde(default = "default_calls_per_instant")]
     pub max_calls_per_instant: usize,

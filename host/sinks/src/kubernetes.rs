@@ -209,6 +209,7 @@ impl Sink for KubernetesSink {
             call,
             may_read: operation.may_read(),
             reservation: &scope.reservation,
+            warnings: &scope.warnings,
             owner: scope.owner,
             service_account: scope.service_account.as_ref(),
             configurator: self.identifies_requests.then_some(&scope.configurator),

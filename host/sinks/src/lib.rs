@@ -11,6 +11,7 @@ pub mod random;
 pub mod response_budget;
 pub mod secretstore;
 pub mod throttle;
+pub mod warnings;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -73,6 +74,8 @@ pub struct Scope {
     pub fences: Vec<Fence>,
     /// Additional keys to write in the same config store transaction.
     pub companion: Companion,
+    /// Receives the warnings that a server attaches to its response.
+    pub warnings: warnings::WarningHandler,
 }
 
 /// The sinks of a host.

@@ -17,6 +17,8 @@ use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
 
 use super::driver::RunContext;
+use super::leftovers::{Leftover, MAX_WATCHES};
+use super::mailbox::Mailbox;
 use crate::cluster::faults::fault_of;
 use crate::declarative::DeclarativeRequests;
 use crate::ledger::EndedRecord;
@@ -52,15 +54,16 @@ pub(super) struct Cleanups {
 }
 
 impl Cleanups {
-    /// Spawns the task.
+    /// Spawns the task. It posts to `due` the objects that kept their finalizer and need the worker again.
     pub(super) fn start(
         configurator: ObjectRef,
         context: Arc<RunContext>,
         declarative: DeclarativeRequests,
+        due: Arc<Mailbox<Leftover>>,
         tasks: &Tasks,
     ) -> Self {
         let (queue, queued) = mpsc::channel(MAX_CLEANUPS);
-        let cleaning = clean_up(configurator, context, declarative, queued);
+        let cleaning = clean_up(configurator, context, declarative, due, queued);
         let task = tasks.spawn(TaskKind::Publisher, cleaning);
         Self { queue, task }
     }
@@ -78,18 +81,30 @@ impl Cleanups {
     }
 }
 
-/// Executes cleanups until the queue is closed. The host retries a failed cleanup at its next start.
+/// Executes cleanups until the queue is closed. The host retries a failed removal of records at its next start.
 async fn clean_up(
     configurator: ObjectRef,
     context: Arc<RunContext>,
     declarative: DeclarativeRequests,
+    due: Arc<Mailbox<Leftover>>,
     mut cleanups: mpsc::Receiver<Box<Cleanup>>,
 ) {
-    let mut in_flight = FuturesUnordered::new();
+    let watches = tokio::sync::Semaphore::new(MAX_WATCHES);
+    let mut in_flight = FuturesUnordered::<futures::future::BoxFuture<'_, Option<Leftover>>>::new();
+    let mut leftovers = FuturesUnordered::new();
+    let mut followed = BTreeSet::new();
+    let identity = |leftover: &Leftover| (leftover.uid.clone(), leftover.fault.is_some());
     loop {
         tokio::select! {
             biased;
-            Some(()) = in_flight.next(), if !in_flight.is_empty() => {}
+            Some(leftover) = in_flight.next(), if !in_flight.is_empty() => {
+                let new = leftover.filter(|leftover| followed.insert(identity(leftover)));
+                leftovers.extend(new.map(|leftover| leftover.until_due(&context, &watches).boxed()));
+            }
+            Some(leftover) = leftovers.next(), if !leftovers.is_empty() => {
+                followed.remove(&identity(&leftover));
+                due.post(leftover);
+            }
             cleanup = cleanups.recv(), if in_flight.len() < MAX_CLEANUPS => match cleanup {
                 Some(cleanup) => {
                     if let Records::All(_) = cleanup.records {
@@ -104,7 +119,7 @@ async fn clean_up(
     while in_flight.next().await.is_some() {}
 }
 
-async fn execute(context: &RunContext, cleanup: Cleanup) {
+async fn execute(context: &RunContext, cleanup: Cleanup) -> Option<Leftover> {
     let Cleanup {
         key,
         uid,
@@ -116,11 +131,22 @@ async fn execute(context: &RunContext, cleanup: Cleanup) {
         if let Err(fault) = remove_stored(context, &key, &uid, permit).await {
             tracing::warn!(object = %key, %fault, "the stored data of a deleted object could not be removed; the host retries at its next start");
         }
-        if let Records::All(recorded) = records
-            && let Err(fault) = remove_record(context, &key, &uid, recorded, permit).await
-        {
-            tracing::warn!(object = %key, %fault, "a deletion could not be recorded; the host handles it again at its next start");
+        let Records::All(recorded) = records else {
+            return None;
+        };
+        let removed = remove_record(context, &key, &uid, recorded, permit).await;
+        if let Err(fault) = &removed {
+            tracing::warn!(object = %key, %fault, "a deletion could not be recorded; the host handles it again later");
         }
+        let is_left = context.finalizer.as_ref()?.is_releasing(&uid);
+        if removed.is_ok() {
+            context.retrying.remove(&uid);
+        }
+        is_left.then(|| Leftover {
+            key: key.clone(),
+            uid: uid.clone(),
+            fault: removed.err(),
+        })
     };
     let lost = async {
         match permit {
@@ -131,8 +157,8 @@ async fn execute(context: &RunContext, cleanup: Cleanup) {
     tokio::select! {
         biased;
         // The next host to hold the shard finds the remaining records.
-        () = lost => {}
-        () = removing => {}
+        () = lost => None,
+        leftover = removing => leftover,
     }
 }
 
@@ -172,9 +198,9 @@ async fn remove_stored(
 
 async fn exists(context: &RunContext, key: &ObjectRef, uid: &str) -> Result<bool, Fault> {
     let api = objects::api_for(context.client.clone(), &context.resource, &key.namespace);
-    let object = api.get_metadata_opt(&key.name).await;
+    let object = objects::get_metadata(&api, &key.name).await;
     let object = object.map_err(|error| fault_of(&format!("the object {key}"), false, &error))?;
-    Ok(object.is_some_and(|object| object.metadata.uid.as_deref() == Some(uid)))
+    Ok(object.is_some_and(|object| object.uid.as_deref() == Some(uid)))
 }
 
 async fn remove_record(
@@ -197,6 +223,9 @@ async fn remove_record(
             }
             if let Some(permit) = permit {
                 permit.ready(None).await;
+            }
+            if let Some(sets) = &context.sets {
+                sets.set_orphaning(uid, false);
             }
             finalizer.release(key, uid).await
         }

@@ -107,6 +107,7 @@ pub(crate) async fn drive(
         effects: RunEffects::default(),
         own_writes: Vec::new(),
         has_written: false,
+        has_reported: false,
         holds_readiness: false,
         permit,
         machine,
@@ -132,6 +133,8 @@ struct Driver {
     effects: RunEffects,
     own_writes: Vec<(ObjectRef, u64)>,
     has_written: bool,
+    /// True once the statuses and conditions of this attempt are written.
+    has_reported: bool,
     holds_readiness: bool,
     permit: Option<Arc<Permit>>,
     machine: Option<LeafContext>,
@@ -149,7 +152,8 @@ impl Driver {
                 Step::Pause(pause) => {
                     // Publish the handler's status now, so that it is visible while the run waits for other objects.
                     if let Pause::Members { .. } | Pause::Unready { .. } = pause
-                        && let Some(failure) = self.publish_statuses().await
+                        && let Some(failure) =
+                            self.publish_statuses(&RunEnd::Paused(pause.clone())).await
                     {
                         let finish = self.fail_status(failure);
                         return self.end(RunEnd::Finished(finish)).await;
@@ -245,6 +249,11 @@ impl Driver {
         {
             fault.message = self.redactor.redact(&fault.message);
         }
+        for (key, version) in &executed.own_writes {
+            context
+                .own_fields
+                .record_write(key, super::own_fields::Writer::Requests, *version);
+        }
         self.own_writes.extend(executed.own_writes);
         self.has_written |= executed.has_written;
         let phase = self.run.phase().to_owned();
@@ -308,6 +317,7 @@ impl Driver {
             .as_ref()
             .and_then(|machine| machine.set.as_ref());
         let (placed, desired) = match claim.map_or(Ok(()), SetClaim::acquire) {
+            Ok(()) if self.needs_no_finalizer() => (Ok(false), None),
             Ok(()) => {
                 let check = async { self.set_run()?.check_if_new(request).await };
                 futures::future::join(self.place_finalizer(), check).await
@@ -319,7 +329,7 @@ impl Driver {
             Arc::make_mut(&mut self.redactor).learn_values(secrets);
         }
         let outcome = match (placed, self.set_run()) {
-            (Err(fault), _) => SetOutcome::Failed(Failure::of_request("desired", fault)),
+            (Err(fault), _) => SetOutcome::Refused(Failure::of_request("desired", fault)),
             (Ok(is_new), Some(set_run)) => {
                 SetRun { is_new, ..set_run }
                     .reconcile(request, desired)
@@ -327,7 +337,28 @@ impl Driver {
             }
             (Ok(_), None) => SetOutcome::Failed(no_sets_failure()),
         };
+        // The empty set may have turned out to have an inventory.
+        let outcome = match self.run.has_empty_set() && !self.needs_no_finalizer() {
+            true => match self.place_finalizer().await {
+                Ok(_) => outcome,
+                Err(fault) => SetOutcome::Failed(Failure::of_request("desired", fault)),
+            },
+            false => outcome,
+        };
         self.run.on_set(outcome, self.context.clock.now())
+    }
+
+    /// Returns whether the handler has returned an empty set, and a deletion would have nothing else to do.
+    fn needs_no_finalizer(&self) -> bool {
+        let has_inventory = || {
+            self.context
+                .sets
+                .as_ref()?
+                .peek(&self.run.members().first()?.uid, |set| set.stored.exists())
+        };
+        self.run.has_empty_set()
+            && !self.run.configurator().deletion.is_handled()
+            && has_inventory() != Some(true)
     }
 
     /// Deletes the set of a deleted object.
@@ -381,6 +412,7 @@ impl Driver {
                 let fences = Permit::fences_of(self.permit.as_deref());
                 ledger.record(&objects, fences).await
             }
+            DeletionDetection::Finalizer if self.needs_no_finalizer() => Ok(()),
             DeletionDetection::Finalizer => self.place_finalizer().await.map(drop),
         }
     }
@@ -393,9 +425,12 @@ impl Driver {
         let mut is_new = false;
         for member in self.run.members() {
             self.wait_for_permit().await;
-            is_new |= finalizer
-                .place(&member.key, &member.uid, &member.object)
-                .await?;
+            // An object with only some of its fields may lack the finalizers of others, which the patch would then remove.
+            let observed = match self.run.configurator().watch.fields.keeps_all() {
+                true => member.object.clone(),
+                false => configurator_core::document::Document::null(),
+            };
+            is_new |= finalizer.place(&member.key, &member.uid, &observed).await?;
         }
         Ok(is_new)
     }
@@ -426,6 +461,9 @@ impl Driver {
 
     async fn end(mut self, end: RunEnd) -> RunOutcome<Run> {
         let departed = self.run.take_departed();
+        if self.machine.is_none() {
+            self.publish_progress(&end, &departed).await;
+        }
         if let RunEnd::Finished(finish) = &end {
             let rollout = &self.context.rollout;
             rollout.record(self.run.module(), finish, &departed);

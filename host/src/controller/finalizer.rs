@@ -6,7 +6,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::request::ObjectRef;
-use kube::api::{ApiResource, ListParams, ObjectMeta, Patch, PatchParams};
+use kube::api::{ApiResource, ObjectMeta, Patch, PatchParams};
 use kube::{Client, ResourceExt};
 use serde::Deserialize;
 use serde_json::json;
@@ -96,6 +96,16 @@ impl Finalizer {
         if !may_be_stale && !state.releasing.contains(uid) {
             state.placed.insert(uid.to_owned());
         }
+    }
+
+    /// Records that the object lacks the finalizer, which `kubectl replace` removes.
+    pub(super) fn record_missing(&self, uid: &str) {
+        self.state().placed.remove(uid);
+    }
+
+    /// Returns whether the finalizer is marked for release and still in place.
+    pub(super) fn is_releasing(&self, uid: &str) -> bool {
+        self.state().releasing.contains(uid)
     }
 
     /// Marks the finalizer for [release](Self::release). A later call to [`place`](Self::place) removes the mark.
@@ -207,24 +217,18 @@ impl Finalizer {
     /// Fails if the API is unreachable or rejects the request.
     pub async fn list_holders(&self) -> Result<Vec<(ObjectRef, String)>, Fault> {
         let api = objects::api_for(self.client.clone(), &self.resource, &self.namespace);
-        let mut params = ListParams::default().limit(500);
-        let mut holders = Vec::new();
-        loop {
-            let page = api
-                .list_metadata(&params)
-                .await
-                .map_err(|error| fault_of("listing objects with the finalizer", false, &error))?;
-            for object in page.items {
-                if object.finalizers().contains(&self.name) {
-                    let uid = object.uid().unwrap_or_default();
-                    holders.push((key_of(&object), uid));
-                }
-            }
-            match objects::next_page(params, &page.metadata) {
-                Some(next) => params = next,
-                None => return Ok(holders),
-            }
-        }
+        let holders = super::holders::list(&api, |object| {
+            object
+                .finalizers
+                .iter()
+                .flatten()
+                .any(|name| *name == self.name)
+        })
+        .await?;
+        Ok(holders
+            .iter()
+            .map(|object| (key_of(object), object.uid().unwrap_or_default()))
+            .collect())
     }
 
     fn state(&self) -> MutexGuard<'_, FinalizerState> {
@@ -249,12 +253,9 @@ impl Finalizer {
             });
             let metadata = match observed {
                 Some(observed) => Some(observed),
-                None => {
-                    let found = api.get_metadata_opt(&key.name).await;
-                    let found =
-                        found.map_err(|error| fault_of("reading the finalizers", false, &error))?;
-                    found.map(|object| object.metadata)
-                }
+                None => objects::get_metadata(&api, &key.name)
+                    .await
+                    .map_err(|error| fault_of("reading the finalizers", false, &error))?,
             };
             let Some(metadata) = metadata.filter(|found| found.uid.as_deref() == Some(uid)) else {
                 return Ok(ChangeOutcome::default());
@@ -275,14 +276,17 @@ impl Finalizer {
                 ..PatchParams::default()
             };
             let patch = Patch::Merge(&patch);
-            match api.patch_metadata(&key.name, &params, &patch).await {
-                Ok(changed) => {
+            match objects::if_exists(
+                api.patch_metadata(&objects::path_segment(&key.name), &params, &patch)
+                    .await,
+            ) {
+                Ok(Some(changed)) => {
                     return Ok(ChangeOutcome {
                         version: version_of(&changed.metadata),
                         is_changed: true,
                     });
                 }
-                Err(kube::Error::Api(status)) if status.code == 404 => {
+                Ok(None) => {
                     return Ok(ChangeOutcome::default());
                 }
                 Err(kube::Error::Api(status)) if status.code == 409 || is_uid_mismatch(&status) => {

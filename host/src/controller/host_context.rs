@@ -80,6 +80,8 @@ pub(crate) struct HostContext {
     pub(crate) object_watches: ObjectWatches,
     /// True if requests to Kubernetes name their Configurator. Configurators then share no watch.
     pub(crate) identifies_requests: bool,
+    /// True if failed objects run again by themselves.
+    pub(crate) recovers: bool,
     pub(crate) state_retention: Duration,
     /// The time for which the host keeps a namespace's part of the stores after finding that the Namespace is missing.
     pub(crate) partition_grace: Duration,

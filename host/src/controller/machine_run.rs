@@ -9,6 +9,7 @@ mod entries;
 mod events;
 mod failures;
 mod memory;
+mod reporting;
 mod set_claims;
 mod storing;
 mod upkeep;
@@ -180,6 +181,7 @@ struct TurnWrites {
 /// The caller may drop the future at any await. The turn stores state that must not be lost before any action that depends on it.
 pub(crate) async fn take_turn(parts: TurnParts) -> RunReport {
     let start = parts.start.clone();
+    let (context, permit) = (parts.context.clone(), parts.permit.clone());
     let machine_context = parts.machine_context.clone();
     let (end, memory, writes) = match MachineRun::start(parts).await {
         Ok(run) => run.run().await,
@@ -194,7 +196,9 @@ pub(crate) async fn take_turn(parts: TurnParts) -> RunReport {
         awaited_objects.collect()
     });
     let end = match end {
-        TurnEnd::Ended(end) => end,
+        TurnEnd::Ended(end) => {
+            reporting::report(&context, &start, memory.as_deref(), permit.as_deref(), end).await
+        }
         TurnEnd::Conflict => {
             let message = "another writer changed the state of the object; the host reads it again";
             end_by_fault(&start, Fault::new(FaultKind::ResourceConflict, message))

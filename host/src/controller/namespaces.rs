@@ -32,23 +32,35 @@ pub(crate) type NamespaceSet = BTreeMap<String, KnownNamespace>;
 
 /// All namespaces. `None` until the first listing completes.
 #[derive(Debug, Clone)]
-pub(crate) struct Namespaces(watch::Sender<Option<Arc<NamespaceSet>>>);
+pub(crate) struct Namespaces {
+    known: watch::Sender<Option<Arc<NamespaceSet>>>,
+    /// The names of the namespaces that are being deleted.
+    terminating: watch::Sender<BTreeSet<String>>,
+}
 
 impl Default for Namespaces {
     fn default() -> Self {
-        Self(watch::Sender::new(None))
+        Self {
+            known: watch::Sender::new(None),
+            terminating: watch::Sender::default(),
+        }
     }
 }
 
 impl Namespaces {
+    /// Subscribes to the names of the namespaces that are being deleted.
+    pub(crate) fn terminating(&self) -> watch::Receiver<BTreeSet<String>> {
+        self.terminating.subscribe()
+    }
+
     /// Subscribes to the namespaces.
     pub(crate) fn subscribe(&self) -> watch::Receiver<Option<Arc<NamespaceSet>>> {
-        self.0.subscribe()
+        self.known.subscribe()
     }
 
     /// Returns the namespaces, or `None` until the first listing completes.
     pub(crate) fn known(&self) -> Option<Arc<NamespaceSet>> {
-        self.0.borrow().clone()
+        self.known.borrow().clone()
     }
 
     /// Evaluates a selector, now and at each change. Returns `None` if the first listing does not complete within 5 s.
@@ -124,10 +136,31 @@ pub(crate) async fn run(host: Arc<HostContext>) {
     let mut events = watch_kind(api, watcher::Config::default())
         .backoff(WatchBackoff::new(host.seed))
         .boxed();
-    let known = &host.namespaces.0;
+    let known = &host.namespaces.known;
     let mut listed = NamespaceSet::new();
     let mut has_failed = false;
     while let Some(event) = events.next().await {
+        host.namespaces
+            .terminating
+            .send_if_modified(|names| match &event {
+                Ok(Event::InitApply(namespace) | Event::Apply(namespace))
+                    if namespace.metadata.deletion_timestamp.is_some() =>
+                {
+                    names.insert(namespace.name_any())
+                }
+                Ok(
+                    Event::InitApply(namespace)
+                    | Event::Apply(namespace)
+                    | Event::Delete(namespace),
+                ) => names.remove(&namespace.name_any()),
+                Ok(Event::InitDone) => {
+                    names
+                        .extract_if(.., |name| !listed.contains_key(name))
+                        .count()
+                        > 0
+                }
+                Ok(Event::Init) | Err(_) => false,
+            });
         match event {
             Ok(Event::Init) => listed.clear(),
             Ok(Event::InitApply(namespace)) => {

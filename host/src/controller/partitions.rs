@@ -124,6 +124,12 @@ impl Cleaner<'_> {
         let mut has_removed = false;
         for id in &gone {
             has_removed |= remove(host, id).await?;
+            write(
+                host,
+                id,
+                Write::DeletePrefix(crate::sets::retained_prefix(&id.0)),
+            )
+            .await?;
         }
         if self.orphans.iter().any(exists) {
             has_removed |= self.scan().await?;

@@ -269,6 +269,50 @@ impl PermissionReview {
         self.refused.iter().any(is_read)
     }
 
+    /// Returns whether the cluster refuses a permission on the watched objects themselves.
+    pub(super) fn lacks_access(&self) -> bool {
+        self.subject.as_ref().is_some_and(|subject| {
+            let mut needed = Permissions::default();
+            needed.grant_watch(
+                &subject.configurator,
+                &subject.watched,
+                subject.writes_statuses,
+            );
+            let needed = needed.to_list();
+            self.refused
+                .iter()
+                .any(|refused| needed.contains(&refused.permission))
+        })
+    }
+
+    /// Asks the cluster anew, and returns a needed permission in this namespace that it refuses.
+    pub(super) fn first_refusal_in(
+        &self,
+        namespace: String,
+    ) -> BoxFuture<'static, Option<NeededPermission>> {
+        let (client, subject) = (self.client.clone(), self.subject.clone());
+        async move {
+            let mut needed = needed_permissions(&subject?);
+            needed.retain(|needed| {
+                needed.permission.namespace == namespace && needed.permission.resource != "events"
+            });
+            needed.truncate(MAX_ACCESS_CHECKS);
+            for needed in needed {
+                if !is_allowed(
+                    &acting_as(&client, needed.account.as_ref()),
+                    &needed.permission,
+                )
+                .await
+                .ok()?
+                {
+                    return Some(needed);
+                }
+            }
+            None
+        }
+        .boxed()
+    }
+
     /// Waits until a review ends. If this future is dropped, the next call resumes the review in progress.
     pub async fn next(&mut self) -> ReviewOutcome {
         let verdict = loop {

@@ -21,6 +21,7 @@ mod remaining_sets;
 mod replace;
 mod rollout;
 mod source;
+mod terminating;
 
 use std::sync::Arc;
 
@@ -28,7 +29,6 @@ use configurator_core::time::Timestamp;
 use configurator_guest::module::Module;
 use futures::future::BoxFuture;
 use kube::ResourceExt as _;
-use kube::api::ApiResource;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
@@ -107,8 +107,10 @@ pub(crate) struct Reconciler {
     last_retry_request: Option<String>,
     /// The digest of the last requested rollback, which applies to all objects at once.
     requested_rollback: Option<String>,
-    /// The kind whose objects may still have finalizers from an earlier generation. Set if the current generation places no finalizers.
-    kind_to_release: Option<Box<ApiResource>>,
+    /// The kinds whose objects may have the finalizer, from this generation or earlier ones.
+    finalized_kinds: std::collections::BTreeSet<String>,
+    /// The namespaces that are being deleted, and that may wait for the finalizer.
+    terminating: terminating::Terminating,
     /// The set deletion policy that the host last reported in an Event while the Configurator is being deleted.
     reported_sets_policy: Option<SetsDeletionSpec>,
     flows: watch::Receiver<Option<Arc<FlowSet>>>,
@@ -174,6 +176,7 @@ impl Reconciler {
             rbac: is_namespaced.then(|| host.rbac_changes.subscribe(&namespace)),
             usage: is_namespaced.then(|| host.quota_usage.subscribe(&namespace)),
             is_over_quota: false,
+            terminating: terminating::Terminating::new(&host),
             claim,
             claiming: None,
             retry_claim_at: None,
@@ -201,7 +204,7 @@ impl Reconciler {
             failures: 0,
             last_retry_request: None,
             requested_rollback: None,
-            kind_to_release: None,
+            finalized_kinds: std::collections::BTreeSet::new(),
             reported_sets_policy: None,
         }
     }
@@ -302,6 +305,7 @@ impl Reconciler {
     /// it.
     fn on_reviewed(&mut self, reviewed: ReviewOutcome) {
         self.observed.permitted = self.permissions.verdict().cloned();
+        self.observed.lacks_access = self.permissions.lacks_access();
         if reviewed.has_granted
             && may_wait_for_permissions(&self.observed.report)
             && let Some(worker) = &self.worker
@@ -353,6 +357,16 @@ impl Reconciler {
     async fn reconcile(&mut self, resource: &Arc<resource::Configurator>) {
         self.recheck_at = None;
         let generation = resource.metadata.generation.unwrap_or_default();
+        if let Some(kinds) = super::holders::finalized_kinds(resource)
+            .filter(|_| release::has_own_finalizer(resource))
+        {
+            self.finalized_kinds = kinds;
+        }
+        // `kubectl replace` removes the finalizer.
+        if let Some(kind) = self.finalized_kind() {
+            self.guard(kind).await;
+        }
+        self.follow_terminating_namespaces();
         // A Configurator that is being deleted keeps running until its sets are gone, because the host deletes their members with their
         // owners.
         if resource.metadata.deletion_timestamp.is_some() && !self.is_blocked(resource).await {
@@ -380,23 +394,31 @@ impl Reconciler {
         }
     }
 
-    /// Writes the status, unless the Configurator is being deleted.
+    /// Writes the status. A Configurator that is being deleted gets one only while something blocks its deletion.
     async fn write_status(&mut self) {
         let resource = self.desired.borrow().clone();
-        if resource.metadata.deletion_timestamp.is_some() {
-            return self.status_reporter.remove_host_entry().await;
+        self.observed.is_deleting = resource.metadata.deletion_timestamp.is_some();
+        self.observed.release_command = release::has_own_finalizer(&resource)
+            .then(|| format!("configurator release {}", resource.key()));
+        let is_up_to_date =
+            |other: &resource::HostStatus| other.observed_generation >= self.observed.generation;
+        if self.observed.is_deleting {
+            self.status_reporter.remove_host_entry().await;
+            if self.observed.unreleased.is_none() {
+                return;
+            }
+        } else if self.worker.is_some()
+            && self.loading.is_none()
+            && self.observed.refusal.is_none()
+            && self.observed.generation == resource.metadata.generation.unwrap_or_default()
+            && self.status_reporter.is_status_writer()
+            && self.status_reporter.other_hosts().iter().all(is_up_to_date)
+        {
+            Box::pin(self.release_stale_finalizers(self.finalized_kind())).await;
         }
         self.status_reporter
             .publish(&resource, &self.observed)
             .await;
-        let is_up_to_date =
-            |other: &resource::HostStatus| other.observed_generation >= self.observed.generation;
-        if self.host.shards.is_some()
-            && self.status_reporter.is_status_writer()
-            && self.status_reporter.other_hosts().iter().all(is_up_to_date)
-        {
-            self.release_stale_finalizers().await;
-        }
     }
 }
 

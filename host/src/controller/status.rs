@@ -1,5 +1,6 @@
 //! The status of a Configurator: conditions, counts and failures.
 
+mod obstacles;
 mod published;
 
 use configurator_core::field_manager;
@@ -133,6 +134,14 @@ pub struct ObservedState {
     pub report: WorkerReport,
     /// The result of the latest permission review.
     pub permitted: Option<PermissionVerdict>,
+    /// True if the cluster refuses a permission on the watched objects themselves.
+    pub lacks_access: bool,
+    /// True if the Configurator is being deleted.
+    pub is_deleting: bool,
+    /// The reason why finalizers remain that the host should remove.
+    pub unreleased: Option<String>,
+    /// The command that removes the Configurator's finalizers, if it places any.
+    pub release_command: Option<String>,
 }
 
 impl ObservedState {
@@ -180,6 +189,7 @@ pub fn status_of(
     let conditions = conditions
         .into_iter()
         .map(|(name, (status, reason, message))| {
+            let message = obstacles::with_way_out(state, (name, status), message);
             let since = Transition::of(before, name, status);
             let since = since.cloned().unwrap_or_else(|| to_kubernetes_time(now));
             Condition {
@@ -204,6 +214,7 @@ pub fn status_of(
         conditions,
         counts: Some(counts(state, others)),
         failures: failures(state, others),
+        retrying: obstacles::retrying(state, others),
         delayed: delayed(state, others),
         hosts: Vec::new(),
     }
@@ -212,8 +223,8 @@ pub fn status_of(
 /// Builds this host's entry in the status. `hosts` is the number of hosts that share the objects.
 #[must_use]
 pub fn host_status(state: &ObservedState, name: &str, shards: u16, hosts: usize) -> HostStatus {
-    // Each host has two lists.
-    let max_bytes = MAX_HOST_LISTS_SIZE / hosts.max(1) / 2;
+    // Each host has three lists.
+    let max_bytes = MAX_HOST_LISTS_SIZE / hosts.max(1) / 3;
     let report = &state.report;
     let refusal = state.refusal.as_ref();
     let refusal = refusal.map(|refusal| (true, refusal.reason, refusal.message.clone()));
@@ -233,6 +244,7 @@ pub fn host_status(state: &ObservedState, name: &str, shards: u16, hosts: usize)
         canary: state.local_canary.clone(),
         rolled_back: state.rolled_back.clone(),
         failures: newest(report.failures.clone(), |failure| &failure.time, max_bytes),
+        retrying: newest(report.retrying.clone(), |failure| &failure.time, max_bytes),
         delayed: newest(report.delayed.clone(), |delay| &delay.time, max_bytes),
     }
 }
@@ -296,6 +308,9 @@ fn newest<T: Serialize>(
 }
 
 fn ready(state: &ObservedState, others: &[HostStatus]) -> (bool, &'static str, String) {
+    if let Some((reason, message)) = obstacles::to_readiness(state) {
+        return (false, reason, message);
+    }
     match (&state.running, state.blocking_refusal()) {
         (None, Some(refusal)) => (false, refusal.reason, refusal.message.clone()),
         (None, None) => (false, "Loading", "the module is being loaded".into()),
@@ -434,6 +449,19 @@ fn degraded(state: &ObservedState, others: &[HostStatus]) -> (bool, &'static str
             return (true, "ObjectsFailed", message);
         }
     }
+    if let Some(newest) = obstacles::retrying(state, others).pop() {
+        return (
+            true,
+            "ObjectsRetrying",
+            format!(
+                "the last attempt for {} has failed; see status.retrying",
+                newest.name
+            ),
+        );
+    }
+    if let Some(cause) = &state.unreleased {
+        return (true, "FinalizersRemain", cause.clone());
+    }
     match counts(state, others).delayed {
         0 => {}
         1 => {
@@ -488,7 +516,7 @@ fn boolean_condition(
     (if is_true { "True" } else { "False" }, reason, message)
 }
 
-fn to_kubernetes_time(now: Timestamp) -> Time {
+pub(super) fn to_kubernetes_time(now: Timestamp) -> Time {
     Time(
         k8s_openapi::jiff::Timestamp::from_second(now.as_millis().div_euclid(1000))
             .unwrap_or_default(),
@@ -525,7 +553,30 @@ pub async fn write_host(
     }
 }
 
+/// Applies a status. Leaves out `retrying` if the installed CustomResourceDefinition is from a release without that field.
 async fn apply(
+    client: &Client,
+    key: &ObjectRef,
+    manager: &str,
+    status: &serde_json::Value,
+) -> Result<(), kube::Error> {
+    match send(client, key, manager, status).await {
+        Err(kube::Error::Api(refused))
+            if refused.message.contains(".retrying: field not declared") =>
+        {
+            let mut status = status.clone();
+            for pointer in ["", "/hosts/0"] {
+                if let Some(serde_json::Value::Object(fields)) = status.pointer_mut(pointer) {
+                    fields.remove("retrying");
+                }
+            }
+            send(client, key, manager, &status).await
+        }
+        applied => applied,
+    }
+}
+
+async fn send(
     client: &Client,
     key: &ObjectRef,
     manager: &str,

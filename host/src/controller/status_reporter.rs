@@ -109,7 +109,7 @@ impl StatusReporter {
         if self.claim.as_ref().is_some_and(|claim| !claim.is_open()) {
             return self.remove_host_entry().await;
         }
-        if let Some(shards) = self.shards.clone() {
+        if let Some(shards) = self.shards.clone().filter(|_| !state.is_deleting) {
             self.publish_host_entry(&shards, state).await;
         }
         if !self.is_status_writer() {

@@ -15,6 +15,7 @@ use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 use super::canary::ROLLBACK_ANNOTATION;
+use super::holders::KINDS_ANNOTATION;
 use super::host_context::HostContext;
 use super::kinds::{KindEvent, Scope, watch_both};
 use super::reconciler::{self, RETRY_ANNOTATION, ReconcilerHandle};
@@ -357,9 +358,13 @@ impl Supervisor {
                 running.desired.send_if_modified(|current| {
                     let has_changed = current.meta().generation != resource.meta().generation
                         || current.meta().deletion_timestamp != resource.meta().deletion_timestamp
-                        || [RETRY_ANNOTATION, ROLLBACK_ANNOTATION].iter().any(|name| {
-                            current.annotations().get(*name) != resource.annotations().get(*name)
-                        });
+                        || current.meta().finalizers != resource.meta().finalizers
+                        || [RETRY_ANNOTATION, ROLLBACK_ANNOTATION, KINDS_ANNOTATION]
+                            .iter()
+                            .any(|name| {
+                                current.annotations().get(*name)
+                                    != resource.annotations().get(*name)
+                            });
                     if has_changed {
                         *current = resource;
                     }

@@ -5,6 +5,7 @@
 
 mod commands;
 mod events;
+mod failures;
 mod handle;
 mod listing;
 mod objects;
@@ -39,6 +40,7 @@ use super::cleanup::Cleanups;
 use super::commands::{CommandEvent, CommandTasks};
 use super::driver::{PausedWork, RunContext, RunReport};
 use super::inbox::{Inbox, InboxEvent};
+use super::leftovers::Leftover;
 use super::machine_run::MachineMemory;
 use super::mailbox::Mailbox;
 use super::namespaces::SelectedNamespaces;
@@ -46,6 +48,7 @@ use super::object_watches::{ObjectEvent, ObjectWatches};
 use super::parking::Availability;
 use super::pending::{CommandLimits, PendingCommands};
 use super::policies::Policies;
+use super::progress::MAX_MESSAGE;
 use super::related::{RelatedChanges, RelatedWatch};
 use super::report::Reporter;
 use super::requesters::Requesters;
@@ -60,8 +63,7 @@ use crate::tasks::{TaskKind, Tasks};
 
 /// The maximum number of failed objects that the status lists. The same limit applies to delayed objects.
 pub const MAX_LISTED: usize = 50;
-/// The maximum length of a message in the status, in characters.
-const MAX_MESSAGE: usize = 1024;
+
 /// The minimum interval between the worker's reports, because counting objects takes time.
 const REPORT_INTERVAL: Duration = Duration::from_millis(200);
 /// The maximum number of machines that keep in-memory state between turns. Further machines start their next turn from the stored state.
@@ -153,6 +155,7 @@ pub fn start(parts: WorkerParts) -> WorkerHandle {
         is_unreported: true,
         has_reported_settled: false,
         cleanups: None,
+        leftovers: Arc::default(),
         inboxes: HashMap::new(),
         machine_memories: HashMap::new(),
         pending: PendingCommands::new(parts.command_limits),
@@ -238,6 +241,8 @@ struct Worker {
     is_unreported: bool,
     has_reported_settled: bool,
     cleanups: Option<Cleanups>,
+    /// The objects that kept their finalizer and need the worker again.
+    leftovers: Arc<Mailbox<Leftover>>,
     /// The mailboxes of the machines that are in a run or about to start one.
     inboxes: HashMap<ObjectRef, Arc<Inbox>>,
     /// The in-memory state of each object's machine.

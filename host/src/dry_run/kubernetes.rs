@@ -292,6 +292,10 @@ impl DryRunKubernetes {
                 self.changes_schema(request).await
                     || self.changes_object("namespaces", &request.namespace).await
             }
+            // The server has not stored the earlier write, with which a set claims this field in order to remove it.
+            422 if earlier.is_some() && fault.message.contains(".rollingUpdate: ") => {
+                return Some(Approximation::EarlierWrite);
+            }
             400 | 422 | 500 => self.changes_schema(request).await,
             _ => false,
         };

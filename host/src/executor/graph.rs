@@ -192,7 +192,11 @@ impl Executor {
                         _ => being_deleted(result),
                     };
                 }
-                let is_status_older = awaited.written_status == Some(hash(object.get("status")));
+                let waited = self.clock.now().since(result.created);
+                let is_recent = waited < configurator_core::graph::health::STATUS_GRACE
+                    || !sending.run.configurator().retry.recovers;
+                let is_status_older =
+                    is_recent && awaited.written_status == Some(hash(object.get("status")));
                 let health = step.health(&object, is_status_older);
                 let result = RequestResult {
                     query_objects,

@@ -126,6 +126,7 @@ pub struct HostBuilder {
     scope: HostScope,
     state_key: Option<StateKey>,
     has_predictable_random: bool,
+    lacks_recovery: bool,
 }
 
 impl HostBuilder {
@@ -377,6 +378,16 @@ impl HostBuilder {
         self
     }
 
+    /// Sets whether the host recovers from failures by itself. Default: true. The simulator turns this off unless a scenario sets `recovery`.
+    ///
+    /// Without recovery, a failed object waits for its next change or resync and loses its requeue, a deletion without a timeout gets one of
+    /// ten minutes, and an outdated status stays outdated.
+    #[must_use]
+    pub fn recovery(mut self, recovers: bool) -> Self {
+        self.lacks_recovery = !recovers;
+        self
+    }
+
     /// Sets the key that seals machine states, and from which handlers get secure random numbers. Default: the key in the secret store
     /// under `configurator.dev/state-key`. The host creates that key if the store has no record of it.
     #[must_use]
@@ -483,7 +494,8 @@ impl HostBuilder {
             clock.clone(),
             declarative.clone(),
             metrics.clone(),
-        );
+        )
+        .publish_warnings(publisher.clone());
         let prober = Prober {
             sinks,
             availability: availability.clone(),
@@ -537,6 +549,7 @@ impl HostBuilder {
             recorder: (self.recorder)
                 .map(|recorder| Arc::new(recorder.with_drop_counter(metrics.recordings_dropped()))),
             identifies_requests: self.identifies_requests,
+            recovers: !self.lacks_recovery,
             metrics,
             availability,
             max_retry_after,

@@ -47,6 +47,7 @@ impl SetRun<'_> {
             }
             Ok(mut set) => {
                 set.members.retain_all();
+                set.retry_unserved_kinds();
                 let goal = Goal::Empty(TerminationPolicy::Delete, None);
                 self.execute_actions(&mut set, &inbox, goal, None).await?;
                 match set.members.inventory().count() {

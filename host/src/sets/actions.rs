@@ -21,16 +21,18 @@ use configurator_core::run::Run;
 use serde_json::Value;
 use tracing::Instrument as _;
 
+use super::containers::Survivors;
 use super::kinds::{KindName, ServedKind, ServedKinds};
 use super::live::LiveSet;
 use super::requests::{MemberRequests, Target};
 use super::snapshot::{ReadSource, generation};
 use super::stores::{Stores, if_found};
+use crate::executor::Executor;
 use crate::executor::scope_for;
 use crate::metrics::Metrics;
 use crate::objects::text;
+use crate::redaction::Redactor;
 use crate::shards::Permit;
-use crate::sinks::Sinks;
 use crate::sinks::configstore::Companion;
 use crate::sinks::response_budget::RunResponses;
 use crate::watched::without_managed_fields;
@@ -42,7 +44,10 @@ pub(super) const FIELD_CONFLICT_MESSAGE: &str = "Apply failed with";
 #[derive(Clone, Copy)]
 pub(super) struct MemberActions<'a> {
     pub(super) run: &'a Run,
-    pub(super) sinks: &'a Sinks,
+    pub(super) executor: &'a Executor,
+    /// The client for checks that change nothing. It acts as the Configurator.
+    pub(super) client: &'a kube::Client,
+    pub(super) redactor: &'a Arc<Redactor>,
     pub(super) kinds: &'a ServedKinds,
     pub(super) responses: &'a RunResponses,
     pub(super) permit: Option<&'a Permit>,
@@ -61,6 +66,8 @@ pub(super) struct PreparedAction {
     /// The nonce of a member whose uid the inventory does not have yet.
     pub(super) unconfirmed: Option<String>,
     pub(super) step: PreparedStep,
+    /// The members that must outlive this one, if it is a container.
+    survivors: Option<Arc<Survivors>>,
 }
 
 pub(super) enum PreparedStep {
@@ -103,6 +110,10 @@ pub(super) enum ActionOutcome {
     Repaired(Box<Value>, Option<String>),
     /// The API does not serve the kind.
     NoKind,
+    /// The API has stopped serving the version of the entry. Another version may serve the member.
+    NoVersion,
+    /// The member is a container that must stay. The string gives the reason.
+    Kept(String),
     /// The server refused the action.
     Rejected(Fault),
 }
@@ -148,7 +159,7 @@ impl PreparedAction {
                         is_marked_for_pruning,
                         is_adopted: present
                             .is_some_and(|present| present.owner == MemberOwner::Unowned),
-                        is_drift: live.is_applied(key, entry),
+                        is_drift: live.is_applied(key, entry) || live.has_lost_digest(key, uid),
                     },
                 }
             }
@@ -173,12 +184,13 @@ impl PreparedAction {
                 .map(|member| member.nonce.clone()),
             key: key.clone(),
             step,
+            survivors: live.survivors.clone().filter(|_| key.is_container()),
         })
     }
 
     /// Returns whether a write changed the object since the last read. For an object with a generation, ignores status and metadata, which
     /// other clients change frequently.
-    fn differs_from(&self, written: &Value) -> bool {
+    pub(super) fn differs_from(&self, written: &Value) -> bool {
         match (self.generation, generation(written)) {
             (Some(before), Some(after)) => before != after,
             _ => self.version != text(written, "/metadata/resourceVersion").parse().ok(),
@@ -204,17 +216,23 @@ impl MemberActions<'_> {
             }
             _ => {
                 start.await;
+                if let PreparedStep::Release = prepared.step {
+                    Box::pin(self.record_retained(key)).await?;
+                }
                 match key.partition() {
                     None => Box::pin(self.attempt(&prepared)).await,
                     Some(_) => Box::pin(self.attempt_in_store(&prepared)).await,
                 }
             }
         };
-        if let Err(fault) = &outcome
-            && fault.kind == FaultKind::ResourceNotFound
-            && Box::pin(self.has_lost_kind(&prepared)).await?
+        if let Err(fault) = &mut outcome
+            && (fault.kind == FaultKind::ResourceNotFound || fault.status == Some(404))
         {
-            outcome = Ok(ActionOutcome::NoKind);
+            // Discovery can lag behind the paths that a server knows, so a retry may succeed.
+            fault.kind = FaultKind::ResourceNotFound;
+            if Box::pin(self.has_lost_kind(&prepared)).await? {
+                outcome = Ok(ActionOutcome::NoVersion);
+            }
         }
         let key = prepared.key;
         match outcome {
@@ -249,13 +267,24 @@ impl MemberActions<'_> {
         let key = &prepared.key;
         let kind = match (&prepared.kind, &prepared.name) {
             (Some(kind), _) => Some(kind.clone()),
-            (None, Some(name)) => self.kinds.find(name).await?,
+            (None, Some(name)) => match (self.kinds.find(name).await?, &prepared.step) {
+                (found @ Some(_), _)
+                | (found, PreparedStep::Create(_) | PreparedStep::Update { .. }) => found,
+                // Any version can read and remove the member.
+                (None, _) => self.kinds.preferred(key).await?,
+            },
             (None, None) => self.kinds.preferred(key).await?,
         };
         let Some(kind) = kind else {
             return Ok(ActionOutcome::NoKind);
         };
         let member = (key, &kind);
+        if let (Some(survivors), PreparedStep::Mark(_) | PreparedStep::Delete { .. }) =
+            (&prepared.survivors, &prepared.step)
+            && let Some(reason) = self.reason_to_keep(member, survivors).await?
+        {
+            return Ok(ActionOutcome::Kept(reason));
+        }
         let requests = MemberRequests { run: self.run };
         match &prepared.step {
             PreparedStep::Observe => self.observe(member).await,
@@ -270,43 +299,13 @@ impl MemberActions<'_> {
                 if *is_marked_for_pruning {
                     self.send(key, &requests.unmark(member, uid)?).await?;
                 }
-                let declared = entry.declared();
-                let ignores = declared.is_some_and(|entry| !entry.ignored_paths.is_empty());
-                let live = match ignores || *is_adopted {
-                    true => self.read(member).await?,
-                    false => None,
+                let update = super::updates::Update {
+                    actions: self,
+                    member,
+                    entry,
+                    uid,
                 };
-                if *is_adopted
-                    && let Some(live) = &live
-                    && let Some(operation) = requests.transfer_fields(member, live)?
-                {
-                    match self.send(key, &operation).await {
-                        Err(fault) if fault.kind == FaultKind::ResourceConflict => {
-                            return self.observe(member).await;
-                        }
-                        handed_over => drop(handed_over?),
-                    }
-                }
-                let live = live.filter(|_| ignores);
-                let target = Target::Present(uid, live.as_ref());
-                // Send a repair without force first, because only a conflict names the other field manager.
-                let operation =
-                    self.apply(member, entry, target, entry.forces_conflicts() && !is_drift)?;
-                match self.send(key, &operation).await {
-                    Err(fault) if is_field_conflict(&fault) && *is_drift => {
-                        let operation = self.apply(member, entry, target, true)?;
-                        match self.write(member, &operation).await? {
-                            ActionOutcome::Observed(Some(object), ReadSource::Write) => {
-                                Ok(ActionOutcome::Repaired(object, Some(fault.message)))
-                            }
-                            outcome => Ok(outcome),
-                        }
-                    }
-                    Ok(Some(object)) if *is_drift && prepared.differs_from(&object) => {
-                        Ok(ActionOutcome::Repaired(Box::new(object), None))
-                    }
-                    response => self.on_written(member, response).await,
-                }
+                update.run(prepared, *is_adopted, *is_drift).await
             }
             PreparedStep::Mark(set) => {
                 let Some(live) = self.read(member).await? else {
@@ -339,6 +338,11 @@ impl MemberActions<'_> {
                 let Some(live) = self.read(member).await? else {
                     return Ok(ActionOutcome::Observed(None, ReadSource::Read));
                 };
+
+                if configurator_core::desired::marks::is_pruning(&live) {
+                    self.send(key, &requests.unmark(member, text(&live, "/metadata/uid"))?)
+                        .await?;
+                }
                 for operation in requests.release(member, &live)? {
                     self.send(key, &operation).await?;
                 }
@@ -364,7 +368,7 @@ impl MemberActions<'_> {
         }
     }
 
-    fn apply(
+    pub(super) fn apply(
         self,
         member: (&MemberKey, &ServedKind),
         entry: &Entry,
@@ -397,7 +401,7 @@ impl MemberActions<'_> {
         self.on_written(member, response).await
     }
 
-    async fn on_written(
+    pub(super) async fn on_written(
         self,
         member: (&MemberKey, &ServedKind),
         response: Result<Option<Value>, Fault>,
@@ -417,7 +421,10 @@ impl MemberActions<'_> {
         }
     }
 
-    async fn observe(self, member: (&MemberKey, &ServedKind)) -> Result<ActionOutcome, Fault> {
+    pub(super) async fn observe(
+        self,
+        member: (&MemberKey, &ServedKind),
+    ) -> Result<ActionOutcome, Fault> {
         let operation = MemberRequests { run: self.run }.get(member.0, member.1)?;
         let object = if_found(self.send(member.0, &operation).await)?.flatten();
         Ok(ActionOutcome::Observed(
@@ -473,6 +480,9 @@ impl MemberActions<'_> {
         );
         let mut scope = scope_for(self.run, self.run.members().first(), &name.to_string());
         scope.companion = companion;
+        scope.warnings =
+            self.executor
+                .warning_handler(self.run, self.run.members().first(), self.redactor);
         let sending = async {
             scope.reservation = self.responses.start_response().await?;
             if let Some(permit) = self.permit
@@ -480,7 +490,11 @@ impl MemberActions<'_> {
             {
                 permit.admit(&mut scope).await;
             }
-            self.sinks.get(sink).execute(operation, &scope).await
+            self.executor
+                .sinks()
+                .get(sink)
+                .execute(operation, &scope)
+                .await
         };
         let response = sending.instrument(span.clone()).await;
         if let Err(fault) = &response {
@@ -498,7 +512,7 @@ impl Entry {
     }
 
     /// Returns whether the entry takes fields from other managers.
-    fn forces_conflicts(&self) -> bool {
+    pub(super) fn forces_conflicts(&self) -> bool {
         self.declared()
             .is_some_and(|entry| entry.on_conflict == OnConflict::Force)
     }
@@ -511,6 +525,6 @@ pub(super) fn object_in(response: &Document) -> Option<Value> {
 }
 
 /// Returns whether a server rejected an apply because other managers own its fields.
-fn is_field_conflict(fault: &Fault) -> bool {
+pub(super) fn is_field_conflict(fault: &Fault) -> bool {
     fault.kind == FaultKind::ResourceConflict && fault.message.contains(FIELD_CONFLICT_MESSAGE)
 }

@@ -30,7 +30,7 @@ impl SetRun<'_> {
 
     async fn try_delete_members(self, member: &RunMember) -> Result<SetOutcome, Fault> {
         let api = objects::api_for(self.client.clone(), self.resource, &member.key.namespace);
-        let live = api.get_opt(&member.key.name).await;
+        let live = objects::get_json::<kube::api::DynamicObject>(&api, &member.key.name).await;
         let description = format!("the owner {}", member.key);
         let live = live.map_err(|error| fault_of(&description, false, &error))?;
         let live = live.filter(|live| live.metadata.uid.as_deref() == Some(&member.uid));
@@ -41,6 +41,30 @@ impl SetRun<'_> {
         // A preview may assume the deletion of an owner that still exists.
         if is_alive && teardown.is_none() && self.journal.is_none() {
             // The owner still exists, but the Configurator no longer selects it.
+            self.sets.forget(&member.uid);
+            return Ok(SetOutcome::Ready(Vec::new()));
+        }
+        if !is_alive
+            && live
+                .iter()
+                .flat_map(|live| &live.metadata.finalizers)
+                .flatten()
+                .any(|name| name == crate::watched::ORPHAN)
+        {
+            self.sets.set_orphaning(&member.uid, true);
+        }
+        if live.is_none()
+            && self.journal.is_none()
+            && !self.sets.has_inventory(&member.key, &member.uid).await?
+        {
+            // The owner had no set, or someone has released both.
+            if self.run.configurator().undo().is_some() {
+                self.delete_history(&member.uid).await?;
+            }
+            self.sets
+                .inventories
+                .discard(&self.owner_of(member), Permit::fences_of(self.permit))
+                .await?;
             self.sets.forget(&member.uid);
             return Ok(SetOutcome::Ready(Vec::new()));
         }
@@ -62,6 +86,13 @@ impl SetRun<'_> {
             Some(live) => live,
             None => self.load(&owner).await?,
         };
+        set.retry_unserved_kinds();
+        if self.sets.is_orphaning(&member.uid) && set.stored.exists() {
+            // Save the decision first, because the next host could not make it.
+            set.members.retain_all();
+            set.stored.pre_terminate = super::pre_terminate::PreTerminate::default();
+            self.save(&mut set).await?;
+        }
         let policy = policy_of(&set.stored.termination_policy, &object);
         let hold = HoldReason::of(&object);
         let preparation = match hold.is_some() || policy == TerminationPolicy::DoNotTerminate {

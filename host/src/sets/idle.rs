@@ -142,7 +142,7 @@ impl IdleSet {
                 true
             }
             MemberObservation::Watched(object) => member.is_same(&object.to_value()),
-            MemberObservation::Unselected => false,
+            MemberObservation::DeletedJob(_) | MemberObservation::Unselected => false,
         };
         member.is_stale |= !is_same;
         self.is_stale |= !is_same;

@@ -24,11 +24,29 @@ pub(crate) struct ServedKind {
     pub(crate) kind: String,
     pub(crate) plural: String,
     pub(crate) is_namespaced: bool,
+    pub(crate) has_status: bool,
+}
+
+impl ServedKind {
+    /// Returns the API for the objects of this kind in a namespace.
+    pub(super) fn api(
+        &self,
+        client: &Client,
+        namespace: &str,
+    ) -> kube::Api<kube::api::DynamicObject> {
+        let kind = GroupVersionKind::gvk(&self.group, &self.version, &self.kind);
+        objects::api_for(
+            client.clone(),
+            &ApiResource::from_gvk_with_plural(&kind, &self.plural),
+            namespace,
+        )
+    }
 }
 
 /// Discovers and caches the kinds that the API serves. Repeats discovery at each lookup of a missing kind.
 pub(crate) struct ServedKinds {
-    client: Client,
+    /// The client with the identity of the host.
+    pub(super) client: Client,
     cache: Mutex<HashMap<KindName, ServedKind>>,
 }
 
@@ -118,6 +136,7 @@ impl ServedKinds {
                 kind: field("/spec/names/kind"),
                 plural: field("/spec/names/plural"),
                 is_namespaced: field("/spec/scope") == "Namespaced",
+                has_status: version.pointer("/subresources/status").is_some(),
             };
             let name = KindName {
                 group: served.group.clone(),
@@ -162,6 +181,7 @@ fn served(resource: &ApiResource, capabilities: &ApiCapabilities) -> ServedKind 
         kind: resource.kind.clone(),
         plural: resource.plural.clone(),
         is_namespaced: capabilities.scope == Scope::Namespaced,
+        has_status: crate::permissions::WatchedResource::of(resource, capabilities).has_status,
     }
 }
 

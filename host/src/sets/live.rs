@@ -56,6 +56,12 @@ pub(crate) struct LiveSet {
     pub(super) observed_at: Timestamp,
     /// The revisions, or `None` if the set has no history.
     pub(super) revisions: Option<Revisions>,
+    /// The members that must outlive the current attempt, if the set has a container.
+    pub(super) survivors: Option<Arc<super::containers::Survivors>>,
+    /// The StorageClasses that are known to bind a claim only when a Pod uses it.
+    pub(super) delayed_classes: BTreeSet<Box<str>>,
+    /// True if the host has seen a Job of this set that Kubernetes deletes after it ends.
+    pub(super) has_expiring_jobs: bool,
 }
 
 /// The entries that a handler returned.
@@ -68,6 +74,8 @@ pub(crate) struct CompiledSet {
     by_key: HashMap<MemberKey, usize>,
     /// True if any member is in a store.
     has_store_members: bool,
+    /// True if an object without a status is not healthy.
+    pub(super) waits_for_status: bool,
 }
 
 /// One entry that a handler returned.
@@ -125,6 +133,7 @@ impl CompiledSet {
         Ok(Self {
             has_store_members: graph.any(|entry| entry.key.partition().is_some()),
             by_key: by_key.collect(),
+            waits_for_status: false,
             checked,
             digest,
             entries,
@@ -193,6 +202,9 @@ impl LiveSet {
             completed: None,
             observed_at: Timestamp::default(),
             revisions: None,
+            survivors: None,
+            delayed_classes: BTreeSet::new(),
+            has_expiring_jobs: false,
         }
     }
 
@@ -221,7 +233,16 @@ impl LiveSet {
         }
         self.seen
             .reserve(desired.entries.len().saturating_sub(self.seen.len()));
+        let checked = desired.checked.clone();
         self.desired = Some(desired);
+        for entry in checked
+            .graph
+            .entries()
+            .iter()
+            .filter(|entry| super::jobs::is_job(&entry.key))
+        {
+            self.update_done(&entry.key);
+        }
         self.completed = None;
         self.is_watched = false;
     }
@@ -259,7 +280,10 @@ impl LiveSet {
         if source == ReadSource::Write {
             seen.settled = Some(content);
         }
-        let is_status_older = seen.has_older_status();
+        let has_completed = self.observe_job(key, object);
+        let is_unwatched = key.partition().is_none()
+            && marks::configurator_of(object) != Some(&self.stored.configurator)
+            && seen.settled != Some(content);
         let desired = self
             .desired
             .as_ref()
@@ -267,8 +291,8 @@ impl LiveSet {
         let (differs, health) = match desired {
             None => (false, Health::Ready),
             Some((entry, desired)) => (
-                desired.differs(entry, object, &seen, content),
-                desired.conditions.health(object, is_status_older),
+                is_unwatched || desired.differs(entry, object, &seen, content),
+                self.health(desired, object, &seen),
             ),
         };
         if !differs {
@@ -293,7 +317,7 @@ impl LiveSet {
             unready_since,
         };
         let found = Presence::Present(Box::new(present));
-        let has_changed = !is_same(&known.observation.found, &found);
+        let has_changed = has_completed || !is_same(&known.observation.found, &found);
         if has_changed {
             known.observation.rejection = None;
         }
@@ -304,6 +328,40 @@ impl LiveSet {
             self.members.get_mut(key).observation.rejection = Some(backoff);
         }
         has_changed
+    }
+
+    fn health(&self, entry: &CompiledEntry, object: &Value, seen: &MemberSnapshot) -> Health {
+        let is_delayed = seen
+            .unused_class
+            .as_ref()
+            .is_some_and(|class| self.delayed_classes.contains(class));
+        let lacks_status = self
+            .desired
+            .as_ref()
+            .is_some_and(|desired| desired.waits_for_status)
+            && object.get("kind").is_some()
+            && object.get("status").is_none()
+            && entry.kind.as_ref().is_none_or(|kind| kind.has_status);
+        match (
+            &entry.conditions.ready_when,
+            entry.conditions.health(object, seen.has_older_status()),
+        ) {
+            (ReadyWhen::Healthy, Health::Waiting(_)) if is_delayed => Health::Ready,
+            (ReadyWhen::Healthy, Health::Ready) if lacks_status => {
+                Health::Waiting(super::waits::NO_STATUS.to_owned())
+            }
+            (_, health) => health,
+        }
+    }
+
+    /// Returns whether another client has removed the digest from the member with this uid, as `kubectl replace` does.
+    pub(super) fn has_lost_digest(&self, key: &MemberKey, uid: &str) -> bool {
+        let member = self
+            .members
+            .get(key)
+            .and_then(|known| known.member.as_ref());
+        member.is_some_and(|member| member.uid.as_deref() == Some(uid))
+            && self.seen.get(key).is_some_and(|seen| seen.digest.is_none())
     }
 
     /// Records a correction of a drifted member. Returns whether it starts contention, after which further corrections back off.
@@ -340,6 +398,7 @@ impl LiveSet {
     pub(crate) fn invalidate(&mut self, key: &MemberKey) {
         self.completed = None;
         let observation = &mut self.members.get_mut(key).observation;
+        observation.rejection = None;
         observation.found = Presence::Unknown;
         if observation.is_busy {
             self.invalidated.insert(key.clone());
@@ -379,7 +438,8 @@ impl LiveSet {
         let keys = Vec::from_iter(self.members.iter().map(|(key, _)| key.clone()));
         for key in keys {
             let observation = &mut self.members.get_mut(&key).observation;
-            let is_final = |rejection: &mut Rejection| rejection.kind == RejectionKind::Permanent;
+            let is_final =
+                |rejection: &mut Rejection| !matches!(rejection.kind, RejectionKind::RetryAt(_));
             if observation.rejection.take_if(is_final).is_some() {
                 self.attempts.remove(&key);
             }
@@ -402,6 +462,7 @@ impl LiveSet {
         };
         let mut members = self.members.iter();
         self.attempts.is_empty()
+            && !self.has_expiring_jobs
             && self.invalidated.is_empty()
             && self.drifted.is_empty()
             && members.all(|(key, known)| {
@@ -430,6 +491,7 @@ impl LiveSet {
         observation.is_busy = false;
         observation.rejection = rejection;
         if is_invalidated {
+            observation.rejection = None;
             observation.found = Presence::Unknown;
         }
     }
@@ -496,6 +558,12 @@ impl CompiledEntry {
         };
         let mut desired = desired.to_value();
         super::ignored_paths(entry).copy(object, &mut desired);
+        // A server ignores the status in an apply if the kind has the subresource.
+        if let Value::Object(fields) = &mut desired
+            && self.kind.as_ref().is_some_and(|kind| kind.has_status)
+        {
+            fields.remove("status");
+        }
         difference(&desired, object).is_some()
     }
 }

@@ -194,6 +194,7 @@ impl DefinedKinds {
         } = name.clone();
         let (plural, is_namespaced) = self.0.get(&(group.clone(), kind.clone()))?.clone();
         Some(ServedKind {
+            has_status: false,
             group,
             version: version?,
             kind,

@@ -84,7 +84,9 @@ impl<'a> SetRun<'a> {
     pub(super) fn actions(self) -> MemberActions<'a> {
         MemberActions {
             run: self.run,
-            sinks: self.executor.sinks(),
+            executor: self.executor,
+            client: self.client,
+            redactor: self.redactor,
             kinds: &self.sets.kinds,
             responses: self.responses,
             permit: self.permit,
@@ -134,7 +136,7 @@ impl<'a> SetRun<'a> {
     }
 
     pub(super) fn outcome(self, result: Result<SetOutcome, Fault>) -> SetOutcome {
-        result.unwrap_or_else(|fault| SetOutcome::Failed(self.failure(fault)))
+        result.unwrap_or_else(|fault| SetOutcome::Refused(self.failure(fault)))
     }
 
     pub(super) fn failure(self, fault: Fault) -> Failure {
@@ -252,9 +254,7 @@ impl<'a> SetRun<'a> {
             .execute_actions(&mut set, &inbox, goal, hold)
             .await?;
         let has_unserved_kind = set.has_unserved_kind();
-        if let AttemptEnd::Failed(_) = outcome {
-            set.forget_failures();
-        }
+
         if let (AttemptEnd::Complete, false) = (&outcome, request.is_partial) {
             self.store_pre_terminate(&mut set, &request.set.pre_terminate)
                 .await?;
@@ -287,7 +287,22 @@ impl<'a> SetRun<'a> {
     }
 
     /// Returns a set to the registry. If watch events since the last plan changed anything, the run resumes immediately.
-    pub(super) fn put(self, set: Box<LiveSet>, inbox: &Inbox, outcome: AttemptEnd) -> AttemptEnd {
+    pub(super) fn put(
+        self,
+        mut set: Box<LiveSet>,
+        inbox: &Inbox,
+        outcome: AttemptEnd,
+    ) -> AttemptEnd {
+        match outcome {
+            AttemptEnd::Failed(_) => set.forget_failures(),
+            // The awaited members may need one that has failed.
+            AttemptEnd::Waiting(None)
+                if self.run.configurator().retry.recovers && set.first_failure().is_some() =>
+            {
+                set.forget_failures()
+            }
+            AttemptEnd::Waiting(_) | AttemptEnd::Complete => {}
+        }
         let now = self.clock.now();
         match self.sets.put(set, inbox, now) {
             true => AttemptEnd::Waiting(Some(now)),
@@ -357,7 +372,7 @@ impl<'a> SetRun<'a> {
             let kind = served.get(&(group.to_owned(), kind.to_owned()))?;
             Some(kind.as_ref()?.is_namespaced)
         };
-        let checked = set.clone().check(SetRules {
+        let mut checked = set.clone().check(SetRules {
             owner: Owner {
                 group,
                 kind: &owner.kind,
@@ -369,7 +384,13 @@ impl<'a> SetRun<'a> {
             is_namespaced: &is_namespaced,
         })?;
         let Digests { all, entries } = digests;
-        let compiled = CompiledSet::new(Arc::new(checked), all, entries, kinds).map_err(invalid)?;
+        let options = configurator.sets.as_deref();
+        checked
+            .graph
+            .set_prunes_early(options.is_some_and(|options| options.prune_early));
+        let mut compiled =
+            CompiledSet::new(Arc::new(checked), all, entries, kinds).map_err(invalid)?;
+        compiled.waits_for_status = options.is_some_and(|options| options.wait_for_status);
         permissions::check_entries(self.run, &compiled)?;
         Ok(compiled)
     }

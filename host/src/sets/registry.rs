@@ -52,6 +52,8 @@ struct RegistryState {
     /// The owner's uid, by the id of the set.
     owners: HashMap<String, String>,
     watched: WatchedKinds,
+    /// The uids of the owners that are being deleted with the propagation policy `Orphan`.
+    orphaning: HashSet<String>,
 }
 
 struct Slot {
@@ -115,6 +117,8 @@ pub(crate) enum MemberObservation {
     Object(Box<Value>),
     /// The object as a watch reported it.
     Watched(Box<LazyObject>),
+    /// A watch reported this Job as deleted. Its last state shows whether it had completed.
+    DeletedJob(Box<LazyObject>),
     /// The object no longer carries the set label, or does not exist.
     Unselected,
 }
@@ -140,7 +144,10 @@ impl Inbox {
             deferred,
         } = &mut *pending;
         deferred.extend(members.extract_if(|key, observation| {
-            matches!(observation, MemberObservation::Watched(_)) && set.is_creating(key)
+            matches!(
+                observation,
+                MemberObservation::Watched(_) | MemberObservation::DeletedJob(_)
+            ) && set.is_creating(key)
         }));
         let (members, listings) = (std::mem::take(members), std::mem::take(listings));
         drop(pending);
@@ -232,6 +239,27 @@ impl Sets {
             ..SetOwner::default()
         };
         self.inventories.exists(&owner).await
+    }
+
+    /// Records whether the deletion of an owner keeps its members. The garbage collector soon removes the finalizer that says so.
+    pub(crate) fn set_orphaning(&self, uid: &str, is_orphaning: bool) {
+        let orphaning = &mut self.state().orphaning;
+        match is_orphaning {
+            true => orphaning.insert(uid.to_owned()),
+            false => orphaning.remove(uid),
+        };
+    }
+
+    pub(super) fn is_orphaning(&self, uid: &str) -> bool {
+        self.state().orphaning.contains(uid)
+    }
+
+    /// Inspects the set of an owner. Returns `None` if the set is not in memory, or a run has it.
+    pub(crate) fn peek<T>(&self, uid: &str, inspect: impl FnOnce(&LiveSet) -> T) -> Option<T> {
+        match &self.state().sets.get(uid)?.set {
+            SetLocation::AtRest(set) => Some(inspect(set)),
+            SetLocation::Idle(_) | SetLocation::InRun(_) => None,
+        }
     }
 
     /// Returns whether the owner's set is fully in memory and not taken by a run.
@@ -493,6 +521,11 @@ fn observe(
         MemberObservation::Watched(object) if set.has_version(key, object.version()) => false,
         MemberObservation::Watched(object) => {
             set.observe(key, Some(&object.to_value()), ReadSource::Read, now)
+        }
+        MemberObservation::DeletedJob(object) => {
+            set.observe_job(key, &object.to_value());
+            set.invalidate(key);
+            true
         }
         MemberObservation::Unselected => {
             set.invalidate(key);

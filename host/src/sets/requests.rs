@@ -9,7 +9,6 @@ use configurator_core::desired::{DesiredEntry, managed_fields};
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::field_manager;
-use configurator_core::glob;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::request::{
     KubernetesRequest, KubernetesVerb, ObjectRef, Operation, Precondition, PropagationPolicy,
@@ -98,32 +97,21 @@ impl<'a> MemberRequests<'a> {
         self.authorize(request, &field_manager::of_sets(self.configurator()))
     }
 
-    /// Builds the request that transfers fields to the set's field manager, from the managers that the Configurator adopts. The request
-    /// fails if the object has changed since the host read it. Returns `None` if those managers own no fields.
+    /// Builds the request that replaces the `managedFields` of a member. It fails if the object has changed since the host read it.
     pub(super) fn transfer_fields(
         self,
         (key, kind): (&MemberKey, &ServedKind),
         live: &Value,
-    ) -> Result<Option<AuthorizedOperation>, Fault> {
-        let options = self.run.configurator().sets.as_ref();
-        let adopted = options.map_or(&[][..], |options| &options.adopted_managers);
-        let is_adopted = |manager: &str| {
-            adopted
-                .iter()
-                .any(|pattern| glob::matches(pattern, manager))
-        };
+        fields: &Value,
+    ) -> Result<AuthorizedOperation, Fault> {
         let set_manager = field_manager::of_sets(self.configurator());
-        let Some(fields) = managed_fields::transfer_ownership(live, is_adopted, &set_manager)
-        else {
-            return Ok(None);
-        };
         let version = text(live, "/metadata/resourceVersion");
         let mut target = request(KubernetesVerb::Apply, key, kind);
         target.precondition = Some(precondition(text(live, "/metadata/uid"), Some(version)));
         let authorized = self
             .run
-            .authorize_field_transfer(&target, &fields, &set_manager);
-        Ok(Some(authorized.map_err(|denied| denied.into_fault())?))
+            .authorize_field_transfer(&target, fields, &set_manager);
+        authorized.map_err(|denied| denied.into_fault())
     }
 
     /// Builds the request that marks a member for pruning by this version of the set. The request fails if the member has changed since the
@@ -162,7 +150,7 @@ impl<'a> MemberRequests<'a> {
         self.authorize(request, &field_manager::of_marks(self.configurator()))
     }
 
-    /// Builds the request that deletes a member with foreground propagation, if it still has the given version.
+    /// Builds the request that deletes a member, if it still has the given version.
     pub(super) fn delete(
         self,
         (key, kind): (&MemberKey, &ServedKind),
@@ -170,7 +158,13 @@ impl<'a> MemberRequests<'a> {
         version: Option<&str>,
     ) -> Result<AuthorizedOperation, Fault> {
         let mut request = request(KubernetesVerb::Delete, key, kind);
-        request.propagation_policy = PropagationPolicy::Foreground;
+        // A foreground deletion never ends if an operator keeps recreating the dependents of its custom object.
+        let is_custom = kind.group.contains('.') && !kind.group.ends_with(".k8s.io");
+        request.propagation_policy = if is_custom {
+            PropagationPolicy::Background
+        } else {
+            PropagationPolicy::Foreground
+        };
         request.precondition = Some(precondition(uid, version));
         self.authorize(request, &field_manager::of_sets(self.configurator()))
     }
@@ -185,6 +179,15 @@ impl<'a> MemberRequests<'a> {
         let uid = text(live, "/metadata/uid");
         let mut owned = managed_fields::owned_by(&set_manager, live);
         marks::remove(&mut owned);
+        // The garbage collector would delete a member that still refers to its owner.
+        if let Some(Value::Array(references)) = owned.pointer_mut("/metadata/ownerReferences") {
+            references.retain(|reference| {
+                self.run
+                    .members()
+                    .iter()
+                    .all(|owner| owner.uid != text(reference, "/uid"))
+            });
+        }
         let mut transfer = request(KubernetesVerb::Apply, key, kind);
         transfer.body = Some(document(&owned)?);
         transfer.precondition = Some(precondition(uid, None));

@@ -22,6 +22,8 @@ pub(super) struct MemberSnapshot {
     pub(super) status: u64,
     /// The hash of the status at the last generation change, or `None` if this host did not observe that change.
     pub(super) status_before: Option<u64>,
+    /// The StorageClass, if the object is a volume claim that no Pod has asked for.
+    pub(super) unused_class: Option<Box<str>>,
 }
 
 /// The way in which the host read a member.
@@ -45,6 +47,7 @@ impl MemberSnapshot {
             settled: before.and_then(|before| before.settled),
             status,
             status_before: status_before(before, generation, status, source),
+            unused_class: super::waits::class_of_unused_claim(object).map(Box::from),
         }
     }
 
@@ -110,6 +113,7 @@ mod tests {
     #[test]
     fn status_before_holds_the_status_at_the_last_generation_change() {
         let snapshot = |generation, status, status_before| MemberSnapshot {
+            unused_class: None,
             version: None,
             generation: Some(generation),
             digest: None,

@@ -259,3 +259,24 @@ fn name_of(graph: &Graph, index: usize) -> String {
 fn truncated(reason: &str) -> String {
     reason.chars().take(MAX_REASON).collect()
 }
+
+impl super::live::LiveSet {
+    /// Returns what the set waits for, according to its status.
+    pub(crate) fn waiting_for(&self) -> String {
+        self.stored
+            .status()
+            .map(|status| status.waiting_for.clone())
+            .unwrap_or_default()
+    }
+
+    /// Describes a member that has failed, or whose last action a server rejected.
+    pub(crate) fn first_failure(&self) -> Option<String> {
+        let rejected = std::collections::HashSet::<String>::from_iter(
+            self.attempts.keys().map(MemberKey::to_string),
+        );
+        let mut members = self.stored.status()?.members.iter();
+        members
+            .find(|member| member.state == "Failed" || rejected.contains(&member.object))
+            .map(describe_member)
+    }
+}

@@ -84,6 +84,7 @@ impl SetRun<'_> {
         goal: Goal<'_>,
         hold: Option<HoldReason>,
     ) -> Result<AttemptEnd, Fault> {
+        set.survivors = super::containers::Survivors::of(set, goal);
         if let Some(journal) = self.journal {
             return Box::pin(self.preview_actions(set, goal, hold, journal)).await;
         }
@@ -120,13 +121,29 @@ impl SetRun<'_> {
             // A member must be in the inventory before the host creates it. The host writes all other inventory changes at the end of the
             // attempt.
             if std::mem::take(&mut has_new_members) {
+                // A Job can complete and expire before the attempt ends.
+                if set
+                    .members
+                    .inventory()
+                    .any(|(key, _)| super::jobs::is_job(key))
+                {
+                    self.watch(set).await?;
+                }
                 window.prepare_during(self.save(set)).await?;
                 is_dirty = false;
             }
             window.fill();
             if window.is_empty() {
                 self.watch(set).await?;
+                if let Goal::Desired(..) = goal
+                    && self.end_futile_waits(set).await?
+                {
+                    continue;
+                }
                 let (mut end, mut status) = outcome_and_status(&planned.state, &set.members);
+                if let (AttemptEnd::Waiting(wake_at), Goal::Desired(..)) = (&mut end, goal) {
+                    *wake_at = self.next_end_of_wait(set).into_iter().chain(*wake_at).min();
+                }
                 match (hold, goal) {
                     (Some(HoldReason::Suspended), _) => status::mark_suspended(&mut status),
                     (Some(HoldReason::Unmanaged), Goal::Desired(_, _, checked, _)) => {
@@ -140,7 +157,7 @@ impl SetRun<'_> {
                     end = AttemptEnd::Waiting(None);
                 }
                 self.complete(set, &mut status);
-                if is_dirty {
+                if is_dirty || set.stored.completions.is_unsaved {
                     self.save_with(set, Some(&status)).await?;
                 }
                 self.publish(set, status, counts(&planned.state)).await?;
@@ -257,9 +274,19 @@ impl SetRun<'_> {
                 set.mark_kind_unserved(key);
                 None
             }
+            ActionOutcome::NoVersion => {
+                set.mark_kind_unserved(key);
+                set.invalidate(key);
+                None
+            }
+            ActionOutcome::Kept(reason) => self.keep_container(set, key, reason),
             ActionOutcome::Rejected(fault) => Some(fault),
         };
         let is_rejected = rejection.is_some();
+        // The member may need a watch of another version.
+        set.is_watched &= rejection
+            .as_ref()
+            .is_none_or(|fault| fault.status != Some(404));
         let rejection = rejection.map(|fault| self.rejection(set, key, fault, now));
         if !is_rejected {
             set.attempts.remove(key);
@@ -388,7 +415,8 @@ impl SetRun<'_> {
             .filter_map(|(kind, key)| WatchedKind::of(kind, key))
             .collect();
         for (key, _) in set.members.inventory() {
-            if desired.is_none_or(|desired| desired.entry_of(key).is_none())
+            let entry = desired.and_then(|desired| desired.entry_of(key));
+            if entry.is_none_or(|(_, entry)| entry.kind.is_none())
                 && let Some(kind) = self.sets.kinds.preferred(key).await?
             {
                 watched.extend(WatchedKind::of(&kind, key));

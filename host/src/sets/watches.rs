@@ -251,7 +251,11 @@ impl MemberWatches {
             Ok(Event::Delete(object)) => {
                 let key = key_of(watched, &object);
                 let id = object.label(marks::PART_OF);
-                id.and_then(|id| sets.observe(&id, key, MemberObservation::Unselected, now))
+                let observation = match super::jobs::is_job(&key) {
+                    true => MemberObservation::DeletedJob(Box::new(object)),
+                    false => MemberObservation::Unselected,
+                };
+                id.and_then(|id| sets.observe(&id, key, observation, now))
                     .into_iter()
                     .collect()
             }

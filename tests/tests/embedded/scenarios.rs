@@ -170,13 +170,13 @@ fn an_unplayable_scenario_reports_the_reason() {
     check(
         |text| text + "surprise: 1\n",
         expect![[r#"
-            FOLDER/small.yaml: error: line 17 column 1: unknown field `surprise`, expected one of description, configurator, modules, workloads, maxCallsPerInstant, seed, start, limit, manifests, objects, config, secrets, http, extensions, faults, steps, expect
+            FOLDER/small.yaml: error: line 17 column 1: unknown field `surprise`, expected one of description, configurator, modules, workloads, recovery, maxCallsPerInstant, seed, start, limit, manifests, objects, config, secrets, http, extensions, faults, steps, expect
               --> <input>:17:1
                |
             15 | objects:
             16 |   - {apiVersion: v1, kind: ConfigMap, metadata: {name: web, names…
             17 | surprise: 1
-               | ^ unknown field `surprise`, expected one of description, configurator, modules, workloads, maxCallsPerInstant, seed, start, limit, manifests, objects, config, secrets, http, extensions, faults, steps, expect"#]],
+               | ^ unknown field `surprise`, expected one of description, configurator, modules, workloads, recovery, maxCallsPerInstant, seed, start, limit, manifests, objects, config, secrets, http, extensions, faults, steps, expect"#]],
     );
     check(
         |text| text.replace("kind: ConfigMap, metadata", "kind: ConfigMop, metadata"),

@@ -15,6 +15,7 @@ mod api_conformance;
 mod bad_servers;
 mod deploy;
 mod end_to_end;
+mod everyday;
 mod faults;
 mod foreign_clients;
 mod manifests;

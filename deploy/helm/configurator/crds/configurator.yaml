@@ -331,7 +331,6 @@ spec:
                   by: Ledger
                   phases: []
                   sets: Block
-                  timeout: 600s
                 description: Settings for handling the deletion of objects.
                 properties:
                   by:
@@ -405,10 +404,9 @@ spec:
                     - Orphan
                     type: string
                   timeout:
-                    default: 600s
                     description: |-
-                      The maximum time that a finalizer delays the deletion of an object. The timeout does not apply while the object's desired set has
-                      members.
+                      The maximum time that a finalizer delays the deletion of an object. Without it, the host keeps trying and never gives up. It does not
+                      apply to a Configurator with sets.
                     type: string
                 type: object
               instancePolicy:
@@ -1569,6 +1567,12 @@ spec:
                     default: 60s
                     description: The maximum delay between two attempts.
                     type: string
+                  maxResyncDelay:
+                    description: |-
+                      The longest wait for the early resync of an object that has failed on a request or used up its attempts. `0s` disables early resyncs.
+                      Defaults to `5m`, or to `0s` if `watch.resyncPeriod` is `0s`.
+                    nullable: true
+                    type: string
                 type: object
               serviceAccountName:
                 description: |-
@@ -1640,6 +1644,11 @@ spec:
                       The poll interval for members that no watch covers: members in the config store or the secret store, and objects that the host does
                       not watch. The minimum is `1s`. While a member in a store is not ready, the host polls it every 5 seconds.
                     type: string
+                  pruneEarly:
+                    description: |-
+                      Deletes the members that no longer have an entry at once, instead of after all entries are ready. Set this if a new member needs
+                      something that an old one holds, such as a node port.
+                    type: boolean
                   pruneFrom:
                     default: 5
                     description: |-
@@ -1677,7 +1686,17 @@ spec:
                         minimum: 1024.0
                         type: integer
                     type: object
+                  waitForStatus:
+                    description: |-
+                      Counts an object as healthy only after it has a status, if its kind has the `status` subresource. By default, a custom object without
+                      a status is healthy.
+                    type: boolean
                 type: object
+              statusConditions:
+                description: |-
+                  Keeps `observedGeneration` and the conditions `Ready`, `Reconciling` and `Stalled` in the status of each watched object. The kind needs
+                  the `status` subresource, and a schema that allows these fields.
+                type: boolean
               suspend:
                 default: false
                 description: >-
@@ -2058,7 +2077,7 @@ spec:
                   Objects that failed. The list has at most 50 items, and ends with the newest
                   failure.
                 items:
-                  description: An object that failed. The host processes it again at its next change or resync.
+                  description: An object that failed.
                   properties:
                     attempts:
                       description: The number of failed attempts.
@@ -2226,7 +2245,7 @@ spec:
                         This host's objects that failed. The list has at most 50 items, and ends with
                         the newest failure.
                       items:
-                        description: An object that failed. The host processes it again at its next change or resync.
+                        description: An object that failed.
                         properties:
                           attempts:
                             description: The number of failed attempts.
@@ -2284,6 +2303,48 @@ spec:
                       description: The generation that the report describes.
                       format: int64
                       type: integer
+                    retrying:
+                      description: >-
+                        Objects whose last attempt failed, and that have attempts left. The list has at
+                        most 50 items, and ends with the newest failure.
+                      items:
+                        description: An object that failed.
+                        properties:
+                          attempts:
+                            description: The number of failed attempts.
+                            format: int64
+                            minimum: 0.0
+                            type: integer
+                          kind:
+                            description: The kind of fault.
+                            type: string
+                          message:
+                            description: A human-readable explanation.
+                            type: string
+                          name:
+                            description: The name of the object.
+                            type: string
+                          namespace:
+                            description: The namespace of the object. Empty for a cluster-scoped object.
+                            type: string
+                          request:
+                            description: The request that failed. Empty if the handler failed.
+                            type: string
+                          time:
+                            description: The time of the failure.
+                            type: string
+                          uid:
+                            description: The uid of the object.
+                            type: string
+                        required:
+                        - attempts
+                        - kind
+                        - message
+                        - name
+                        - time
+                        - uid
+                        type: object
+                      type: array
                     rolledBack:
                       description: The last canary that the host rolled back. The other hosts roll it back as well.
                       nullable: true
@@ -2342,6 +2403,48 @@ spec:
                 description: The digest of the previous module.
                 nullable: true
                 type: string
+              retrying:
+                description: >-
+                  Objects whose last attempt failed, and that have attempts left. The list has at
+                  most 50 items, and ends with the newest failure.
+                items:
+                  description: An object that failed.
+                  properties:
+                    attempts:
+                      description: The number of failed attempts.
+                      format: int64
+                      minimum: 0.0
+                      type: integer
+                    kind:
+                      description: The kind of fault.
+                      type: string
+                    message:
+                      description: A human-readable explanation.
+                      type: string
+                    name:
+                      description: The name of the object.
+                      type: string
+                    namespace:
+                      description: The namespace of the object. Empty for a cluster-scoped object.
+                      type: string
+                    request:
+                      description: The request that failed. Empty if the handler failed.
+                      type: string
+                    time:
+                      description: The time of the failure.
+                      type: string
+                    uid:
+                      description: The uid of the object.
+                      type: string
+                  required:
+                  - attempts
+                  - kind
+                  - message
+                  - name
+                  - time
+                  - uid
+                  type: object
+                type: array
               rolledBack:
                 description: >-
                   The last canary that the host rolled back. Its module does not become a canary
@@ -2701,7 +2804,6 @@ spec:
                   by: Ledger
                   phases: []
                   sets: Block
-                  timeout: 600s
                 description: Settings for handling the deletion of objects.
                 properties:
                   by:
@@ -2775,10 +2877,9 @@ spec:
                     - Orphan
                     type: string
                   timeout:
-                    default: 600s
                     description: |-
-                      The maximum time that a finalizer delays the deletion of an object. The timeout does not apply while the object's desired set has
-                      members.
+                      The maximum time that a finalizer delays the deletion of an object. Without it, the host keeps trying and never gives up. It does not
+                      apply to a Configurator with sets.
                     type: string
                 type: object
               instancePolicy:
@@ -3939,6 +4040,12 @@ spec:
                     default: 60s
                     description: The maximum delay between two attempts.
                     type: string
+                  maxResyncDelay:
+                    description: |-
+                      The longest wait for the early resync of an object that has failed on a request or used up its attempts. `0s` disables early resyncs.
+                      Defaults to `5m`, or to `0s` if `watch.resyncPeriod` is `0s`.
+                    nullable: true
+                    type: string
                 type: object
               serviceAccountName:
                 description: |-
@@ -4010,6 +4117,11 @@ spec:
                       The poll interval for members that no watch covers: members in the config store or the secret store, and objects that the host does
                       not watch. The minimum is `1s`. While a member in a store is not ready, the host polls it every 5 seconds.
                     type: string
+                  pruneEarly:
+                    description: |-
+                      Deletes the members that no longer have an entry at once, instead of after all entries are ready. Set this if a new member needs
+                      something that an old one holds, such as a node port.
+                    type: boolean
                   pruneFrom:
                     default: 5
                     description: |-
@@ -4047,7 +4159,17 @@ spec:
                         minimum: 1024.0
                         type: integer
                     type: object
+                  waitForStatus:
+                    description: |-
+                      Counts an object as healthy only after it has a status, if its kind has the `status` subresource. By default, a custom object without
+                      a status is healthy.
+                    type: boolean
                 type: object
+              statusConditions:
+                description: |-
+                  Keeps `observedGeneration` and the conditions `Ready`, `Reconciling` and `Stalled` in the status of each watched object. The kind needs
+                  the `status` subresource, and a schema that allows these fields.
+                type: boolean
               suspend:
                 default: false
                 description: >-
@@ -4428,7 +4550,7 @@ spec:
                   Objects that failed. The list has at most 50 items, and ends with the newest
                   failure.
                 items:
-                  description: An object that failed. The host processes it again at its next change or resync.
+                  description: An object that failed.
                   properties:
                     attempts:
                       description: The number of failed attempts.
@@ -4596,7 +4718,7 @@ spec:
                         This host's objects that failed. The list has at most 50 items, and ends with
                         the newest failure.
                       items:
-                        description: An object that failed. The host processes it again at its next change or resync.
+                        description: An object that failed.
                         properties:
                           attempts:
                             description: The number of failed attempts.
@@ -4654,6 +4776,48 @@ spec:
                       description: The generation that the report describes.
                       format: int64
                       type: integer
+                    retrying:
+                      description: >-
+                        Objects whose last attempt failed, and that have attempts left. The list has at
+                        most 50 items, and ends with the newest failure.
+                      items:
+                        description: An object that failed.
+                        properties:
+                          attempts:
+                            description: The number of failed attempts.
+                            format: int64
+                            minimum: 0.0
+                            type: integer
+                          kind:
+                            description: The kind of fault.
+                            type: string
+                          message:
+                            description: A human-readable explanation.
+                            type: string
+                          name:
+                            description: The name of the object.
+                            type: string
+                          namespace:
+                            description: The namespace of the object. Empty for a cluster-scoped object.
+                            type: string
+                          request:
+                            description: The request that failed. Empty if the handler failed.
+                            type: string
+                          time:
+                            description: The time of the failure.
+                            type: string
+                          uid:
+                            description: The uid of the object.
+                            type: string
+                        required:
+                        - attempts
+                        - kind
+                        - message
+                        - name
+                        - time
+                        - uid
+                        type: object
+                      type: array
                     rolledBack:
                       description: The last canary that the host rolled back. The other hosts roll it back as well.
                       nullable: true
@@ -4712,6 +4876,48 @@ spec:
                 description: The digest of the previous module.
                 nullable: true
                 type: string
+              retrying:
+                description: >-
+                  Objects whose last attempt failed, and that have attempts left. The list has at
+                  most 50 items, and ends with the newest failure.
+                items:
+                  description: An object that failed.
+                  properties:
+                    attempts:
+                      description: The number of failed attempts.
+                      format: int64
+                      minimum: 0.0
+                      type: integer
+                    kind:
+                      description: The kind of fault.
+                      type: string
+                    message:
+                      description: A human-readable explanation.
+                      type: string
+                    name:
+                      description: The name of the object.
+                      type: string
+                    namespace:
+                      description: The namespace of the object. Empty for a cluster-scoped object.
+                      type: string
+                    request:
+                      description: The request that failed. Empty if the handler failed.
+                      type: string
+                    time:
+                      description: The time of the failure.
+                      type: string
+                    uid:
+                      description: The uid of the object.
+                      type: string
+                  required:
+                  - attempts
+                  - kind
+                  - message
+                  - name
+                  - time
+                  - uid
+                  type: object
+                type: array
               rolledBack:
                 description: >-
                   The last canary that the host rolled back. Its module does not become a canary

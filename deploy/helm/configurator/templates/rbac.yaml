@@ -1,6 +1,8 @@
 {{- if .Values.rbac.create }}
 {{- $name := include "configurator.name" . }}
-{{- with .Values.rbac.cluster }}
+{{- range $name, $rules := dict $name .Values.rbac.cluster (printf "%s-finalizers" $name) .Values.rbac.finalizers }}
+{{- with $rules }}
+---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -24,6 +26,7 @@ subjects:
   - kind: ServiceAccount
     name: {{ include "configurator.serviceAccount" $ }}
     namespace: {{ $.Release.Namespace }}
+{{- end }}
 {{- end }}
 {{- range $namespace, $rules := .Values.rbac.namespaces }}
 ---

@@ -4,6 +4,8 @@ metadata: {name: my-module}
 spec:
   watch: {apiVersion: example.org/v1, kind: App}
   module: {file: my_module.wasm}
+  # The host keeps the conditions Ready, Reconciling and Stalled on each object.
+  statusConditions: true
   chain: {phases: [{name: root}]}
   sets: {}
   capabilities:

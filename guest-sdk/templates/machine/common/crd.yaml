@@ -30,3 +30,17 @@ spec:
                 phase: {type: string}
                 state: {type: object, x-kubernetes-preserve-unknown-fields: true}
                 memento: {type: string}
+                observedGeneration: {type: integer}
+                conditions:
+                  type: array
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys: [type]
+                  items:
+                    type: object
+                    required: [type, status]
+                    properties:
+                      type: {type: string}
+                      status: {type: string}
+                      reason: {type: string}
+                      message: {type: string}
+                      lastTransitionTime: {type: string, format: date-time}

@@ -4,6 +4,7 @@ pub mod control;
 pub mod events;
 pub mod get;
 pub mod logs;
+pub mod release;
 pub mod rollback;
 pub mod status;
 

@@ -80,19 +80,18 @@ fn describe(configurator: &Configurator) -> String {
         .map(String::clone)
     });
     text += &section(["CONDITION", "STATUS", "REASON", "MESSAGE"], conditions);
-    let failures = status.failures.iter().map(|failure| {
-        [
-            object_name(&failure.namespace, &failure.name),
-            failure.kind.clone(),
-            failure.request.clone(),
-            failure.attempts.to_string(),
-            failure.message.clone(),
-        ]
-    });
-    text += &section(
-        ["FAILED", "FAULT", "REQUEST", "ATTEMPTS", "MESSAGE"],
-        failures,
-    );
+    for (title, failures) in [("RETRYING", &status.retrying), ("FAILED", &status.failures)] {
+        let rows = failures.iter().map(|failure| {
+            [
+                object_name(&failure.namespace, &failure.name),
+                failure.kind.clone(),
+                failure.request.clone(),
+                failure.attempts.to_string(),
+                failure.message.clone(),
+            ]
+        });
+        text += &section([title, "FAULT", "REQUEST", "ATTEMPTS", "MESSAGE"], rows);
+    }
     let delays = status.delayed.iter().map(|delay| {
         [
             object_name(&delay.namespace, &delay.name),
@@ -114,9 +113,16 @@ fn describe(configurator: &Configurator) -> String {
 
 /// Returns a label and a value for each summary field that is set.
 fn summary(status: &ConfiguratorStatus) -> Vec<[String; 2]> {
+    let retrying = match status.retrying.len() {
+        0 => String::new(),
+        listed @ configurator_host::controller::worker::MAX_LISTED.. => {
+            format!("{listed} or more retrying, ")
+        }
+        listed => format!("{listed} retrying, "),
+    };
     let counts = status.counts.map(|counts| {
         format!(
-            "{} ({} failed, {} delayed)",
+            "{} ({retrying}{} failed, {} delayed)",
             counts.objects, counts.failed, counts.delayed
         )
     });

@@ -6,8 +6,10 @@ use std::time::Duration;
 use serde_json::Value;
 
 use super::marks::reserved_in;
+use super::normalize;
 use super::{ConfigContent, Content, DesiredEntry, DesiredSet, SecretContent, Termination};
 use crate::companion::companion_namespace;
+use crate::document::Document;
 use crate::fault::{Fault, FaultKind};
 use crate::field;
 use crate::graph::Graph;
@@ -60,7 +62,7 @@ pub struct SetRules<'a> {
 /// A valid set.
 #[derive(Debug, Clone)]
 pub struct CheckedSet {
-    /// The set as the handler returned it.
+    /// The set that the handler returned, with its objects in the form that the host applies.
     pub set: DesiredSet,
     /// The dependency graph of the entries and their members. Each entry has the same index as in the set.
     pub graph: Graph,
@@ -79,7 +81,7 @@ impl DesiredSet {
     /// # Errors
     /// Fails on the first problem and names the entries involved. The fault is [`FaultKind::ResourceNotFound`] if neither the server nor
     /// the set defines an object's kind, because the kind may appear later. All other faults are [`FaultKind::ResourceGeneric`].
-    pub fn check(self, rules: SetRules<'_>) -> Result<CheckedSet, Fault> {
+    pub fn check(mut self, rules: SetRules<'_>) -> Result<CheckedSet, Fault> {
         let Owner { group, kind, .. } = rules.owner;
         if group.is_empty() && FORBIDDEN_OWNER_KINDS.contains(&kind) {
             return Err(invalid(format!(
@@ -99,9 +101,9 @@ impl DesiredSet {
             partition: rules.partition,
         };
         let mut parsed = Vec::with_capacity(self.entries.len());
-        for entry in &self.entries {
-            let with_entry_name = |fault: Fault| in_entry(&entry.name, fault);
-            parsed.push(parse_entry(entry, defaults).map_err(with_entry_name)?);
+        for entry in &mut self.entries {
+            parsed
+                .push(parse_entry(entry, defaults).map_err(|fault| in_entry(&entry.name, fault))?);
         }
         self.fill_namespaces(&mut parsed, rules)?;
         for (entry, parsed) in self.entries.iter().zip(&parsed) {
@@ -185,15 +187,16 @@ impl DesiredSet {
             .map_err(|error| invalid(format!("`pre-terminate`: {error}")))
     }
 
-    /// Assigns the owner's namespace to namespaced objects that omit a namespace.
+    /// Assigns the owner's namespace to namespaced objects that omit a namespace. Like kubectl, ignores the namespace of a
+    /// cluster-scoped object.
     fn fill_namespaces(
-        &self,
+        &mut self,
         parsed: &mut [ParsedEntry],
         rules: SetRules<'_>,
     ) -> Result<(), Fault> {
         // A set has many objects of few kinds, so query the server only once for each kind that the set does not define.
         let mut known = defined_kinds(parsed);
-        for (entry, parsed) in self.entries.iter().zip(parsed) {
+        for (entry, parsed) in self.entries.iter_mut().zip(parsed) {
             let MemberKey::Kubernetes {
                 group,
                 kind,
@@ -216,9 +219,12 @@ impl DesiredSet {
                 }
                 (Some(true), true) => rules.owner.namespace.clone_into(namespace),
                 (Some(false), false) => {
-                    return reject(invalid(format!(
-                        "{kind} is cluster-scoped: leave out `metadata.namespace`"
-                    )));
+                    namespace.clear();
+                    if let Content::Kubernetes(document) = &mut entry.content {
+                        let mut object = document.to_value();
+                        normalize::remove(&mut object, "/metadata", "namespace");
+                        *document = document_of(&object)?;
+                    }
                 }
                 (None, _) => {
                     let message = format!(
@@ -264,7 +270,12 @@ fn defined_kinds(parsed: &[ParsedEntry]) -> HashMap<(String, String), Option<boo
     kinds.collect()
 }
 
-fn parse_entry(entry: &DesiredEntry, defaults: Defaults<'_>) -> Result<ParsedEntry, Fault> {
+fn document_of(object: &Value) -> Result<Document, Fault> {
+    Document::of(object).map_err(|error| invalid(error.to_string()))
+}
+
+/// Parses an entry, and normalizes its object.
+fn parse_entry(entry: &mut DesiredEntry, defaults: Defaults<'_>) -> Result<ParsedEntry, Fault> {
     if entry.timeout == Some(Duration::ZERO) {
         return Err(invalid("the readiness timeout must be greater than zero"));
     }
@@ -275,8 +286,19 @@ fn parse_entry(entry: &DesiredEntry, defaults: Defaults<'_>) -> Result<ParsedEnt
     for path in &entry.ignored_paths {
         check_path("ignored-paths", path)?;
     }
-    match &entry.content {
-        Content::Kubernetes(document) => parse_object(&document.to_value()),
+    match &mut entry.content {
+        Content::Kubernetes(document) => {
+            let mut object = document.to_value();
+            if normalize::normalize(&mut object) {
+                *document = document_of(&object)?;
+            }
+            if field::text(&object, "/kind") == "Secret" {
+                for path in &mut entry.ignored_paths {
+                    *path = path.replacen("stringData", "data", 1);
+                }
+            }
+            parse_object(&object)
+        }
         Content::Config(config) => config_key(config, defaults).map(ParsedEntry::of_store),
         Content::Secret(secret) => secret_key(secret, defaults).map(ParsedEntry::of_store),
     }

@@ -26,9 +26,12 @@ fn differs(desired: &Value, live: &Value, path: &mut String) -> bool {
                     false => drop(write!(path, ".{name}")),
                 }
                 let is_different = match live.get(name) {
-                    Some(live) => differs(desired, live, path),
-                    // Servers drop fields that are null.
-                    None => !desired.is_null(),
+                    Some(live) if !live.is_null() => differs(desired, live, path),
+                    // Servers drop nulls and empty lists.
+                    _ => {
+                        !desired.is_null()
+                            && desired.as_array().is_none_or(|items| !items.is_empty())
+                    }
                 };
                 if is_different {
                     return true;

@@ -9,13 +9,19 @@ use serde_json::{Map, Value};
 /// manager's ownership of exactly these fields. Ignores subresources.
 #[must_use]
 pub fn owned_by(manager: &str, object: &Value) -> Value {
+    owned_through("", manager, object)
+}
+
+/// Like [`owned_by`], for the fields that the manager applied through a subresource.
+#[must_use]
+pub fn owned_through(subresource: &str, manager: &str, object: &Value) -> Value {
     let mut owned = Value::Object(Map::new());
     let entries = object.pointer("/metadata/managedFields");
     let entries = entries.and_then(Value::as_array).into_iter().flatten();
     for entry in entries {
         let is_applied_by_manager = text_of(entry, "manager") == manager
             && text_of(entry, "operation") == "Apply"
-            && text_of(entry, "subresource").is_empty();
+            && text_of(entry, "subresource") == subresource;
         if let (true, Some(Value::Object(fields))) = (is_applied_by_manager, entry.get("fieldsV1"))
             && let Some(part) = part_of(object, fields)
         {
@@ -82,6 +88,46 @@ pub fn transfer_ownership(object: &Value, from: impl Fn(&str) -> bool, to: &str)
     entry.insert("fieldsV1".to_owned(), fields);
     let remaining = remaining.into_iter().cloned();
     Some(remaining.chain([Value::Object(entry)]).collect())
+}
+
+/// Returns `metadata.managedFields` after giving `manager` the fields that its next apply could not remove otherwise, or `None` if there
+/// are none. These are the keys of a Secret that it applied as `stringData`, and the defaults of a rolling update, which no other strategy
+/// allows.
+#[must_use]
+pub fn claim_leftovers(object: &Value, manager: &str) -> Option<Value> {
+    let mut entries = object
+        .pointer("/metadata/managedFields")?
+        .as_array()?
+        .clone();
+    let own = entries.iter().position(|entry| {
+        text_of(entry, "manager") == manager && text_of(entry, "operation") == "Apply"
+    })?;
+    let claimed = if text_of(object, "kind") == "Secret" {
+        let fields = entries.get_mut(own)?.get_mut("fieldsV1")?.as_object_mut()?;
+        serde_json::json!({"f:data": fields.remove("f:stringData")?})
+    } else {
+        let (strategy, settings) = ["strategy", "updateStrategy"]
+            .into_iter()
+            .find_map(|name| {
+                let settings = object.get("spec")?.get(name)?.get("rollingUpdate")?;
+                Some((format!("f:{name}"), settings.as_object()?))
+            })?;
+        for entry in &mut entries {
+            super::normalize::remove(
+                entry,
+                &format!("/fieldsV1/f:spec/{strategy}"),
+                "f:rollingUpdate",
+            );
+        }
+        let names = settings
+            .keys()
+            .map(|name| format!("f:{name}"))
+            .chain([".".to_owned()]);
+        let settings: Value = names.map(|name| (name, Map::new())).collect();
+        serde_json::json!({"f:spec": {strategy: {"f:rollingUpdate": settings}}})
+    };
+    merge(entries.get_mut(own)?.get_mut("fieldsV1")?, claimed);
+    Some(entries.into())
 }
 
 fn text_of<'a>(entry: &'a Value, field: &str) -> &'a str {

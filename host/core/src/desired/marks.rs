@@ -212,6 +212,12 @@ pub fn set_of(object: &Value) -> Option<&str> {
     label(object, PART_OF)
 }
 
+/// Returns the uid of the Configurator whose watches select an object, if any.
+#[must_use]
+pub fn configurator_of(object: &Value) -> Option<&str> {
+    label(object, CONFIGURATOR)
+}
+
 fn label<'v>(object: &'v Value, name: &str) -> Option<&'v str> {
     object.get("metadata")?.get("labels")?.get(name)?.as_str()
 }

@@ -5,15 +5,19 @@
 //!   need it to finish.
 //! - An unschedulable Pod counts as waiting, because a node may join the cluster. Set a timeout to limit the wait.
 //! - An APIService is ready when it is available.
-//!
-//! A PersistentVolumeClaim is ready when it is bound. If its StorageClass waits for the first consumer, the claim is not bound until a Pod
-//! uses it, so its entry needs the readiness `exists`.
+//! - A paused Deployment is ready, because it rolls nothing out until a person resumes it.
 
 use serde_json::Value;
 
 use super::observation::Health;
 use crate::field::{self, text};
 use crate::request::group_of;
+
+/// The reason of an object that is ready according to a status from before its last change.
+pub const STATUS_IS_OLDER: &str = "its status is older than the last change";
+
+/// The time after a change for which an unchanged status counts as older. A controller that finds nothing new to report writes no status.
+pub const STATUS_GRACE: std::time::Duration = std::time::Duration::from_secs(30);
 
 /// Returns the health of an object.
 ///
@@ -84,7 +88,10 @@ impl Condition<'_> {
     fn message(&self) -> String {
         let parts = ["/type", "/reason", "/message"].map(|path| text(self.0, path));
         let parts: Vec<&str> = parts.into_iter().filter(|part| !part.is_empty()).collect();
-        parts.join(": ")
+        match parts.as_slice() {
+            [kind] => format!("{kind} is {}", text(self.0, "/status")),
+            parts => parts.join(": "),
+        }
     }
 }
 
@@ -129,13 +136,19 @@ fn by_condition(object: &Value, kind: &str) -> Health {
 
 fn by_ready_condition(object: &Value, is_status_older: bool) -> Health {
     let has_observed = field::at(object, "/status/observedGeneration").is_some();
-    match condition(object, "Ready") {
-        None => Health::Ready,
-        Some(_) if is_status_older && !has_observed => {
-            Health::Waiting("its status is older than the last change".to_owned())
-        }
-        Some(condition) if condition.has_status("True") => Health::Ready,
-        Some(condition) => Health::Waiting(condition.message()),
+    let Some(ready) = condition(object, "Ready") else {
+        return Health::Ready;
+    };
+    let generations =
+        number(ready.0, "/observedGeneration").zip(number(object, "/metadata/generation"));
+    match generations {
+        _ if !ready.has_status("True") => Health::Waiting(ready.message()),
+        _ if has_observed => Health::Ready,
+        Some((observed, newest)) if observed < newest => Health::Waiting(format!(
+            "its Ready condition describes generation {observed}; the newest is {newest}"
+        )),
+        None if is_status_older => Health::Waiting(STATUS_IS_OLDER.to_owned()),
+        _ => Health::Ready,
     }
 }
 
@@ -202,6 +215,9 @@ fn replica_set(object: &Value) -> Health {
 }
 
 fn deployment(object: &Value) -> Health {
+    if field::at(object, "/spec/paused") == Some(&Value::Bool(true)) {
+        return Health::Ready;
+    }
     let progressing = condition(object, "Progressing");
     if let Some(progressing) = &progressing
         && progressing.reason() == "ProgressDeadlineExceeded"
@@ -273,6 +289,9 @@ fn job(object: &Value) -> Health {
     match (is_true("Complete"), is_true("Failed")) {
         (Some(_), _) => Health::Ready,
         (None, Some(failed)) => Health::Failed(failed.message()),
+        (None, None) if is_true("Suspended").is_some() => {
+            Health::Waiting("the Job is suspended".to_owned())
+        }
         (None, None) => {
             let desired = number(object, "/spec/completions").unwrap_or(1);
             let reached = status(object, "succeeded");

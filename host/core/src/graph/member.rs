@@ -66,6 +66,24 @@ impl MemberKey {
         }
     }
 
+    /// Returns the API group and the kind of a Kubernetes object. Both are empty for a member of a store.
+    #[must_use]
+    pub fn group_kind(&self) -> (&str, &str) {
+        match self {
+            Self::Kubernetes { group, kind, .. } => (group, kind),
+            Self::Config { .. } | Self::Secret { .. } => ("", ""),
+        }
+    }
+
+    /// Returns whether deleting the member deletes other objects along with it.
+    #[must_use]
+    pub fn is_container(&self) -> bool {
+        matches!(
+            self.group_kind(),
+            ("", "Namespace") | ("apiextensions.k8s.io", "CustomResourceDefinition")
+        )
+    }
+
     /// Returns whether the member is a volume, a volume claim or a snapshot. These hold data that outlives the workload.
     #[must_use]
     pub fn is_volume(&self) -> bool {

@@ -31,6 +31,8 @@ pub struct KnownMember {
     pub member: Option<Member>,
     /// The state that the host observed last.
     pub observation: Observation,
+    /// True if the member has done the work of its entry and then expires, like a Job with a time to live.
+    pub is_done: bool,
 }
 
 impl Members {

@@ -166,7 +166,11 @@ pub fn plan(input: &PlanInput<'_>, members: &mut Members) -> Plan {
     for (index, (entry, known)) in graph.entries().iter().zip(known).enumerate() {
         let (member, observation) = (known.member.as_ref(), &known.observation);
         update_inventory(graph, (index, entry), member, observation, &mut actions);
-        steps.push(step(entry, member, observation, input, &mut wake));
+        steps.push(match &observation.found {
+            Presence::Absent if known.is_done => Step::Ready,
+            Presence::Present(present) if known.is_done && present.is_terminating => Step::Ready,
+            _ => step(entry, member, observation, input, &mut wake),
+        });
     }
     let deadlocked = if graph.has_orders() {
         let waits: Vec<Wait> = steps.iter().map(Step::wait).collect();
@@ -227,12 +231,13 @@ pub fn plan(input: &PlanInput<'_>, members: &mut Members) -> Plan {
         _ => members.inventory().count(),
     };
     let is_allowed = input.pruning.allows(removal.len(), members);
-    let removals = if is_ready && is_allowed {
+    let is_due = is_ready || graph.prunes_early;
+    let removals = if is_due && is_allowed {
         removal.run(&mut actions, &mut budget, &mut wake)
     } else {
         removal.hold()
     };
-    let state = if is_ready && !is_allowed && input.pruning != Pruning::Suspended {
+    let state = if is_due && !is_allowed && input.pruning != Pruning::Suspended {
         SetState::Unconfirmed {
             pruned: removals.len(),
             members,
@@ -367,6 +372,12 @@ fn ownership(entry: &Entry, member: Option<&Member>, present: &PresentMember) ->
         (MemberOwner::ThisSet { .. }, Some(member)) if present.carries_nonce_of(member) => {
             Ownership::Ours { is_labeled: true }
         }
+        // Another client has removed the nonce.
+        (MemberOwner::ThisSet { nonce }, Some(member))
+            if nonce.is_empty() && member.uid.as_ref() == Some(&present.uid) =>
+        {
+            Ownership::Ours { is_labeled: false }
+        }
         (MemberOwner::ThisSet { .. }, _) => Ownership::Foreign(format!(
             "{} carries the labels of this set, but is missing from its inventory; delete it, or remove the labels and set `on-existing` to `adopt`",
             entry.key
@@ -431,7 +442,10 @@ fn step(
         return Step::Busy;
     }
     let present = match &observation.found {
-        Presence::Unknown => return Step::Unknown,
+        Presence::Unknown => {
+            return step_after_rejection(entry, observation, false, input, wake)
+                .unwrap_or(Step::Unknown);
+        }
         Presence::NoKind => return step_for_unserved_kind(entry, input.graph),
         Presence::Absent => {
             return match (
@@ -511,6 +525,14 @@ fn step_after_rejection(
         && entry.on_immutable == OnImmutable::Recreate
     {
         return Some(match input.pruning {
+            _ if entry.key.is_volume()
+                && super::removal::is_retained(&entry.key, entry.on_delete, input.policy) =>
+            {
+                Step::Failed(format!(
+                    "{} is retained, so the host does not recreate it; revert the change, or delete it yourself: {}",
+                    entry.key, rejection.message
+                ))
+            }
             Pruning::Suspended => Step::Waiting(format!(
                 "{} is recreated when the canary is promoted or the pipeline completes",
                 entry.key

@@ -115,6 +115,19 @@ impl<'a> Removal<'a> {
             .sort_by_key(|(key, member, _)| (member.rank(), *key));
     }
 
+    /// Returns the state that follows a rejection of the last action, or `None` if the next action may proceed.
+    fn after_rejection(&self, observation: &Observation, wake: &mut Wake) -> Option<RemovalState> {
+        let rejection = observation.rejection.as_ref()?;
+        match rejection.retry_status(self.now) {
+            RetryStatus::Due => None,
+            RetryStatus::DueAt(at) => {
+                wake.at(at);
+                Some(RemovalState::Waiting(rejection.message.clone()))
+            }
+            RetryStatus::Final => Some(RemovalState::Failed(rejection.message.clone())),
+        }
+    }
+
     fn step(
         &self,
         (key, member, observation): (&MemberKey, &Member, &Observation),
@@ -128,6 +141,9 @@ impl<'a> Removal<'a> {
         }
         let present = match &observation.found {
             Presence::Unknown => {
+                if let Some(state) = self.after_rejection(observation, wake) {
+                    return state;
+                }
                 budget.spend(actions, || Action::Observe(key.clone()));
                 return RemovalState::Busy;
             }
@@ -143,15 +159,8 @@ impl<'a> Removal<'a> {
             actions.push(Action::Confirm(key.clone(), uid()));
             return RemovalState::Busy;
         }
-        if let Some(rejection) = &observation.rejection {
-            match rejection.retry_status(self.now) {
-                RetryStatus::Due => {}
-                RetryStatus::DueAt(at) => {
-                    wake.at(at);
-                    return RemovalState::Waiting(rejection.message.clone());
-                }
-                RetryStatus::Final => return RemovalState::Failed(rejection.message.clone()),
-            }
+        if let Some(state) = self.after_rejection(observation, wake) {
+            return state;
         }
         if retains {
             budget.spend(actions, || Action::Release(key.clone(), uid()));
@@ -169,7 +178,8 @@ impl<'a> Removal<'a> {
 }
 
 /// Returns whether the host retains a member after the deletion of its owner or its entry.
-fn is_retained(key: &MemberKey, on_delete: OnDelete, policy: TerminationPolicy) -> bool {
+#[must_use]
+pub fn is_retained(key: &MemberKey, on_delete: OnDelete, policy: TerminationPolicy) -> bool {
     match on_delete {
         OnDelete::Retain => true,
         OnDelete::OnlyUnderWipeOut => policy != TerminationPolicy::WipeOut,

@@ -122,7 +122,7 @@ fn is_name(text: &str) -> bool {
         && text != ".."
         && !text
             .chars()
-            .any(|character| matches!(character, '/' | '%' | '?' | '#') || character.is_control())
+            .any(|character| matches!(character, '/' | '%') || character.is_control())
 }
 
 /// Returns the path of the request's group and version.
@@ -164,4 +164,10 @@ pub(super) fn append_query(url: &mut String, query: &[(&str, &str)]) {
         url.push('=');
         url.extend(utf8_percent_encode(value, SEGMENT));
     }
+}
+
+/// Encodes the name of an object for a URL. The names of some kinds, such as Roles, may contain almost any character.
+#[must_use]
+pub fn path_segment(name: &str) -> std::borrow::Cow<'_, str> {
+    utf8_percent_encode(name, SEGMENT).into()
 }

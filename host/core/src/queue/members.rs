@@ -44,7 +44,7 @@ impl<R> Queue<R> {
     }
 
     /// Resumes a run that waits for members. Ignores a run that waits for anything else.
-    fn resume_awaiting(&mut self, ticket: Ticket, now: Timestamp) {
+    pub(super) fn resume_awaiting(&mut self, ticket: Ticket, now: Timestamp) {
         let Some(paused) = self.paused.get_mut(&ticket) else {
             return;
         };

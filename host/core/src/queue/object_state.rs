@@ -19,6 +19,8 @@ pub(super) struct ObjectState {
     pub(super) deleted: VecDeque<DeletedObject>,
     pub(super) work: Work,
     pub(super) is_failed: bool,
+    /// Set from a failure that may pass until the object succeeds or changes.
+    pub(super) recovery: Option<Box<super::recovery::Recovery>>,
     /// The end of the delay that a server requested. The host sends nothing for the object before then, even if the object changes.
     pub(super) not_before: Option<Timestamp>,
     /// True if the last run failed, even if the object has changed since. The object then shares batches only with other failed objects.
@@ -157,6 +159,7 @@ impl ObjectState {
             deleted: VecDeque::new(),
             work: Work::Idle,
             is_failed: false,
+            recovery: None,
             not_before: None,
             has_failed: false,
             was_refused: false,

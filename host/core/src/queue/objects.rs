@@ -66,7 +66,7 @@ impl<R> Queue<R> {
     }
 
     /// Returns whether the queue knows the object as live or as deleted.
-    fn tracks(&self, key: &ObjectRef, uid: &str) -> bool {
+    pub(super) fn tracks(&self, key: &ObjectRef, uid: &str) -> bool {
         self.objects.get(key).is_some_and(|state| {
             state.live.as_ref().is_some_and(|live| live.uid == uid)
                 || state.deleted.iter().any(|deleted| deleted.uid == uid)
@@ -131,7 +131,9 @@ impl<R> Queue<R> {
                 .is_some_and(|live| !std::mem::replace(&mut live.is_deleting, true))
         {
             // With sets, the deletion has no timeout, because the host never abandons the members of a set.
-            if self.configurator.sets.is_none() {
+            if self.configurator.sets.is_none()
+                && self.configurator.deletion.timeout != std::time::Duration::MAX
+            {
                 let at = since.after(self.configurator.deletion.timeout);
                 self.timer(at, Timer::Overdue(key.clone(), uid));
             }
@@ -179,6 +181,12 @@ impl<R> Queue<R> {
         is_released: impl Fn(&str) -> bool,
         now: Timestamp,
     ) -> Vec<Action<R>> {
+        for state in self.objects.values_mut() {
+            let released = state
+                .recovery
+                .take_if(|recovery| recovery.deleted_uid().is_some_and(&is_released));
+            state.is_failed &= released.is_none();
+        }
         let keys: Vec<ObjectRef> = self
             .objects
             .iter()
@@ -243,6 +251,7 @@ impl<R> Queue<R> {
         match &mut state.live {
             Some(live) => {
                 if live.content != observed.content {
+                    state.recovery = None;
                     live.retry_state = RetryState::default();
                 }
                 if live
@@ -257,6 +266,7 @@ impl<R> Queue<R> {
                 WatchEvent::Modified
             }
             vacant => {
+                state.recovery = None;
                 let is_canary = canary.is_some_and(|canary| canary.contains(&observed.uid));
                 *vacant = Some(LiveObject {
                     is_canary,
@@ -347,6 +357,7 @@ impl<R> Queue<R> {
             .objects
             .entry(key.clone())
             .or_insert_with(ObjectState::empty);
+        state.recovery = None;
         state.deleted.push_back(DeletedObject {
             uid,
             object,

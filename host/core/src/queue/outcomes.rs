@@ -33,8 +33,13 @@ impl<R> Queue<R> {
         };
         self.record_writes(&outcome, now);
         let has_failed = matches!(outcome.end, RunEnd::Finished(Finish::Failed { .. }));
-        for member in &outcome.members {
-            self.schedule_requeue(member, outcome.requeue_at.filter(|_| !has_failed));
+        let keeps_requeue = self.configurator.retry.recovers
+            && outcome.end.failure().is_some_and(Failure::may_pass);
+        let requeue_at = outcome.requeue_at.filter(|_| keeps_requeue || !has_failed);
+        if requeue_at.is_some() || !keeps_requeue {
+            for member in &outcome.members {
+                self.schedule_requeue(member, requeue_at);
+            }
         }
         let RunOutcome {
             end,
@@ -329,6 +334,7 @@ impl<R> Queue<R> {
             return;
         };
         state.has_failed = false;
+        state.recovery = None;
         state.was_refused = false;
         if state
             .deleted
@@ -450,19 +456,24 @@ impl<R> Queue<R> {
         state.is_failed = true;
         state.has_failed = true;
         let mut resync = false;
+        let mut deleted = None;
         if state
             .deleted
             .front()
             .is_some_and(|deleted| deleted.uid == member.uid)
         {
             // The object stays in the ledger (the record of handled objects), so a new listing finds it again.
-            state.deleted.pop_front();
+            deleted = state.deleted.pop_front();
         } else if let Some(live) = &mut state.live {
             live.completed = Some(member.content);
             live.pending = None;
             live.end_run();
             live.retry_state = RetryState::default();
             resync = true;
+        }
+        match failure.may_pass() {
+            true => self.schedule_recovery(&member.key, deleted, now),
+            false => state.recovery = None,
         }
         self.actions.push(Action::FailPermanently {
             key: member.key.clone(),

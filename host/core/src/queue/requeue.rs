@@ -41,7 +41,7 @@ impl<R> Queue<R> {
             self.cancel_wait(key, now);
             let work = self.objects.get(key).map(|state| state.work);
             if !matches!(work, Some(Work::Running(_) | Work::Paused(_))) {
-                self.requeue(key, now);
+                self.requeue(key, None, now);
             } else if let Some(live) = self.live_mut(key).filter(|live| !live.is_deleting) {
                 live.needs_rerun = true;
             }
@@ -66,14 +66,16 @@ impl<R> Queue<R> {
         }
     }
 
-    /// Starts a run, unless one is in progress or scheduled. A requeue never shortens a backoff.
-    pub(super) fn requeue(&mut self, key: &ObjectRef, now: Timestamp) {
+    /// Starts a run, unless one is in progress or scheduled. A requeue never shortens a backoff. `due` is the time that a handler asked
+    /// for. It gives the requests of the run new idempotency keys.
+    pub(super) fn requeue(&mut self, key: &ObjectRef, due: Option<Timestamp>, now: Timestamp) {
         self.cancel_wait(key, now);
         let is_idle = self
             .objects
             .get(key)
             .is_some_and(|state| state.work == Work::Idle);
         if is_idle && let Some(live) = self.live_mut(key).filter(|live| !live.is_deleting) {
+            live.scheduled_at = due.or(live.scheduled_at);
             live.request_run();
             self.wake(key, now);
         }

@@ -100,6 +100,9 @@ impl<R> Queue<R> {
         }
         if let Some(state) = self.objects.get_mut(key) {
             state.not_before = None;
+            state
+                .recovery
+                .take_if(|recovery| recovery.deleted_uid().is_none());
         }
         if self
             .objects

@@ -15,6 +15,8 @@ pub(super) enum Timer {
     Delay(ObjectRef),
     Resync(ObjectRef),
     Requeue(ObjectRef),
+    /// Starts an early resync.
+    Recovery(ObjectRef),
     /// Ends the wait for the watch to deliver this resource version.
     OwnWrite(ObjectRef, u64),
     /// The deadline for the cleanup of the object with this key and uid.
@@ -77,7 +79,8 @@ impl<R> Queue<R> {
                     }
                 }
             }
-            Timer::Requeue(key) => self.requeue(&key, now),
+            Timer::Requeue(key) => self.requeue(&key, Some(timer_key.0), now),
+            Timer::Recovery(key) => self.recover(&key, timer_key, now),
             Timer::OwnWrite(key, version) => {
                 if let Some(live) = self.live_mut(&key) {
                     live.awaited_version.take_if(|awaited| *awaited == version);

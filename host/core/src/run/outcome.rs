@@ -57,6 +57,8 @@ pub enum SetOutcome {
     },
     /// No further progress is possible without a change.
     Failed(Failure),
+    /// The host could not act on the set, for example because it is invalid. The statuses and Events that came with it have no effect.
+    Refused(Failure),
 }
 
 /// The final result of a run, for the objects that are still in it.
@@ -102,6 +104,23 @@ pub enum RunEnd {
 }
 
 impl RunEnd {
+    /// Returns the failure that ended the attempt, if any.
+    #[must_use]
+    pub const fn failure(&self) -> Option<&Failure> {
+        match self {
+            Self::Finished(
+                Finish::Restart { failure, .. }
+                | Finish::Failed { failure, .. }
+                | Finish::Split { failure },
+            )
+            | Self::Paused(Pause::Resend { failure, .. } | Pause::Park { failure, .. }) => {
+                Some(failure)
+            }
+            Self::Finished(Finish::Succeeded | Finish::Idle { .. })
+            | Self::Paused(Pause::Members { .. } | Pause::Unready { .. }) => None,
+        }
+    }
+
     /// Returns the label used in metrics and logs.
     #[must_use]
     pub const fn name(&self) -> &'static str {

@@ -42,14 +42,17 @@ pub(super) enum SetProgress {
 
 impl Run {
     /// Continues with the outcome of a [`Step::Reconcile`] or a [`Step::DeleteMembers`]. The host publishes the handler's statuses and
-    /// Events regardless of the outcome.
+    /// Events unless it has refused the set.
     pub fn on_set(&mut self, outcome: SetOutcome, now: Timestamp) -> Step {
+        if let SetOutcome::Refused(_) = outcome {
+            self.pending = super::Effects::default();
+        }
         self.commit_pending_effects();
         match outcome {
             SetOutcome::Waiting { wake_at } => Step::Pause(Pause::Members {
                 after: wake_at.map(|at| at.since(now)),
             }),
-            SetOutcome::Failed(failure) => {
+            SetOutcome::Failed(failure) | SetOutcome::Refused(failure) => {
                 self.set = SetProgress::None;
                 self.handle_failure(failure)
             }
@@ -66,6 +69,16 @@ impl Run {
                 }
             },
         }
+    }
+
+    /// Returns whether the current phase has returned a set that gives a deletion nothing to do.
+    #[must_use]
+    pub fn has_empty_set(&self) -> bool {
+        let (SetProgress::Returned(request) | SetProgress::Reconciling(request, _)) = &self.set
+        else {
+            return false;
+        };
+        request.set.entries.is_empty() && request.set.pre_terminate.is_empty()
     }
 
     /// Returns the rule that determines whether the handler of the current phase may return a set.

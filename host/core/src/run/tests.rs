@@ -295,7 +295,7 @@ impl<'a> Harness<'a> {
         let summary = match &outcome {
             SetOutcome::Ready(_) => "ready".to_owned(),
             SetOutcome::Waiting { .. } => "waiting".to_owned(),
-            SetOutcome::Failed(failure) => failure_text(failure),
+            SetOutcome::Failed(failure) | SetOutcome::Refused(failure) => failure_text(failure),
         };
         self.log(&format!("{text}: {summary}"));
         self.run.on_set(outcome, self.now)

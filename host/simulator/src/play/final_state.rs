@@ -16,6 +16,14 @@ use super::{BoxError, World};
 use crate::outcome::Outcome;
 use crate::scenario::ObjectName;
 
+/// The reasons of the Events that only a scenario with `recovery` records.
+const DIAGNOSTIC_REASONS: [&str; 4] = [
+    "ApiWarning",
+    "AttemptFailed",
+    "CleanupSkipped",
+    "StatusRedacted",
+];
+
 impl World<'_> {
     /// Collects the final state.
     pub(super) async fn outcome(&self) -> Result<Outcome, BoxError> {
@@ -66,6 +74,10 @@ impl World<'_> {
             .items
             .into_iter()
             .filter(|event| event.reporting_controller.as_deref() == Some("configurator"))
+            .filter(|event| {
+                self.scenario.recovery
+                    || !DIAGNOSTIC_REASONS.contains(&event.reason.as_deref().unwrap_or_default())
+            })
             .map(|event| {
                 format!(
                     "{}: {}",

@@ -5,12 +5,13 @@
 use configurator_core::partition;
 
 /// The prefixes of these keys, within a partition.
-const PREFIXES: [&str; 10] = [
+const PREFIXES: [&str; 11] = [
     "effects/",
     "fences/",
     "ledger/",
     "members/",
     "orphans/",
+    "retained/",
     "retired/",
     "revisions/",
     "sets/",

@@ -27,6 +27,16 @@ struct ResourceList {
     resources: Vec<Resource>,
 }
 
+#[derive(Deserialize)]
+struct Group {
+    versions: Vec<GroupVersion>,
+}
+
+#[derive(Deserialize)]
+struct GroupVersion {
+    version: String,
+}
+
 /// A resource or a subresource. Handlers see these fields.
 #[derive(Default, Deserialize, Serialize)]
 #[serde(default)]
@@ -55,6 +65,51 @@ pub(super) async fn find_kind(
         Fault::new(FaultKind::ResourceNotFound, message)
     })?;
     Document::of(resource).map_err(|error| generic(format!("{call}: {error}")))
+}
+
+/// Checks that no version of its group serves the resource of a call whose path the server does not know. Only then is the object absent.
+///
+/// # Errors
+/// Fails with [`FaultKind::UnsupportedResourceOperation`] if a version serves the resource. Also fails if a discovery request fails.
+pub(super) async fn check_unserved(
+    sink: &KubernetesSink,
+    call: &KubernetesCall,
+    owner: Owner,
+) -> Result<(), Fault> {
+    let request = call.request();
+    let root = match request.group.as_str() {
+        "" => "/api".to_owned(),
+        group => format!("/apis/{group}"),
+    };
+    let is_missing = |fault: &Fault| fault.kind == FaultKind::ResourceNotFound;
+    let versions = match request.group.as_str() {
+        "" => vec![GroupVersion {
+            version: "v1".to_owned(),
+        }],
+        _ => match get::<Group>(sink, call, &root, owner).await {
+            Err(fault) if is_missing(&fault) => return Ok(()),
+            group => group?.versions,
+        },
+    };
+    for GroupVersion { version } in versions {
+        let resources = match discover(sink, call, &format!("{root}/{version}"), owner).await {
+            Err(fault) if is_missing(&fault) => continue,
+            resources => resources?,
+        };
+        if resources
+            .iter()
+            .any(|resource| resource.name == request.plural)
+        {
+            let message = format!(
+                "{call}: the server does not know this path, but serves {} in the version {version}; check the request's version and namespace",
+                request.plural
+            );
+            return Err(
+                Fault::new(FaultKind::UnsupportedResourceOperation, message).with_status(404)
+            );
+        }
+    }
+    Ok(())
 }
 
 impl Subresources {
@@ -101,6 +156,17 @@ async fn discover(
     path: &str,
     owner: Owner,
 ) -> Result<Vec<Resource>, Fault> {
+    Ok(get::<ResourceList>(sink, call, path, owner)
+        .await?
+        .resources)
+}
+
+async fn get<T: serde::de::DeserializeOwned + Send + 'static>(
+    sink: &KubernetesSink,
+    call: &KubernetesCall,
+    path: &str,
+    owner: Owner,
+) -> Result<T, Fault> {
     let description = format!("{call}: get {path}");
     let outgoing = Request::get(path)
         .body(Body::empty())
@@ -121,12 +187,11 @@ async fn discover(
     }
     let error_context = description.clone();
     let read = sink.read(&description, body, owner, move |body| {
-        let list: ResourceList = serde_json::from_str(&text(body)?).map_err(|error| {
+        serde_json::from_str(&text(body)?).map_err(|error| {
             generic(format!(
                 "{error_context}: the response cannot be read: {error}"
             ))
-        })?;
-        Ok(list.resources)
+        })
     });
     read.await
 }

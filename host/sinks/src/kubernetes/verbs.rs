@@ -36,6 +36,8 @@ pub(super) struct Sender<'a> {
     pub(super) may_read: bool,
     /// The memory reservation for the response.
     pub(super) reservation: &'a ResponseReservation,
+    /// Receives the server's warnings.
+    pub(super) warnings: &'a crate::warnings::WarningHandler,
     /// The owner whose CPU time the background work counts against.
     pub(super) owner: Owner,
     /// The ServiceAccount to impersonate. `None` sends the call as the host.
@@ -297,6 +299,12 @@ impl Sender<'_> {
             .sink
             .exchange(&description, outgoing, self.reservation, already_read);
         let (parts, body) = exchange.await?;
+        let verb = self.request().verb;
+        self.warnings.receive(
+            &description,
+            &parts.headers,
+            self.may_read || verb == KubernetesVerb::Create,
+        );
         if parts.status.is_success() {
             return Ok(body);
         }
@@ -308,6 +316,16 @@ impl Sender<'_> {
             &parts.headers,
             &status_body,
         );
+        // These verbs take a 404 as the absence of their object.
+        if parts.status == StatusCode::NOT_FOUND
+            && matches!(verb, KubernetesVerb::Get | KubernetesVerb::Delete)
+            && !status_body.names_object()
+        {
+            Box::pin(super::discovery::check_unserved(
+                self.sink, self.call, self.owner,
+            ))
+            .await?;
+        }
         if is_mismatch(self.request(), parts.status, &status_body) {
             fault.kind = FaultKind::ResourceConflict;
         }

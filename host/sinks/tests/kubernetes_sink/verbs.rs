@@ -119,7 +119,7 @@ async fn a_kind_that_is_not_served_is_not_found() {
                 ResourceNotFound: create widgets.example.com default/a: 404 Not Found [404]
                 ResourceNotFound: apply widgets.example.com default/a: 404 Not Found [404]
                 nothing
-                ResourceNotFound: get configmaps default/a: the server could not find the requested resource (NotFound) [404]
+                UnsupportedResourceOperation: get configmaps default/a: the server does not know this path, but serves configmaps in the version v1; check the request's version and namespace [404]
                 UnsupportedResourceOperation: get deployments.apps/logs default/a: the server has no subresource "deployments/logs"
                 UnsupportedResourceOperation: get configmaps/status default/a: the server has no subresource "configmaps/status"
             "#]],

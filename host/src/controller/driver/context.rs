@@ -2,18 +2,13 @@
 
 use std::sync::Arc;
 
-use configurator_core::configurator::Configurator;
-use configurator_core::fault::{Fault, FaultKind};
-use configurator_core::field_manager;
-use configurator_core::run::{Run, RunMember};
+use configurator_core::run::Run;
 use configurator_guest::runtime::GuestRuntime;
 use kube::Client;
-use kube::api::{ApiResource, PatchParams};
-use serde_json::{Value, json};
+use kube::api::ApiResource;
 
 use crate::call_mode::CallMode;
 use crate::clock::SharedClock;
-use crate::cluster::faults::{fault_of, is_uid_mismatch};
 use crate::controller::finalizer::Finalizer;
 use crate::controller::machine_run::MachineContext;
 use crate::controller::rollout::Rollout;
@@ -22,7 +17,6 @@ use crate::executor::Executor;
 use crate::idempotency::Effects;
 use crate::ledger::Ledger;
 use crate::metrics::Metrics;
-use crate::objects;
 use crate::observer::SharedObserver;
 use crate::random_keys::RandomKeys;
 use crate::recording::Recorder;
@@ -66,6 +60,10 @@ pub struct RunContext {
     pub(crate) sets: Option<Arc<Sets>>,
     /// The state that the machines of all objects share.
     pub(crate) machine: Option<Arc<MachineContext>>,
+    /// The objects whose last attempt failed.
+    pub(crate) retrying: crate::controller::progress::Retrying,
+    /// The fields that the Configurator has written to its objects.
+    pub(crate) own_fields: crate::controller::own_fields::OwnFields,
     /// Publishes Events.
     pub publisher: Publisher,
     /// Records runs, if recording is enabled.
@@ -102,39 +100,5 @@ impl RunContext {
             is_new: false,
             journal: None,
         })
-    }
-
-    /// Applies the status fields of a Configurator's handlers. Returns the object, or `None` if it is deleted.
-    pub(crate) async fn write_status(
-        &self,
-        configurator: &Configurator,
-        RunMember { key, uid, .. }: &RunMember,
-        status: Value,
-    ) -> Result<Option<Value>, Fault> {
-        let limit = configurator.limits.status_size;
-        let size = status.to_string().len() as u64;
-        if size > limit {
-            return Err(Fault::new(
-                FaultKind::ResourceGeneric,
-                format!(
-                    "the status of {key} has {size} bytes; the host's setting max_status_size allows {limit}"
-                ),
-            ));
-        }
-        let api = objects::api_for(self.client.clone(), &self.resource, &key.namespace);
-        let body = json!({
-            "apiVersion": self.resource.api_version,
-            "kind": self.resource.kind,
-            "metadata": {"name": key.name, "uid": uid},
-            "status": status,
-        });
-        let params = PatchParams::apply(&field_manager::of_status(&configurator.key));
-        match objects::apply_status(&api, &key.name, &params, &body).await {
-            Ok(object) => Ok(Some(object)),
-            Err(kube::Error::Api(status)) if status.code == 404 || is_uid_mismatch(&status) => {
-                Ok(None)
-            }
-            Err(error) => Err(fault_of(&format!("the status of {key}"), true, &error)),
-        }
     }
 }

@@ -1,6 +1,7 @@
 //! Checks a Configurator before the host fetches anything on its behalf.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use configurator_core::configurator::Configurator;
 use configurator_core::document::Document;
@@ -43,6 +44,10 @@ pub(super) async fn check(
     let mut configurator = declaration::check(resource, flows)
         .map_err(|error| Refusal::new("Invalid", error.to_string()))?;
     configurator.retry.max_retry_after = host.max_retry_after;
+    configurator.retry.recovers = host.recovers;
+    if !host.recovers && configurator.deletion.timeout == Duration::MAX {
+        configurator.deletion.timeout = Duration::from_mins(10);
+    }
     configurator.limits.status_size = host.max_status_size;
     let policy = host.policies.wait_for(&key.namespace).await;
     check_policy(&policy, &mut configurator, resource)?;

@@ -60,6 +60,10 @@ pub(super) enum ReconcilerEvent {
     Loaded(Box<LoadResult>),
     /// A retry of the refused Configurator is due.
     RecheckDue,
+    /// The deletion of a namespace has started or ended.
+    Namespaces,
+    /// A check of the namespaces that are being deleted is due.
+    NamespacesDue,
 }
 
 impl Reconciler {
@@ -73,6 +77,7 @@ impl Reconciler {
         let drained = pin!(self.tasks.drain_token().cancelled());
         let leaving = pin!(self.leaving.cancelled());
         let desired = pin!(self.desired.changed());
+        let namespaces = pin!(self.terminating.names.changed());
         let flows = pin!(self.flows.changed());
         let policies = pin!(if_some(self.policies.as_mut().map(PolicyChanges::next)));
         let parameters = self.parameters.as_mut().map(ParameterSources::changed);
@@ -95,6 +100,7 @@ impl Reconciler {
                 Err(_) => return Err(StopReason::Deleted),
             },
             Ok(()) = flows => ReconcilerEvent::Flows,
+            Ok(()) = namespaces => ReconcilerEvent::Namespaces,
             () = policies => ReconcilerEvent::Policies,
             () = parameters => ReconcilerEvent::Parameters,
             () = rbac => ReconcilerEvent::Rbac,
@@ -112,12 +118,16 @@ impl Reconciler {
     }
 
     /// Returns each timer's deadline and event. If several are due, the reconciler handles them in list order.
-    fn deadlines(&self) -> [(Option<Timestamp>, ReconcilerEvent); 5] {
+    fn deadlines(&self) -> [(Option<Timestamp>, ReconcilerEvent); 6] {
         [
             (self.retry_claim_at, ReconcilerEvent::ClaimDue),
             (self.status_reporter.due(), ReconcilerEvent::StatusDue),
             (self.poll_source_at, ReconcilerEvent::SourceDue),
             (self.decide_at, ReconcilerEvent::CanaryDecisionDue),
+            (
+                self.terminating.next_deadline(),
+                ReconcilerEvent::NamespacesDue,
+            ),
             (self.recheck_at, ReconcilerEvent::RecheckDue),
         ]
     }
@@ -219,6 +229,8 @@ impl Reconciler {
                 self.status_reporter.schedule_write();
             }
             ReconcilerEvent::Claimed(claimed) => self.on_claimed(claimed),
+            ReconcilerEvent::Namespaces => self.follow_terminating_namespaces(),
+            ReconcilerEvent::NamespacesDue => Box::pin(self.check_terminating_namespace()).await,
             ReconcilerEvent::ClaimDue => self.try_claim(),
             ReconcilerEvent::HostStatuses => {
                 self.follow_other_hosts();

@@ -1,30 +1,29 @@
 //! Removes the finalizers that a Configurator placed on its objects. A finalizer on the Configurator itself delays its deletion until the
 //! removal is complete.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
+use configurator_core::configurator::DeletionDetection;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::field_manager;
 use configurator_core::request::ObjectRef;
 use configurator_core::service_account::ServiceAccount;
 use kube::api::{ApiResource, Patch, PatchParams};
-use kube::discovery::{self, Scope};
 use kube::{Client, ResourceExt as _};
 use serde_json::json;
 
 use super::Reconciler;
 use super::remaining_sets::remaining_set;
-use crate::cluster::faults::is_uid_mismatch;
 use crate::cluster::impersonation::acting_as;
 use crate::controller::finalizer::Finalizer;
+use crate::controller::holders::{self, Holder, KINDS_ANNOTATION, OWN_FINALIZER, kind_name};
 use crate::controller::report::ReconcilerReport;
 use crate::objects;
 use crate::resource;
 use crate::resource::SetsDeletionSpec;
 use crate::resource::object_set::ObjectSet;
 
-/// The finalizer that delays the deletion of a Configurator until the host has removed the Configurator's finalizers from all objects.
-const OWN_FINALIZER: &str = "configurator.dev/release";
 /// The delay before the host retries a failed removal of finalizers.
 const RELEASE_RETRY_DELAY: Duration = Duration::from_secs(5);
 /// The interval for checking whether other hosts still run a Configurator that is being deleted.
@@ -34,68 +33,133 @@ const HOSTS_POLL_INTERVAL: Duration = Duration::from_secs(1);
 const SETS_POLL_INTERVAL: Duration = Duration::from_secs(2);
 
 impl Reconciler {
-    /// Removes the finalizers that an earlier generation placed, if the current generation does not use finalizers.
-    pub(super) async fn release_stale_finalizers(&mut self) {
-        let Some(kind) = self.kind_to_release.take() else {
-            return;
-        };
+    /// Returns the kind on whose objects the running generation places finalizers.
+    pub(super) fn finalized_kind(&self) -> Option<String> {
+        let worker = self.worker.as_ref().filter(|worker| {
+            worker.configurator.deletion.detection == DeletionDetection::Finalizer
+        })?;
+        Some(kind_name(
+            &worker.resource.api_version,
+            &worker.resource.kind,
+        ))
+    }
+
+    /// Puts the host's finalizer on the Configurator, with the list of kinds that it guards, unless both are there.
+    pub(super) async fn guard(&mut self, kind: String) {
+        self.finalized_kinds.insert(kind);
         let resource = self.desired.borrow().clone();
-        if !has_own_finalizer(&resource) {
-            return;
-        }
-        if let Err(error) = self.release_objects(&resource, Some(*kind)).await {
-            tracing::warn!(
-                configurator = %resource.key(),
-                error,
-                "the finalizers of an earlier generation could not be removed; the host retries at its next start"
-            );
+        let is_guarded = has_own_finalizer(&resource)
+            && holders::finalized_kinds(&resource).as_ref() == Some(&self.finalized_kinds);
+        if !is_guarded
+            && resource.metadata.deletion_timestamp.is_none()
+            && let Err(error) =
+                add_own_finalizer(&self.host.client, &resource.key(), &self.finalized_kinds).await
+        {
+            tracing::warn!(configurator = %resource.key(), %error, "cannot add the finalizer to the Configurator; the host retries");
+            self.recheck_at = Some(self.host.clock.now().after(RELEASE_RETRY_DELAY));
         }
     }
 
-    /// Removes the finalizer from every object of the kind, and then from the Configurator. Skips the objects if `kind` is `None`.
-    async fn release_objects(
+    /// Removes the finalizers that earlier generations placed on other kinds than the `current` one.
+    pub(super) async fn release_stale_finalizers(&mut self, current: Option<String>) {
+        let resource = self.desired.borrow().clone();
+        let mut stale = self.finalized_kinds.clone();
+        stale.retain(|kind| Some(kind) != current.as_ref());
+        self.observed.unreleased = None;
+        if stale.is_empty() || !has_own_finalizer(&resource) {
+            return;
+        }
+        if self
+            .release_kinds(&resource, stale, current.is_none())
+            .await
+        {
+            self.finalized_kinds.clear();
+            if let Some(kind) = current {
+                self.guard(kind).await;
+            }
+        }
+    }
+
+    /// Removes the finalizer from every object of these kinds, and then, with `is_last`, from the Configurator. Returns whether that worked,
+    /// and schedules another attempt otherwise.
+    async fn release_kinds(
         &mut self,
         resource: &resource::Configurator,
-        kind: Option<ApiResource>,
-    ) -> Result<(), String> {
-        if let Some(kind) = kind {
-            let policy = self.host.policies.of(&resource.key().namespace);
-            let account = policy.account_of(resource).ok().flatten();
-            release_kind(&self.host.client, account.as_ref(), &resource.key(), kind)
-                .await
-                .map_err(|fault| fault.to_string())?;
-        }
-        remove_own_finalizer(&self.host.client, resource)
-            .await
-            .map_err(|error| error.to_string())
+        kinds: BTreeSet<String>,
+        is_last: bool,
+    ) -> bool {
+        let (host, key) = (self.host.clone(), resource.key());
+        let account = host
+            .policies
+            .of(&key.namespace)
+            .account_of(resource)
+            .ok()
+            .flatten();
+        let releasing = async {
+            for kind in &kinds {
+                if let Some(kind) = holders::find_kind(&host.client, kind, &key.namespace).await? {
+                    release_kind(&host.client, account.as_ref(), &key, kind).await?;
+                }
+            }
+            match is_last {
+                true => holders::release_configurator(&host.client, resource).await,
+                false => Ok(()),
+            }
+        };
+        let Err(fault) = releasing.await else {
+            self.observed.unreleased = None;
+            return true;
+        };
+        tracing::warn!(configurator = %key, %fault, "the finalizers could not be removed; the host retries");
+        self.observed.unreleased = Some(format!(
+            "the host cannot remove its finalizers: {}",
+            fault.message
+        ));
+        self.recheck_at = Some(host.clock.now().after(RELEASE_RETRY_DELAY));
+        false
     }
 
-    /// Returns whether the deletion of a Configurator must wait because it still has sets. In that case, schedules another check.
+    /// Returns whether the deletion of a Configurator must wait because it still has sets, or objects that go with its namespace. In that
+    /// case, schedules another check.
     pub(super) async fn is_blocked(&mut self, resource: &resource::Configurator) -> bool {
         let found = match remaining_set(&self.host.client, resource).await {
             Ok(found) => found,
             Err(error) => {
                 let error = objects::describe_error(&error);
                 tracing::warn!(configurator = %resource.key(), error, "the ObjectSets cannot be listed; the host retries");
+                self.observed.unreleased =
+                    Some(format!("the ObjectSets cannot be listed: {error}"));
                 self.recheck_at = Some(self.host.clock.now().after(SETS_POLL_INTERVAL));
                 return true;
             }
         };
+        self.observed.unreleased = None;
+        let (host, namespace) = (self.host.clone(), resource.key().namespace);
         if let Some(found) = &found {
             self.report_remaining_sets(resource, found);
-            self.recheck_at = Some(self.host.clock.now().after(SETS_POLL_INTERVAL));
+        } else if has_own_finalizer(resource)
+            && super::terminating::is_terminating(&host, &namespace).await
+            && let Some(holder) = Holder::find(&host.client, resource, &namespace)
+                .await
+                .unwrap_or_default()
+                .first()
+        {
+            self.observed.unreleased = Some(format!(
+                "the cleanup of the {} {} has not ended",
+                holder.kind, holder.key
+            ));
         }
-        found.is_some()
+        let is_blocked = self.observed.unreleased.is_some();
+        if is_blocked {
+            self.recheck_at = Some(host.clock.now().after(SETS_POLL_INTERVAL));
+        }
+        is_blocked
     }
 
     /// Publishes an Event that explains why the deletion is blocked, once for each value of `spec.deletion.sets`.
     fn report_remaining_sets(&mut self, resource: &resource::Configurator, set: &ObjectSet) {
         let policy = resource.spec.deletion.sets;
-        if !self.status_reporter.is_status_writer()
-            || self.reported_sets_policy.replace(policy) == Some(policy)
-        {
-            return;
-        }
+
         let owner = &set.spec.owner;
         let condition = match policy {
             _ if resource.spec.sets.is_none() => {
@@ -110,6 +174,12 @@ impl Reconciler {
         let message = format!(
             "the Configurator is being deleted and still has sets, such as the set of {owner}: {condition}"
         );
+        self.observed.unreleased = Some(message.clone());
+        if !self.status_reporter.is_status_writer()
+            || self.reported_sets_policy.replace(policy) == Some(policy)
+        {
+            return;
+        }
         tracing::info!(configurator = %resource.key(), "{message}");
         self.publish_warning(resource, "SetsRemain", message);
     }
@@ -130,25 +200,21 @@ impl Reconciler {
         if !has_own_finalizer(resource) {
             return;
         }
-        // Another host may still add finalizers.
-        if !self.status_reporter.is_status_writer()
-            || !self.status_reporter.other_hosts().is_empty()
-        {
+        // Another host may still add finalizers. In a namespace that is being deleted, it may have lost the permission to sign off.
+        let awaits_hosts = !self.status_reporter.other_hosts().is_empty()
+            && !super::terminating::is_terminating(&self.host, &resource.key().namespace).await;
+        if !self.status_reporter.is_status_writer() || awaits_hosts {
             self.recheck_at = Some(self.host.clock.now().after(HOSTS_POLL_INTERVAL));
             return;
         }
-        let released = match watched_kind(&self.host.client, resource).await {
-            Ok(kind) => self.release_objects(resource, kind).await,
-            Err(error) => Err(objects::describe_error(&error)),
-        };
-        if let Err(error) = released {
-            tracing::warn!(
-                configurator = %resource.key(),
-                error,
-                "the finalizers could not be removed; the host retries"
-            );
-            self.recheck_at = Some(self.host.clock.now().after(RELEASE_RETRY_DELAY));
+        let mut kinds = self.finalized_kinds.clone();
+        if kinds.is_empty() {
+            kinds.insert(kind_name(
+                &resource.spec.watch.api_version,
+                &resource.spec.watch.kind,
+            ));
         }
+        self.release_kinds(resource, kinds, true).await;
     }
 }
 
@@ -180,12 +246,17 @@ pub(super) fn has_own_finalizer(resource: &resource::Configurator) -> bool {
         .any(|finalizer| finalizer == OWN_FINALIZER)
 }
 
-pub(super) async fn add_own_finalizer(client: &Client, key: &ObjectRef) -> Result<(), kube::Error> {
+async fn add_own_finalizer(
+    client: &Client,
+    key: &ObjectRef,
+    kinds: &BTreeSet<String>,
+) -> Result<(), kube::Error> {
+    let kinds = Vec::from_iter(kinds.iter().map(String::as_str)).join(",");
     let kind = resource::kind_of(key);
     let body = json!({
         "apiVersion": kind.api_version,
         "kind": kind.kind,
-        "metadata": {"name": key.name, "finalizers": [OWN_FINALIZER]},
+        "metadata": {"name": key.name, "finalizers": [OWN_FINALIZER], "annotations": {KINDS_ANNOTATION: kinds}},
     });
     objects::api_for(client.clone(), &kind, &key.namespace)
         .patch(
@@ -195,46 +266,4 @@ pub(super) async fn add_own_finalizer(client: &Client, key: &ObjectRef) -> Resul
         )
         .await
         .map(drop)
-}
-
-/// Removes the host's finalizer with a JSON Patch, which keeps the finalizers that others have added since `resource` was read.
-async fn remove_own_finalizer(
-    client: &Client,
-    resource: &resource::Configurator,
-) -> Result<(), kube::Error> {
-    let mut finalizers = resource.finalizers().iter();
-    let Some(index) = finalizers.position(|finalizer| finalizer == OWN_FINALIZER) else {
-        return Ok(());
-    };
-    let path = format!("/metadata/finalizers/{index}");
-    // The uid is immutable, so the first operation fails if the Configurator was recreated.
-    let operations = json!([
-        {"op": "replace", "path": "/metadata/uid", "value": resource.uid()},
-        {"op": "test", "path": path, "value": OWN_FINALIZER},
-        {"op": "remove", "path": path},
-    ]);
-    let key = resource.key();
-    let api = objects::api_for(client.clone(), &resource::kind_of(&key), &key.namespace);
-    match objects::json_patch(&api, &key.name, &operations).await {
-        Err(kube::Error::Api(status)) if status.code == 404 || is_uid_mismatch(&status) => Ok(()),
-        patched => patched.map(drop),
-    }
-}
-
-/// Returns the kind whose objects may have the Configurator's finalizer, or `None` if no such object can exist.
-async fn watched_kind(
-    client: &Client,
-    resource: &resource::Configurator,
-) -> Result<Option<ApiResource>, kube::Error> {
-    let Some(kind) = resource.spec.watch.group_version_kind() else {
-        return Ok(None);
-    };
-    let (kind, capabilities) = match discovery::pinned_kind(client, &kind).await {
-        Err(error) if objects::is_missing(&error) => return Ok(None),
-        found => found?,
-    };
-    // A namespaced Configurator has no cluster-scoped objects.
-    let is_possible =
-        resource.key().namespace.is_empty() || capabilities.scope == Scope::Namespaced;
-    Ok(is_possible.then_some(kind))
 }

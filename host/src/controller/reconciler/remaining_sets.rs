@@ -2,11 +2,11 @@
 //!
 //! A *set* consists of the objects, keys and secrets (its *members*) that should exist for one watched object (its *owner*).
 
-use configurator_core::desired::marks::CONFIGURATOR;
-use kube::api::{Api, ListParams};
-use kube::{Client, ResourceExt as _};
+use kube::Client;
+use kube::api::ListParams;
 
 use super::release::has_own_finalizer;
+use crate::controller::holders::{finalized_kinds, inventories, kind_name};
 use crate::controller::host_context::HostContext;
 use crate::controller::status::Refusal;
 use crate::objects;
@@ -22,33 +22,26 @@ pub(super) async fn remaining_set(
     if !has_own_finalizer(resource) {
         return Ok(None);
     }
-    let api: Api<ObjectSet> = match resource.key().namespace.as_str() {
-        "" => Api::all(client.clone()),
-        namespace => Api::namespaced(client.clone(), namespace),
-    };
-    let uid = resource.uid().unwrap_or_default();
-    let params = ListParams::default()
-        .labels(&format!("{CONFIGURATOR}={uid}"))
-        .limit(1);
-    match api.list(&params).await {
-        Ok(found) => Ok(found.items.into_iter().next()),
-        // A host that is not set up for sets may lack both the kind and the permission to list it.
-        Err(kube::Error::Api(status))
-            if resource.spec.sets.is_none() && matches!(status.code, 403 | 404) =>
-        {
-            Ok(None)
-        }
-        Err(error) => Err(error),
-    }
+    Ok(inventories(
+        client,
+        resource,
+        &resource.key().namespace,
+        ListParams::default().limit(1),
+    )
+    .await?
+    .pop())
 }
 
-/// Refuses a Configurator without `spec.sets` that still has sets. The earlier generation keeps running, so that the owners of these sets
-/// can be deleted.
+/// Refuses a Configurator that still has sets, but no longer has `spec.sets` or watches another kind. The earlier generation keeps running,
+/// so that the owners of these sets can be deleted.
 pub(super) async fn check_sets(
     host: &HostContext,
     resource: &resource::Configurator,
 ) -> Result<(), Refusal> {
-    if resource.spec.sets.is_some() {
+    let watched = kind_name(&resource.spec.watch.api_version, &resource.spec.watch.kind);
+    if resource.spec.sets.is_some()
+        && finalized_kinds(resource).is_some_and(|kinds| kinds.iter().all(|kind| *kind == watched))
+    {
         return Ok(());
     }
     let found = remaining_set(&host.client, resource).await;
@@ -61,6 +54,18 @@ pub(super) async fn check_sets(
     })?;
     match found {
         None => Ok(()),
+        Some(set) if resource.spec.sets.is_some() => {
+            let owner = &set.spec.owner;
+            match kind_name(&owner.api_version, &owner.kind) == watched {
+                true => Ok(()),
+                false => Err(Refusal::temporary(
+                    "SetsRemain",
+                    format!(
+                        "`spec.watch` names another kind, and the Configurator still has sets, such as the set of {owner}: restore the kind until the owners are deleted or have abandoned their sets"
+                    ),
+                )),
+            }
+        }
         Some(set) => Err(Refusal::temporary(
             "SetsRemain",
             format!(

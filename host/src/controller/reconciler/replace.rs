@@ -6,7 +6,7 @@ use configurator_core::configurator::{Configurator, DeletionDetection};
 
 use super::Reconciler;
 use super::load::{LoadedConfigurator, recorder};
-use super::release::add_own_finalizer;
+use super::release::has_own_finalizer;
 use crate::cluster::identification::identified;
 use crate::cluster::impersonation::acting_as;
 use crate::controller::driver::RunContext;
@@ -63,14 +63,16 @@ impl Reconciler {
         }
         let key = configurator.key.clone();
         let digest = module.digest().to_string();
-        let host = &self.host;
         let by_finalizer = configurator.deletion.detection == DeletionDetection::Finalizer;
-        if by_finalizer && let Err(error) = add_own_finalizer(&host.client, &key).await {
-            tracing::warn!(configurator = %key, %error, "cannot add the finalizer to the Configurator");
+        let kind = crate::controller::holders::kind_name(&resource.api_version, &resource.kind);
+        if by_finalizer {
+            self.guard(kind.clone()).await;
+        } else if self.finalized_kinds.is_empty() && has_own_finalizer(declared) {
+            self.finalized_kinds.insert(kind.clone());
         }
-        self.kind_to_release = (!by_finalizer).then(|| Box::new(resource.clone()));
-        if host.shards.is_none() {
-            self.release_stale_finalizers().await;
+        if self.host.shards.is_none() && declared.metadata.deletion_timestamp.is_none() {
+            self.release_stale_finalizers(by_finalizer.then_some(kind))
+                .await;
         }
         let host = &self.host;
         let ledger = needs_ledger(&configurator)
@@ -129,6 +131,8 @@ impl Reconciler {
             ledger,
             finalizer,
             sets,
+            retrying: crate::controller::progress::Retrying::default(),
+            own_fields: crate::controller::own_fields::OwnFields::new(&key),
             publisher: host.publisher.clone(),
             recorder,
             observer: host.observer.clone(),

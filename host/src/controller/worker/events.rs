@@ -60,6 +60,10 @@ pub(super) enum WorkerEvent<E> {
     MemberKinds,
     /// A member in a store has changed.
     Drift(ObjectRef),
+    /// Objects that kept their finalizer need the worker again.
+    Leftovers(Vec<super::Leftover>),
+    /// The list of retrying objects has changed.
+    Retrying,
 }
 
 /// The event sources that the worker does not poll while it drains.
@@ -103,6 +107,8 @@ impl Worker {
         let unavailable = pin!(self.unavailable.changed());
         let retry = pin!(self.retry.notified());
         let module_changes = pin!(self.module_changes.next());
+        let leftovers = pin!(self.leftovers.next());
+        let retrying = pin!(self.parts.context.retrying.changed.notified());
         let slots = pin!(self.slot_events.next());
         let kinds = pin!(if_some(sets.map(Sets::kinds_changed)));
         let target_checked = pin!(self.command_tasks.next());
@@ -124,7 +130,9 @@ impl Worker {
                 Some(WorkerEvent::Drift(owner))
             }
             (command, exists) = target_checked, if !is_draining => Some(WorkerEvent::TargetChecked(command, exists)),
+            leftovers = leftovers, if !is_draining => Some(WorkerEvent::Leftovers(leftovers)),
             event = event => Some(event),
+            () = retrying => Some(WorkerEvent::Retrying),
             () = deadline => None,
         }
     }
@@ -132,6 +140,13 @@ impl Worker {
     pub(super) async fn handle(&mut self, worker_event: WorkerEvent<EndedRun>) {
         match worker_event {
             WorkerEvent::Stop => self.stop.cancel(),
+            WorkerEvent::Leftovers(leftovers) => {
+                for leftover in leftovers {
+                    self.on_leftover(leftover).await;
+                }
+            }
+            // A report follows every event.
+            WorkerEvent::Retrying => {}
             WorkerEvent::Shards => {
                 if let Some(claim) = self.parts.claim.clone() {
                     self.sync_shards(&claim).await;

@@ -111,12 +111,7 @@ impl Worker {
             return false;
         };
         // Use a list, because the ServiceAccount may lack the verb `get`.
-        let name = key
-            .name
-            .replace('\\', "\\\\")
-            .replace(',', "\\,")
-            .replace('=', "\\=");
-        let by_name = format!("metadata.name={name}");
+        let by_name = crate::objects::name_selector(&key.name);
         let watch = self.own_watch(&self.parts.context.resource, &key.namespace, ("", &by_name));
         let exists = watch
             .pages()
@@ -139,7 +134,7 @@ impl Worker {
     }
 
     /// Makes a read fail when the worker stops or [`READ_TIMEOUT`] expires.
-    fn bounded<T>(
+    pub(super) fn bounded<T>(
         &self,
         read: impl Future<Output = kube::Result<T>>,
     ) -> impl Future<Output = Result<T, String>> {

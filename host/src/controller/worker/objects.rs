@@ -68,6 +68,11 @@ impl Worker {
             self.recorded.retain(|(_, uid)| !is_released(uid));
             let now = self.now();
             let actions = self.queue.release_objects(is_released, now);
+            self.parts.context.retrying.retain(|uid| !is_released(uid));
+            self.parts
+                .context
+                .own_fields
+                .retain(|key| self.queue.known(key).is_some());
             self.execute(actions).await;
         }
         if held.is_empty() {
@@ -256,6 +261,9 @@ impl Worker {
             },
         };
         self.execute(actions).await;
+        if let Some(key) = &observed_key {
+            self.restore_own_fields(key).await;
+        }
         if self.is_listed && self.watch_states.are_listed() {
             if !std::mem::replace(&mut self.has_swept, true) {
                 self.sweep().await;
@@ -320,11 +328,21 @@ impl Worker {
             return self.queue.record_replaced(&object.key(), object.uid(), now);
         }
         let finalizer = finalizer_name(&self.parts.configurator.key);
-        if let Some(tracker) = &self.parts.context.finalizer
-            && object.has_finalizer(&finalizer)
-        {
-            tracker.record_placed(object.uid(), object.version());
+        let context = &self.parts.context;
+        match &context.finalizer {
+            Some(tracker) if object.has_finalizer(&finalizer) => {
+                tracker.record_placed(object.uid(), object.version())
+            }
+            Some(tracker) => tracker.record_missing(object.uid()),
+            None => {}
         }
+        if let Some(sets) = &context.sets
+            && object.is_deleting()
+            && object.has_finalizer(crate::watched::ORPHAN)
+        {
+            sets.set_orphaning(object.uid(), true);
+        }
+        context.own_fields.observe(&object.key(), &object);
         let is_canceled = object.is_cancelled();
         match object.observe(&self.parts.configurator, &finalizer) {
             Ok(observed) => {

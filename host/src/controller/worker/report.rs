@@ -29,6 +29,8 @@ pub struct WorkerReport {
     pub canary: Option<(String, CanaryObjects)>,
     /// The objects that have failed permanently, oldest first.
     pub failures: Vec<FailureStatus>,
+    /// The objects whose last attempt failed, and that have attempts left.
+    pub retrying: Vec<FailureStatus>,
     /// The objects that a server has refused temporarily, most recently refused last.
     pub delayed: Vec<DelayStatus>,
     /// Objects that keep changing because of their own runs.
@@ -93,6 +95,9 @@ impl Worker {
             is_settled: self.watch_states.are_listed() && (self.queue.is_settled() || is_idle),
             has_stalled_poll: self.queue.has_stalled_poll(),
             failures: self.failures.iter().cloned().collect(),
+            retrying: self.parts.context.retrying.list(MAX_LISTED, |object| {
+                self.failures.iter().all(|failed| failed.uid != object.uid)
+            }),
             looping: self.looping.iter().cloned().collect(),
             parked: self.parked(),
             watch_error: self.watch_states.error().map(str::to_owned),

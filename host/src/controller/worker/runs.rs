@@ -19,13 +19,12 @@ use futures::FutureExt;
 use futures::future::BoxFuture;
 use tokio::sync::mpsc;
 
-use super::{EndedRun, MAX_LISTED, MAX_MACHINE_MEMORIES, MAX_MESSAGE, Worker, WorkerParts};
+use super::{EndedRun, MAX_MACHINE_MEMORIES, Worker, WorkerParts};
 use crate::controller::cleanup::{Cleanup, Cleanups, Records};
 use crate::controller::driver::{PausedWork, RunReport, drive};
 use crate::controller::machine_run::{TurnParts, take_turn};
 use crate::controller::slots::{Slot, SlotEvent};
 use crate::observer::Notice;
-use crate::resource::FailureStatus;
 use crate::shards::{ConfiguratorClaim, Permit, ShardNotHeld};
 use crate::tasks::TaskKind;
 
@@ -41,7 +40,7 @@ impl Worker {
         // The host can abort a run while the run waits for a slot.
         self.reclaiming.remove(&ticket);
         let keys: Vec<ObjectRef> = members.iter().map(|member| member.key.clone()).collect();
-        let outcome = match report {
+        let mut outcome = match report {
             None => aborted_outcome(members),
             Some(report) => {
                 // After a machine's turn, keep its awaited objects and its in-memory state.
@@ -61,14 +60,42 @@ impl Worker {
                 report.outcome
             }
         };
+        if let (RunEnd::Paused(Pause::Members { .. }), [owner]) =
+            (&outcome.end, &outcome.members[..])
+            && self.parts.context.retrying.contains(&owner.uid)
+        {
+            self.queue.retry_members_later(&owner.key, now);
+        }
+        for key in &keys {
+            outcome.has_written |= self.parts.context.own_fields.take_forced(key);
+        }
         let actions = self.queue.end(ticket, outcome, now);
         self.execute_with_permit(actions, permit.as_ref()).await;
         drop(permit);
         self.requeue_if_events_pending(&keys).await;
         for key in &keys {
+            self.restore_own_fields(key).await;
             if self.members_changed.remove(key) {
                 self.on_members(key.clone()).await;
             }
+        }
+    }
+
+    /// Starts a run if another client has removed a field that the Configurator wrote to the object.
+    pub(super) async fn restore_own_fields(&mut self, key: &ObjectRef) {
+        if !self.queue.is_running(key)
+            && self.parts.context.own_fields.take_removal(key)
+            && self
+                .parts
+                .configurator
+                .watch
+                .starts_run(WatchEvent::Modified)
+        {
+            self.on_related(Ok([configurator_core::related::AffectedObjects::Object(
+                key.clone(),
+            )]
+            .into()))
+                .await;
         }
     }
 
@@ -149,6 +176,9 @@ impl Worker {
                     attempts,
                     is_suspect,
                 } => {
+                    for member in &members {
+                        self.parts.context.own_fields.clear_removals(&member.key);
+                    }
                     let start = self.run_start(members, chain, attempts);
                     self.start(ticket, start, is_suspect);
                 }
@@ -160,7 +190,10 @@ impl Worker {
                 } => self.resume(ticket, members, run, is_suspect),
                 // Dropping the grant lets the run continue.
                 Action::Continue { ticket } => drop(self.reclaiming.remove(&ticket)),
-                Action::Forget { key, uid } => self.forget(key, uid, permit).await,
+                Action::Forget { key, uid } => {
+                    self.parts.context.retrying.remove(&uid);
+                    self.forget(key, uid, permit).await;
+                }
                 Action::Release { key, uid } => {
                     let message = "the deletion phases did not end within deletion.timeout; the host releases the object";
                     self.warn_about(&key, &uid, "DeletionTimedOut", message.into());
@@ -171,10 +204,8 @@ impl Worker {
                     uid,
                     failure,
                     failures,
-                } => self.fail_permanently(&key, uid, &failure, failures),
-                Action::Recover { key } => {
-                    self.failures.retain(|failed| !is_failure_of(failed, &key));
-                }
+                } => Box::pin(self.fail_permanently(&key, uid, &failure, failures)).await,
+                Action::Recover { key } => self.clear_failure(&key),
                 Action::Loop {
                     key,
                     is_looping: true,
@@ -349,6 +380,7 @@ impl Worker {
         permit: Option<&Arc<Permit>>,
     ) {
         self.machine_memories.remove(&key);
+        self.parts.context.own_fields.forget(&key);
         self.members_changed.remove(&key);
         if let Some(awaited) = &mut self.awaited {
             awaited.set_awaited(&key, Vec::new());
@@ -390,45 +422,12 @@ impl Worker {
                 configurator.key.clone(),
                 context.clone(),
                 declarative.clone(),
+                self.leftovers.clone(),
                 tasks,
             )
         });
         cleanups.queue()
     }
-
-    pub(super) fn fail_permanently(
-        &mut self,
-        key: &ObjectRef,
-        uid: String,
-        failure: &Failure,
-        failures: u32,
-    ) {
-        let configurator = &self.parts.configurator.key;
-        tracing::warn!(%configurator, object = %key, fault = %failure.fault, failures, "the object has failed; the host processes it again at its next change or resync");
-        let reason = match failure.fault.kind {
-            FaultKind::RetryExceedLimit => "RetryExceedLimitError",
-            _ => "RunFailed",
-        };
-        self.warn_about(key, &uid, reason, failure.fault.to_string());
-        self.failures.retain(|failed| !is_failure_of(failed, key));
-        if self.failures.len() >= MAX_LISTED {
-            self.failures.pop_front();
-        }
-        self.failures.push_back(FailureStatus {
-            namespace: key.namespace.clone(),
-            name: key.name.clone(),
-            uid,
-            request: failure.request_name.clone(),
-            kind: failure.fault.kind.name().to_owned(),
-            message: failure.fault.message.chars().take(MAX_MESSAGE).collect(),
-            attempts: failures,
-            time: self.now().to_string(),
-        });
-    }
-}
-
-fn is_failure_of(failed: &FailureStatus, key: &ObjectRef) -> bool {
-    failed.namespace == key.namespace && failed.name == key.name
 }
 
 /// Returns a substitute outcome for an aborted run, so that its objects are not lost. A run aborts because of a bug in the host, or when

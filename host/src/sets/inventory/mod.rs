@@ -11,6 +11,7 @@
 //! member is on one page, and nothing in the inventory depends on two pages agreeing. The host records the page count on the first page
 //! before it creates another page. It deletes the first page last.
 
+mod completions;
 mod member;
 mod page;
 mod pages;
@@ -47,7 +48,7 @@ use crate::sinks::configstore::{ConfigStore, Fence};
 /// creates the new ones.
 const MAX_MEMBERS: usize = 40_000;
 /// The finalizer that keeps an `ObjectSet` until its inventory is empty.
-const FINALIZER: &str = "configurator.dev/object-set";
+pub(crate) const FINALIZER: &str = "configurator.dev/object-set";
 /// The tooling identifier that the ApplySet specification requires.
 const TOOLING: &str = "configurator/v1";
 /// The maximum length of the prefix that an `ObjectSet` name takes from its owner's name, in characters.
@@ -80,6 +81,9 @@ pub(crate) struct StoredInventory {
     pub(crate) pre_terminate: PreTerminate,
     /// See [`ObjectSetSpec::has_history`].
     pub(crate) has_history: bool,
+    pub(crate) completions: completions::Completions,
+    /// The uid of the Configurator.
+    pub(crate) configurator: String,
     /// The pages. An inventory always has at least one page.
     pages: Vec<Page>,
     distribution: Pages,
@@ -150,6 +154,8 @@ impl InventoryStore {
             version: 0,
             pre_terminate: PreTerminate::default(),
             has_history: false,
+            completions: completions::Completions::default(),
+            configurator: self.configurator.uid.clone(),
             distribution: Pages::default(),
             status: None,
         }
@@ -194,6 +200,7 @@ impl InventoryStore {
         let pre_terminate = PreTerminate::open(key, &owner.uid, spec.pre_terminate, spec.sent);
         stored.pre_terminate = pre_terminate.ok_or_else(|| head.damaged("cannot be read"))?;
         stored.status = found.status;
+        stored.completions.read(&found.metadata);
         stored.pages = vec![head];
         inventory.extend(spec.members.iter().map(read_member));
         if spec.pages > 1 {
@@ -202,6 +209,9 @@ impl InventoryStore {
         for index in 1..usize::try_from(spec.pages).unwrap_or(1) {
             let mut page = page(index);
             let found = self.read_page(&mut page).await?;
+            if let Some(found) = &found {
+                stored.completions.read(&found.metadata);
+            }
             stored.pages.push(page);
             let members = found.map(|found| found.spec.members).unwrap_or_default();
             let members: Vec<(MemberKey, Member)> = members.iter().map(read_member).collect();
@@ -287,7 +297,7 @@ impl InventoryStore {
                 seal: String::new(),
             };
             let set = is_first.then(|| SetId::of(&stored.object_set));
-            let object = ObjectSet {
+            let mut object = ObjectSet {
                 metadata: self.metadata(set.as_ref(), &kinds, &namespaces),
                 spec,
                 status: status
@@ -295,10 +305,12 @@ impl InventoryStore {
                     .filter(|_| is_first)
                     .cloned(),
             };
+            stored.completions.write(&mut object);
             if self.write_page(page, object, fences).await? && status.is_some() {
                 stored.status = status.cloned();
             }
         }
+        stored.completions.is_unsaved = false;
         Ok(())
     }
 

@@ -40,7 +40,7 @@ pub(super) struct Page {
 /// The hashes of a page, without its sequence number and seal.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 struct Content {
-    /// The hash of the members' uids.
+    /// The hash of the members' uids and completions.
     uids: u64,
     /// The hash of everything else.
     records: u64,
@@ -119,7 +119,7 @@ impl InventoryStore {
         page.sequence = spec.sequence;
         page.resource_version = found.resource_version();
         page.uid = found.uid().unwrap_or_default();
-        page.content = Content::of(&mut found.spec);
+        page.content = Content::of(&mut found.spec, &found.metadata);
         Ok(Some(found))
     }
 
@@ -135,7 +135,7 @@ impl InventoryStore {
         fences: &[Fence],
     ) -> Result<bool, Fault> {
         let spec = &mut object.spec;
-        let content = Content::of(spec);
+        let content = Content::of(spec, &object.metadata);
         let stored = page.resource_version.is_some().then_some(page.content);
         if stored == Some(content) {
             return Ok(false);
@@ -266,12 +266,12 @@ fn sealed_text(object_set: &ObjectRef, unsealed: &ObjectSetSpec) -> Result<Strin
 
 impl Content {
     /// Hashes a spec without its sequence number and seal. The spec is the same afterwards.
-    fn of(spec: &mut ObjectSetSpec) -> Self {
+    fn of(spec: &mut ObjectSetSpec, metadata: &ObjectMeta) -> Self {
         let members = spec.members.iter_mut();
         let uids: Vec<_> = members.map(|member| member.uid.take()).collect();
         let unhashed = (take(&mut spec.sequence), take(&mut spec.seal));
         let content = Self {
-            uids: hash(&uids),
+            uids: hash((&uids, super::completions::text_of(metadata))),
             records: hash(&*spec),
         };
         (spec.sequence, spec.seal) = unhashed;

@@ -196,6 +196,9 @@ struct Failure {
     /// The causes for which the call fails. If empty, it fails for all causes.
     #[serde(default)]
     causes: Vec<String>,
+    /// The status to report with the error.
+    #[serde(default)]
+    status: Option<Value>,
 }
 
 fn root(input: &Input) -> Result<Output, HandlerError> {
@@ -253,10 +256,14 @@ fn run_script(script: &Value, input: &Input) -> Result<Output, HandlerError> {
             Some(code) => error.code(code),
             None => error,
         };
-        return Err(match failure.after_ms {
+        let error = match failure.after_ms {
             Some(after) => error.after(Duration::from_millis(after)),
             None => error,
-        });
+        };
+        return match &failure.status {
+            Some(status) => Ok(Output::new().status(status.clone()).failed(error)),
+            None => Err(error),
+        };
     }
     let mut output = Output::new();
     if script.serial {

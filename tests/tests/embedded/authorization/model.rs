@@ -105,11 +105,8 @@ fn is_well_formed(request: &KubernetesRequest, is_generated: bool) -> bool {
         && !namespace.starts_with('-')
         && !namespace.ends_with('-');
     let name = request.name.as_str();
-    let is_name = name != "."
-        && name != ".."
-        && !name
-            .chars()
-            .any(|it| "/%?#".contains(it) || it.is_control());
+    let is_name =
+        name != "." && name != ".." && !name.chars().any(|it| "/%".contains(it) || it.is_control());
     let is_special = ["watch", "proxy"].contains(&request.plural.as_str());
     let is_namespace_in_namespace =
         request.group.is_empty() && request.plural == "namespaces" && !namespace.is_empty();

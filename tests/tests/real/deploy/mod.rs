@@ -3,7 +3,7 @@
 //! `cargo xtask ci` installs Helm. kubectl must be on the PATH.
 
 mod chart;
-mod cluster;
+pub mod cluster;
 mod kustomize;
 mod least_privilege;
 mod node;

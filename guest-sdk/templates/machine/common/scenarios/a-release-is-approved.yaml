@@ -1,4 +1,5 @@
 description: A Release goes live after its approval
+recovery: true
 manifests: [../crd.yaml]
 objects:
   - {apiVersion: example.org/v1, kind: Release, metadata: {namespace: default, name: web}, spec: {version: 1.4.0}}

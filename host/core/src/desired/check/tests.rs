@@ -123,9 +123,7 @@ fn a_namespace_is_filled_in_for_namespaced_kinds() {
     );
     check(
         set([namespace(json!({"name": "shop", "namespace": "team-a"}))]),
-        expect![[
-            r#"ResourceGeneric: entry "n": Namespace is cluster-scoped: leave out `metadata.namespace`"#
-        ]],
+        expect!["Namespace shop"],
     );
     let cluster = Owner {
         namespace: "",

@@ -208,6 +208,6 @@ fn statuses_and_events_are_published_while_the_run_is_paused() {
     assert_eq!(harness.statuses(), [r#"{"root": 1}"#]);
     assert_eq!(harness.events(), ["root"]);
     harness.run_to_end();
-    assert_eq!(harness.statuses(), [r#"{"write": 1}"#]);
+    assert_eq!(harness.statuses(), [r#"{"root": 1}"#, r#"{"write": 1}"#]);
     assert_eq!(harness.events(), ["write"]);
 }

@@ -1,0 +1,70 @@
+//! The completed Jobs of an inventory.
+//!
+//! Each page lists them in an annotation, because an earlier release could not verify the seal of a `spec` with another field.
+
+use std::collections::BTreeMap;
+
+use kube::core::ObjectMeta;
+
+use crate::resource::object_set::ObjectSet;
+
+const ANNOTATION: &str = "configurator.dev/completed";
+
+/// The digest of the entry that each Job has completed, by the nonce of the member.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Completions {
+    digests: BTreeMap<String, String>,
+    /// True if they have changed since the host last wrote the inventory.
+    pub(crate) is_unsaved: bool,
+}
+
+impl Completions {
+    pub(crate) fn contains(&self, nonce: &str, digest: &str) -> bool {
+        self.digests
+            .get(nonce)
+            .is_some_and(|completed| completed == digest)
+    }
+
+    /// Records or removes a completion, and returns whether that is a change.
+    pub(crate) fn set(&mut self, nonce: &str, digest: Option<&str>) -> bool {
+        let before = match digest {
+            Some(digest) => self.digests.insert(nonce.to_owned(), digest.to_owned()),
+            None => self.digests.remove(nonce),
+        };
+        let has_changed = before.as_deref() != digest;
+        self.is_unsaved |= has_changed;
+        has_changed
+    }
+
+    pub(super) fn read(&mut self, page: &ObjectMeta) {
+        let pairs = text_of(page)
+            .split(' ')
+            .filter_map(|pair| pair.split_once(':'));
+        self.digests
+            .extend(pairs.map(|(nonce, digest)| (nonce.to_owned(), digest.to_owned())));
+    }
+
+    /// Adds the completions of a page's members to that page.
+    pub(super) fn write(&self, page: &mut ObjectSet) {
+        let completed = page
+            .spec
+            .members
+            .iter()
+            .filter_map(|member| self.digests.get_key_value(&member.nonce));
+        let pairs = Vec::from_iter(completed.map(|(nonce, digest)| format!("{nonce}:{digest}")));
+        if !pairs.is_empty() {
+            page.metadata
+                .annotations
+                .get_or_insert_default()
+                .insert(ANNOTATION.to_owned(), pairs.join(" "));
+        }
+    }
+}
+
+/// Returns the completions of a page in their stored form.
+pub(super) fn text_of(page: &ObjectMeta) -> &str {
+    let annotations = page.annotations.as_ref();
+    annotations
+        .and_then(|all| all.get(ANNOTATION))
+        .map_or("", String::as_str)
+}
