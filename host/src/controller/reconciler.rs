@@ -398,8 +398,8 @@ impl Reconciler {
     async fn write_status(&mut self) {
         let resource = self.desired.borrow().clone();
         self.observed.is_deleting = resource.metadata.deletion_timestamp.is_some();
-        self.observed.release_command = release::has_own_finalizer(&resource)
-            .then(|| format!("configurator release {}", resource.key()));
+        self.observed.release_command =
+            release::has_own_finalizer(&resource).then(|| release::command(&resource.key()));
         let is_up_to_date =
             |other: &resource::HostStatus| other.observed_generation >= self.observed.generation;
         if self.observed.is_deleting {

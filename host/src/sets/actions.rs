@@ -276,6 +276,13 @@ impl MemberActions<'_> {
             (None, None) => self.kinds.preferred(key).await?,
         };
         let Some(kind) = kind else {
+            if let PreparedStep::Observe
+            | PreparedStep::Mark(_)
+            | PreparedStep::Delete { .. }
+            | PreparedStep::Release = prepared.step
+            {
+                self.kinds.check_undefined(key).await?;
+            }
             return Ok(ActionOutcome::NoKind);
         };
         let member = (key, &kind);

@@ -4,8 +4,9 @@ use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};
 
 use configurator_core::desired::DesiredEntry;
-use configurator_core::fault::Fault;
+use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::graph::member::MemberKey;
+use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::Client;
 use kube::api::ApiResource;
 use kube::core::{GroupVersionKind, TypeMeta};
@@ -117,6 +118,42 @@ impl ServedKinds {
             version: None,
         };
         self.find(&name).await
+    }
+
+    /// Checks that the kind of a member, which discovery omits, is not merely switched off in all its versions. Its objects would still exist
+    /// then. Succeeds if the host may not read the definitions.
+    pub(super) async fn check_undefined(&self, key: &MemberKey) -> Result<(), Fault> {
+        let (group, kind) = key.group_kind();
+        let api: kube::Api<CustomResourceDefinition> = kube::Api::all(self.client.clone());
+        let is_switched_off = async {
+            for listed in api.list_metadata(&kube::api::ListParams::default()).await? {
+                let name = listed.metadata.name.unwrap_or_default();
+                if name
+                    .split_once('.')
+                    .is_some_and(|(_, suffix)| suffix == group)
+                    && let Some(definition) = api.get_opt(&name).await?
+                    && definition.spec.names.kind == kind
+                {
+                    return Ok(definition
+                        .spec
+                        .versions
+                        .iter()
+                        .all(|version| !version.served));
+                }
+            }
+            Ok(false)
+        };
+        match is_switched_off.await {
+            Ok(true) => Err(Fault::new(
+                FaultKind::ResourceGeneric,
+                format!(
+                    "the CustomResourceDefinition of {key} serves no version; serve one, or delete the definition"
+                ),
+            )),
+            Ok(false) => Ok(()),
+            Err(kube::Error::Api(status)) if status.code == 403 => Ok(()),
+            Err(error) => Err(fault_of("the CustomResourceDefinitions", false, &error)),
+        }
     }
 
     /// Treats the kind of a CustomResourceDefinition as served. A preview never creates the definition.

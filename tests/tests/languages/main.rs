@@ -10,6 +10,7 @@ mod canonical;
 mod case;
 mod errors;
 mod scenarios;
+mod secure_random;
 mod templates;
 mod transcript;
 mod tutorials;

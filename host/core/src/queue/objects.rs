@@ -251,7 +251,12 @@ impl<R> Queue<R> {
         match &mut state.live {
             Some(live) => {
                 if live.content != observed.content {
-                    state.recovery = None;
+                    // An early resync stays due if the change starts no run.
+                    if self.configurator.watch.starts_run(WatchEvent::Modified)
+                        || observed.deleting_since.is_some()
+                    {
+                        state.recovery = None;
+                    }
                     live.retry_state = RetryState::default();
                 }
                 if live

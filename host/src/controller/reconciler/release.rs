@@ -238,6 +238,11 @@ async fn release_kind(
     }
 }
 
+/// Returns the command that removes the finalizers of a Configurator. The slash tells a ClusterConfigurator from a namesake.
+pub(super) fn command(key: &ObjectRef) -> String {
+    format!("configurator release {}/{}", key.namespace, key.name)
+}
+
 /// Returns whether the Configurator has the host's finalizer.
 pub(super) fn has_own_finalizer(resource: &resource::Configurator) -> bool {
     resource

@@ -157,7 +157,8 @@ impl Reconciler {
         };
         if let Err(fault) = releasing.await {
             let message = format!(
-                "{key} cannot remove its finalizers; apply the output of `configurator rbac`, or run `configurator release {key}`: {fault}"
+                "{key} cannot remove its finalizers; apply the output of `configurator rbac`, or run `{}`: {fault}",
+                super::release::command(&key)
             );
             report(&host, namespace, "FinalizersRemain", message);
         }

@@ -421,3 +421,29 @@ on_both!(any_name_works_as_owner_and_member, async |scene: Scene| {
         .await?;
     scene.world.stop().await
 });
+
+#[tokio::test(start_paused = true)]
+async fn a_member_without_a_served_version_is_not_forgotten() -> Result<()> {
+    let scene = Scene::embedded("shop").await?;
+    scene.allow_all().await?;
+    let mut definition = buckets("off.example", 1);
+    scene.world.apply(&definition).await?;
+    scene
+        .apply_until_ready(json!([member(
+            ("off.example/v1", "Bucket"),
+            "photos",
+            json!({})
+        )]))
+        .await?;
+    definition["spec"]["versions"][0]["served"] = json!(false);
+    scene.world.apply(&definition).await?;
+    scene.delete_owner("web").await?;
+    scene.until_reason("web", "serves no version").await?;
+    scene.world.apply(&buckets("off.example", 1)).await?;
+    scene.until_gone("web").await?;
+    assert_eq!(
+        scene.object("off.example/v1", "Bucket", "photos").await?,
+        None
+    );
+    scene.world.stop().await
+}

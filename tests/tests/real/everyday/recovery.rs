@@ -51,11 +51,12 @@ async fn a_cleanup_outlasts_an_outage() -> Result<()> {
 #[tokio::test(start_paused = true)]
 async fn a_failed_object_resyncs_early_and_counts_as_settled() -> Result<()> {
     let scene = Scene::embedded("shop").await?;
-    scene.with_spec(json!({"sets": null, "retry": {"maxAttempts": 2}, "parameters": {"root": creating("made")}})).await?;
+    scene.with_spec(json!({"sets": null, "watch": {"events": ["Added"]}, "retry": {"maxAttempts": 2}, "parameters": {"root": creating("made")}})).await?;
     scene.owner("web", json!([])).await?;
     pass(3600).await;
     assert!(scene.failure("web").await?.starts_with("RetryExceedLimit"));
     assert!(scene.world.report().is_settled());
+    scene.annotate("web", "starts", Some("no run")).await?;
     provide(&scene).await?;
     pass(302).await;
     scene.existing(CONFIG_MAP, "made").await?;
