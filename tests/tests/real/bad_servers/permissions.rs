@@ -84,9 +84,9 @@ async fn missing_permissions_are_reported_and_failed_objects_are_retried_once_gr
         })
         .await?;
     let ready = cluster
-        .until_condition("greeter", "Ready", "True Running")
+        .until_condition("greeter", "Ready", "False PermissionsDenied")
         .await?;
-    expect!["True Running: runs start when objects change"].assert_eq(&ready);
+    assert!(ready.contains("create configmaps hello"), "{ready}");
     cluster
         .until("the Namespace fails permanently", async || {
             Ok(!failures(&cluster.client, "greeter").await?.is_empty())
