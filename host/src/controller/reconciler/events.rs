@@ -117,7 +117,7 @@ impl Reconciler {
         Ok(Some(event))
     }
 
-    /// Returns each timer's deadline and event. If several are due, the reconciler handles them in list order.
+    /// Returns each timer's deadline and event. The order decides between equal deadlines.
     fn deadlines(&self) -> [(Option<Timestamp>, ReconcilerEvent); 6] {
         [
             (self.retry_claim_at, ReconcilerEvent::ClaimDue),
@@ -136,12 +136,12 @@ impl Reconciler {
         self.deadlines().into_iter().filter_map(|(at, _)| at).min()
     }
 
-    /// Returns the first event whose deadline has passed.
+    /// Returns the event that has been due for the longest time, so that a frequent timer cannot starve the others.
     pub(super) fn due(&self) -> Option<ReconcilerEvent> {
         let now = self.host.clock.now();
-        let mut deadlines = self.deadlines().into_iter();
-        let due = deadlines.find(|(at, _)| at.is_some_and(|at| at <= now));
-        due.map(|(_, event)| event)
+        let deadlines = self.deadlines().into_iter();
+        let due = deadlines.filter(|(at, _)| at.is_some_and(|at| at <= now));
+        due.min_by_key(|(at, _)| *at).map(|(_, event)| event)
     }
 
     pub(super) async fn handle(&mut self, event: ReconcilerEvent) {
