@@ -37,6 +37,21 @@ struct GroupVersion {
     version: String,
 }
 
+#[derive(Deserialize)]
+struct Definition {
+    spec: DefinitionSpec,
+}
+
+#[derive(Deserialize)]
+struct DefinitionSpec {
+    versions: Vec<DefinedVersion>,
+}
+
+#[derive(Deserialize)]
+struct DefinedVersion {
+    served: bool,
+}
+
 /// A resource or a subresource. Handlers see these fields.
 #[derive(Default, Deserialize, Serialize)]
 #[serde(default)]
@@ -70,7 +85,8 @@ pub(super) async fn find_kind(
 /// Checks that no version of its group serves the resource of a call whose path the server does not know. Only then is the object absent.
 ///
 /// # Errors
-/// Fails with [`FaultKind::UnsupportedResourceOperation`] if a version serves the resource. Also fails if a discovery request fails.
+/// Fails with [`FaultKind::UnsupportedResourceOperation`] if a version serves the resource, or if all its versions are switched off.
+/// Also fails if a discovery request fails.
 pub(super) async fn check_unserved(
     sink: &KubernetesSink,
     call: &KubernetesCall,
@@ -87,7 +103,7 @@ pub(super) async fn check_unserved(
             version: "v1".to_owned(),
         }],
         _ => match get::<Group>(sink, call, &root, owner).await {
-            Err(fault) if is_missing(&fault) => return Ok(()),
+            Err(fault) if is_missing(&fault) => Vec::new(),
             group => group?.versions,
         },
     };
@@ -109,7 +125,33 @@ pub(super) async fn check_unserved(
             );
         }
     }
-    Ok(())
+    check_undefined(sink, call, owner).await
+}
+
+/// Checks that the resource is not merely switched off in all its versions, which keeps its objects. Succeeds if the host may not read the
+/// definition.
+async fn check_undefined(
+    sink: &KubernetesSink,
+    call: &KubernetesCall,
+    owner: Owner,
+) -> Result<(), Fault> {
+    let request = call.request();
+    if !request.group.contains('.') {
+        return Ok(());
+    }
+    let name = format!("{}.{}", request.plural, request.group);
+    let path = format!("/apis/apiextensions.k8s.io/v1/customresourcedefinitions/{name}");
+    let versions = match get::<Definition>(sink, call, &path, owner).await {
+        Err(fault) if matches!(fault.status, Some(403 | 404)) => return Ok(()),
+        definition => definition?.spec.versions,
+    };
+    if versions.iter().any(|version| version.served) {
+        return Ok(());
+    }
+    let message = format!(
+        "{call}: the CustomResourceDefinition {name} serves no version; serve one, or delete the definition"
+    );
+    Err(Fault::new(FaultKind::UnsupportedResourceOperation, message).with_status(404))
 }
 
 impl Subresources {
