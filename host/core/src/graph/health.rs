@@ -5,7 +5,7 @@
 //!   need it to finish.
 //! - An unschedulable Pod counts as waiting, because a node may join the cluster. Set a timeout to limit the wait.
 //! - An APIService is ready when it is available.
-//! - A paused Deployment is ready, because it rolls nothing out until a person resumes it.
+//! - A paused Deployment is ready when it is available, because it rolls nothing out until a person resumes it.
 
 use serde_json::Value;
 
@@ -215,7 +215,8 @@ fn replica_set(object: &Value) -> Health {
 }
 
 fn deployment(object: &Value) -> Health {
-    if field::at(object, "/spec/paused") == Some(&Value::Bool(true)) {
+    let is_paused = field::at(object, "/spec/paused") == Some(&Value::Bool(true));
+    if is_paused && matches!(by_condition(object, "Available"), Health::Ready) {
         return Health::Ready;
     }
     let progressing = condition(object, "Progressing");

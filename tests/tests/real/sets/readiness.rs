@@ -104,21 +104,23 @@ on_both!(
     /// Uses a Deployment. `host/core/src/graph/health/tests.rs` covers the other kinds.
     known_kinds_are_ready_when_they_are_healthy,
     async |scene: Scene| {
+        // A real cluster has a Deployment controller, which creates no replicas while the Deployment is paused.
         let has_controller = scene.world.server.is_none();
         let labels = json!({"app": "web"});
         let deployment = json!({"name": "web", "object": {
             "apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web"},
             "spec": {
-                "replicas": 1, "selector": {"matchLabels": labels},
+                "replicas": 1, "paused": has_controller, "selector": {"matchLabels": labels},
                 "template": {"metadata": {"labels": labels}, "spec": {"containers": [{"name": "c", "image": "nothing.example/web:1"}]}},
             },
         }});
         let mut entries = json!([deployment, entry_after("b", "1", &["web"])]);
         scene.owner("web", entries.clone()).await?;
-        scene.until_reason("web", "waits for web: 0 of 1 replicas are ").await?;
+        scene.until_reason("web", "waits for web: 0 of 1 replicas are created").await?;
         if has_controller {
             // The cluster has no scheduler, so only a rollout without Pods completes.
             entries[0]["object"]["spec"]["replicas"] = json!(0);
+            entries[0]["object"]["spec"]["paused"] = json!(false);
             scene.owner("web", entries).await?;
         } else {
             let status = json!({

@@ -98,6 +98,24 @@ fn custom_resource_health_follows_the_ready_condition() {
 }
 
 #[test]
+fn a_paused_deployment_is_ready_when_it_is_available() {
+    let variant = |replicas: i64, available: &str| {
+        json!([{"replicas": 2, "paused": true}, {
+            "observedGeneration": 2, "replicas": replicas, "conditions": [{"type": "Available", "status": available}],
+        }])
+    };
+    check(
+        "apps/v1",
+        "Deployment",
+        json!([variant(0, "False"), variant(2, "True")]),
+        expect![[r#"
+            waiting: 0 of 2 replicas are created
+            ready
+        "#]],
+    );
+}
+
+#[test]
 fn a_deployment_is_ready_when_its_rollout_is_complete() {
     let available = json!({"type": "Available", "status": "True"});
     let complete =
