@@ -97,6 +97,17 @@ fn a_new_module_needs_a_valid_name_language_and_folder() -> Result<()> {
         .args("c other")
         .folder(folder.path())
         .succeeds()?;
+    Ok(())
+}
+
+#[test]
+fn a_build_on_a_full_disk_names_the_file() -> Result<()> {
+    let folder = tempfile::tempdir()?;
+    Program::new("new")
+        .args("c other")
+        .folder(folder.path())
+        .succeeds()?;
+    let full = "trap '' XFSZ; ulimit -f 0 || exit 9";
     check(
         Program::with_shell_setup(full, "build").arg("other").env(
             "CONFIGURATOR_PYTHON_VENV",
