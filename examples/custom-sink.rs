@@ -58,7 +58,7 @@ async fn main() -> anyhow::Result<()> {
     };
     let options = ApiServerOptions::new(jiff::Timestamp::now);
     let client = kube::Client::new(ApiServer::open(Store::memory(), options).await?, "default");
-    let resources: Vec<Value> = serde_saphyr::from_multiple(&std::fs::read_to_string(file)?)?;
+    let resources: Vec<Value> = configurator_yaml::from_multiple(&std::fs::read_to_string(file)?)?;
     for object in resource::definitions().into_iter().chain(resources) {
         objects::apply(&client, &object, &PatchParams::apply("custom-sink")).await?;
     }

@@ -19,7 +19,7 @@ async fn main() -> anyhow::Result<()> {
     let options = ApiServerOptions::new(jiff::Timestamp::now);
     let server = ApiServer::open(Store::memory(), options).await?;
     let client = Client::new(server, "default");
-    let configurator = serde_saphyr::from_str(&std::fs::read_to_string(file)?)?;
+    let configurator = configurator_yaml::from_str(&std::fs::read_to_string(file)?)?;
     for object in definitions().into_iter().chain([configurator]) {
         objects::apply(&client, &object, &PatchParams::apply("embed")).await?;
     }

@@ -225,7 +225,7 @@ impl Demo {
 
     async fn apply_file(&self, file: &Path) -> Result<()> {
         let text = std::fs::read_to_string(file).with_context(|| file.display().to_string())?;
-        let objects: Vec<Value> = serde_saphyr::from_multiple(&text)?;
+        let objects: Vec<Value> = configurator_yaml::from_multiple(&text)?;
         for object in &objects {
             self.apply(object).await?;
         }
@@ -400,7 +400,7 @@ impl Demo {
         let manifests = workspace.join("configurators/manifests");
         self.apply_file(&manifests.join("crd.yaml")).await?;
         let declared = std::fs::read_to_string(manifests.join("configurator.yaml"))?;
-        let mut declared: Value = serde_saphyr::from_str(&declared)?;
+        let mut declared: Value = configurator_yaml::from_str(&declared)?;
         let databases = json!({
             "apiGroups": ["books.example"], "resources": ["databases"], "namespaces": ["*"],
             "verbs": ["get", "apply", "delete", "watch"],

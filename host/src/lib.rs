@@ -30,6 +30,7 @@ mod sets;
 pub mod shards;
 
 pub mod events;
+pub mod manifest_files;
 pub mod metrics;
 pub mod observer;
 pub mod suspect_requests;

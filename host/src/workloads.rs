@@ -69,6 +69,6 @@ pub fn is_controller(configurator: &ObjectRef) -> bool {
 }
 
 fn parse(manifests: &str) -> Result<Vec<Value>, WorkloadsError> {
-    serde_saphyr::from_multiple(manifests)
+    configurator_yaml::from_multiple(manifests)
         .map_err(|error| WorkloadsError::Manifest(error.to_string()))
 }

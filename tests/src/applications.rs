@@ -174,7 +174,7 @@ fn manifests(paths: &[&str]) -> Result<Vec<Value>> {
     }
     let mut objects = Vec::new();
     for file in files.iter().filter(|file| file.is_file()) {
-        for document in serde_saphyr::from_multiple::<Value>(&read(file)?)? {
+        for document in configurator_yaml::from_multiple::<Value>(&read(file)?)? {
             objects.extend(
                 document["items"]
                     .as_array()

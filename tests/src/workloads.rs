@@ -144,7 +144,8 @@ pub async fn real() -> Result<(ControlPlane, World)> {
     world
         .apply_yaml(&read(&folder.join("defaults/cluster.yaml"))?)
         .await?;
-    let all: Vec<Value> = serde_saphyr::from_multiple(&read(&folder.join("configurator.yaml"))?)?;
+    let all: Vec<Value> =
+        configurator_yaml::from_multiple(&read(&folder.join("configurator.yaml"))?)?;
     let scheduler = all.iter().find(|object| {
         object
             .pointer("/metadata/name")

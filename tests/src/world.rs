@@ -221,7 +221,7 @@ impl World {
     /// # Errors
     /// Fails if the text is not valid YAML, or the API refuses an object.
     pub async fn apply_yaml(&self, yaml: &str) -> Result<()> {
-        let objects: Vec<Value> = serde_saphyr::from_multiple(yaml)?;
+        let objects: Vec<Value> = configurator_yaml::from_multiple(yaml)?;
         for object in objects.iter().filter(|object| !object.is_null()) {
             self.apply(object)
                 .await
@@ -409,7 +409,7 @@ pub fn manifest(folder: &str, file: &str) -> Result<Value> {
     let folder = crate::guests::workspace()
         .join("configurators")
         .join(folder);
-    Ok(serde_saphyr::from_str(&read(&folder.join(file))?)?)
+    Ok(configurator_yaml::from_str(&read(&folder.join(file))?)?)
 }
 
 /// Waits until `condition` returns true.

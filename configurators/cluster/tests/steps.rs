@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 const SHARDED: &str = "clusterDef: store, topology: sharded";
 
 fn yaml(text: &str) -> Value {
-    serde_saphyr::from_str(text).unwrap()
+    configurator_yaml::from_str(text).unwrap()
 }
 
 fn cluster(spec: &str) -> Value {
@@ -55,7 +55,7 @@ fn run(cluster: &Value, extra_objects: &[&str]) -> Result<(Value, Vec<String>), 
 /// Works like [`run`], and writes the status to the Cluster.
 fn reconcile(cluster: &mut Value, extra_objects: &[&str]) -> Result<(Value, Vec<String>), String> {
     let mut objects: Vec<Value> =
-        serde_saphyr::from_multiple(include_str!("../example/definitions.yaml")).unwrap();
+        configurator_yaml::from_multiple(include_str!("../example/definitions.yaml")).unwrap();
     objects.extend(extra_objects.iter().map(|text| yaml(text)));
     let declared = yaml(include_str!("../configurator.yaml"));
     let mut args: BTreeMap<String, String> = BTreeMap::new();

@@ -84,21 +84,8 @@ fn read_into(
     }
     let api_version = text(&document, "/apiVersion").ok_or_else(|| missing("apiVersion"))?;
     let kind = text(&document, "/kind").ok_or_else(|| missing("kind"))?;
-    if let Some(kind_of_items) = kind.strip_suffix("List")
-        && let Some(Value::Array(items)) = document.get_mut("items")
-    {
-        for (index, mut item) in std::mem::take(items).into_iter().enumerate() {
-            if let Value::Object(item) = &mut item
-                && !kind_of_items.is_empty()
-            {
-                let fields = [
-                    ("apiVersion", api_version.as_str()),
-                    ("kind", kind_of_items),
-                ];
-                for (field, value) in fields {
-                    item.entry(field).or_insert_with(|| value.into());
-                }
-            }
+    if let Some(items) = configurator_yaml::list::take_items(&mut document) {
+        for (index, item) in items.into_iter().enumerate() {
             let location = format!("{location}, item {}", index + 1);
             read_into(objects, item, namespace, location)?;
         }

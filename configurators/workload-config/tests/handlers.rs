@@ -211,7 +211,7 @@ fn a_single_object_is_refused_with_a_hint() {
 #[test]
 fn a_real_application_is_summarized() {
     let text = std::fs::read_to_string(configurator_tiers::data("online-boutique.yaml")).unwrap();
-    let documents: Vec<Value> = serde_saphyr::from_multiple(&text).unwrap();
+    let documents: Vec<Value> = configurator_yaml::from_multiple(&text).unwrap();
     let batch: Vec<Value> = documents
         .into_iter()
         .filter(|document| document["kind"] == "Deployment")

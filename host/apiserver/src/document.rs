@@ -3,7 +3,6 @@
 use http::HeaderMap;
 use http::header::CONTENT_TYPE;
 use serde_json::Value;
-use serde_saphyr::DuplicateKeyPolicy;
 
 use crate::json_body::{self, Purpose, too_deep};
 use crate::media::PROTOBUF;
@@ -64,22 +63,20 @@ pub(crate) fn parse(
 }
 
 fn parse_yaml(body: &[u8], max_depth: usize, validation: FieldValidation) -> Result<Value> {
-    let text = std::str::from_utf8(body)
-        .map_err(|_| Status::bad_request("error decoding YAML: not UTF-8"))?;
-    let duplicate_keys = match validation {
-        FieldValidation::Strict => DuplicateKeyPolicy::Error,
-        FieldValidation::Ignore | FieldValidation::Warn => DuplicateKeyPolicy::LastWins,
+    let invalid = |error: configurator_yaml::Error| {
+        Status::bad_request(format!("error decoding YAML: {error}"))
     };
-    let options = serde_saphyr::options! { duplicate_keys: duplicate_keys };
-    let value: Value = serde_saphyr::from_str_with_options(text, options).map_err(|error| {
-        Status::bad_request(match error.without_snippet() {
-            serde_saphyr::Error::DuplicateMappingKey { key: Some(key), location } => format!(
-                "error strict decoding YAML: error converting YAML to JSON: yaml: unmarshal errors:\n  line {}: key {key:?} already set in map",
-                location.line()
-            ),
-            _ => format!("error decoding YAML: {error}"),
-        })
-    })?;
+    // The API server refuses the invalid bytes that kubectl replaces.
+    let text = configurator_yaml::decode(body).map_err(invalid)?;
+    let (value, warnings) =
+        configurator_yaml::read_one::<Value>(text.as_bytes()).map_err(invalid)?;
+    if let (FieldValidation::Strict, Some((line, key))) =
+        (validation, warnings.first_repeated_key())
+    {
+        return Err(Status::bad_request(format!(
+            "error strict decoding YAML: error converting YAML to JSON: yaml: unmarshal errors:\n  line {line}: key {key:?} already set in map"
+        )));
+    }
     if is_within_depth(&value, max_depth) {
         Ok(value)
     } else {
@@ -141,7 +138,7 @@ mod tests {
     fn yaml_and_json_are_read_alike() {
         let yaml = read(
             "application/apply-patch+yaml",
-            b"kind: A\nmetadata: {name: x}\nn: 9007199254740993\n",
+            b"kind: A\nmetadata: {name: x}\n'n': 9007199254740993\n",
             100,
         )
         .unwrap();

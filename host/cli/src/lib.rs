@@ -13,6 +13,7 @@ mod escape;
 mod flow;
 mod guest;
 mod host_pods;
+mod input;
 mod inspect;
 mod kubeconfig;
 mod listing;

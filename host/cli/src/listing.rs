@@ -75,7 +75,7 @@ impl<const N: usize> Listing<N> {
             Format::Wide => self.table(N),
             Format::Name => self.rows.iter().map(line).collect(),
             Format::Json => serde_json::to_string_pretty(&list())? + "\n",
-            Format::Yaml => serde_saphyr::to_string(&list())?,
+            Format::Yaml => configurator_yaml::to_string(&list())?,
         })
     }
 

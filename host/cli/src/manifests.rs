@@ -1,5 +1,6 @@
 //! Manifests: YAML files with objects.
 
+use std::collections::HashSet;
 use std::io::{ErrorKind, Write as _};
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
@@ -8,6 +9,7 @@ use std::thread;
 
 use anyhow::{Context as _, bail};
 use configurator_host::declaration::FlowSet;
+use configurator_host::manifest_files;
 use configurator_host::objects::{self, ObjectError};
 use configurator_host::resource;
 use configurator_host::resource::flow;
@@ -15,6 +17,8 @@ use configurator_schema::Schema;
 use kube::Client;
 use kube::api::{PatchParams, ValidationDirective};
 use serde_json::Value;
+
+use crate::input;
 
 /// The field manager for objects that the program applies from files.
 const MANAGER: &str = "configurator-run";
@@ -55,13 +59,52 @@ impl Manifest {
     }
 }
 
-/// Reads all objects from these paths. For a folder, reads each YAML or JSON file in it.
+/// Reads all objects from these files, folders and `-`. Warns about skipped subfolders, and about paths without objects.
 ///
 /// # Errors
-/// Fails if a file cannot be read or contains a document that is not a Kubernetes object.
+/// Fails if a file cannot be read or contains a document that is not a Kubernetes object, or if the paths have no object at all.
 pub fn read(paths: &[PathBuf]) -> anyhow::Result<Vec<Manifest>> {
-    let files = paths.iter().map(|path| files_at(path));
-    let files = files.collect::<anyhow::Result<Vec<_>>>()?.concat();
+    let mut files = Vec::new();
+    let mut empty = Vec::new();
+    for path in paths {
+        let found = input::files_at(path)?;
+        if found.is_empty() {
+            empty.push(path.as_path());
+        }
+        files.extend(found);
+        manifest_files::skip_warnings(path, paths)
+            .iter()
+            .for_each(input::warn);
+    }
+    let manifests = read_in_parallel(&files)?;
+    if manifests.is_empty() && !paths.is_empty() {
+        let names = Vec::from_iter(
+            paths
+                .iter()
+                .map(|path| input::name(path).display().to_string()),
+        );
+        bail!(
+            "found no objects in {}; pass files or folders with manifests",
+            names.join(", ")
+        );
+    }
+    let used: HashSet<&Path> = manifests
+        .iter()
+        .map(|manifest| manifest.file.as_path())
+        .collect();
+    empty.extend(
+        files
+            .iter()
+            .map(|file| input::name(file))
+            .filter(|file| !used.contains(file)),
+    );
+    for path in empty {
+        input::warn(format_args!("{} has no objects", path.display()));
+    }
+    Ok(manifests)
+}
+
+fn read_in_parallel(files: &[PathBuf]) -> anyhow::Result<Vec<Manifest>> {
     let cores = thread::available_parallelism().map_or(1, NonZeroUsize::get);
     let chunk_size = files.len().div_ceil(cores).max(MIN_FILES_PER_THREAD);
     let mut chunks = files.chunks(chunk_size);
@@ -77,25 +120,6 @@ pub fn read(paths: &[PathBuf]) -> anyhow::Result<Vec<Manifest>> {
     })
 }
 
-/// Returns the path itself for a file. For a folder, returns its YAML and JSON files, sorted by name.
-fn files_at(path: &Path) -> anyhow::Result<Vec<PathBuf>> {
-    if !path.is_dir() {
-        return Ok(vec![path.to_owned()]);
-    }
-    let mut files: Vec<PathBuf> = std::fs::read_dir(path)
-        .with_context(|| format!("cannot read the folder {}", path.display()))?
-        .filter_map(|entry| Some(entry.ok()?.path()))
-        .filter(|file| {
-            matches!(
-                file.extension().and_then(|e| e.to_str()),
-                Some("yaml" | "yml" | "json")
-            )
-        })
-        .collect();
-    files.sort();
-    Ok(files)
-}
-
 fn read_files(files: &[PathBuf]) -> anyhow::Result<Vec<Manifest>> {
     let mut manifests = Vec::new();
     for file in files {
@@ -105,32 +129,18 @@ fn read_files(files: &[PathBuf]) -> anyhow::Result<Vec<Manifest>> {
 }
 
 fn read_file(file: &Path, manifests: &mut Vec<Manifest>) -> anyhow::Result<()> {
-    let text =
-        std::fs::read_to_string(file).with_context(|| format!("cannot read {}", file.display()))?;
-    let documents: Vec<Value> = serde_saphyr::from_multiple(&text)
-        .map_err(|error| anyhow::anyhow!("{} is not valid YAML: {error}", file.display()))?;
-    for document in documents {
-        let items = match document.get("items") {
-            Some(Value::Array(items)) if document.get("kind") == Some(&"List".into()) => {
-                items.clone()
-            }
-            _ => vec![document],
+    for (line, object) in input::documents_with_lines(file)? {
+        let manifest = Manifest {
+            file: input::name(file).to_owned(),
+            object: flow::resource_of(object),
         };
-        for object in items.into_iter().filter(|object| !object.is_null()) {
-            let manifest = Manifest {
-                file: file.to_owned(),
-                object: flow::resource_of(object),
-            };
-            if manifest.kind().is_empty()
-                || objects::text(&manifest.object, "/apiVersion").is_empty()
-            {
-                bail!(
-                    "{} contains a document without apiVersion and kind",
-                    file.display()
-                );
-            }
-            manifests.push(manifest);
+        if manifest.kind().is_empty() || objects::text(&manifest.object, "/apiVersion").is_empty() {
+            bail!(
+                "{}: line {line}: the document is not a Kubernetes object; give each object an apiVersion and a kind",
+                manifest.file.display()
+            );
         }
+        manifests.push(manifest);
     }
     Ok(())
 }
@@ -304,7 +314,7 @@ pub fn schema_of(definition: &Value) -> anyhow::Result<Schema> {
 pub fn print_crds() -> anyhow::Result<ExitCode> {
     let texts = resource::definitions()
         .iter()
-        .map(serde_saphyr::to_string)
+        .map(configurator_yaml::to_string)
         .collect::<Result<Vec<String>, _>>()?;
     match std::io::stdout().write_all(texts.join("---\n").as_bytes()) {
         // The reader closed the pipe early.

@@ -119,10 +119,6 @@ pub fn plan(args: PlanArgs) -> Result<ExitCode> {
         "the files have several Configurators; plan one at a time"
     );
     let declaration = declarations.pop();
-    ensure!(
-        args.files.is_empty() || declaration.is_some() || !objects.is_empty(),
-        "the files have no objects; pass a Configurator or watched objects with -f"
-    );
     if let Some(manifest) = &declaration {
         validate::check_schema(manifest)?;
     }

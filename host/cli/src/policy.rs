@@ -25,7 +25,7 @@ pub struct Policy {
 /// # Errors
 /// Fails if the file is unreadable or has the wrong format.
 pub fn read(file: &Path) -> anyhow::Result<Policy> {
-    let text = std::fs::read_to_string(file)
+    let bytes = configurator_host::manifest_files::load(file)
         .with_context(|| format!("cannot read the policy {}", file.display()))?;
     let invalid = |problem: &dyn std::fmt::Display| {
         anyhow::anyhow!(
@@ -33,7 +33,8 @@ pub fn read(file: &Path) -> anyhow::Result<Policy> {
             file.display()
         )
     };
-    let mut value: Value = serde_saphyr::from_str(&text).map_err(|error| invalid(&error))?;
+    let mut value: Value =
+        configurator_yaml::from_slice(&bytes).map_err(|error| invalid(&error))?;
     let modules = value
         .as_object_mut()
         .and_then(|value| value.remove("modules"));

@@ -238,13 +238,13 @@ fn manifests_for(
                 },
             ),
         };
-        documents.push(serde_saphyr::to_string(&Role {
+        documents.push(configurator_yaml::to_string(&Role {
             api_version: RBAC,
             kind: role,
             metadata: metadata.clone(),
             rules: merged_rules(granted),
         })?);
-        documents.push(serde_saphyr::to_string(&Binding {
+        documents.push(configurator_yaml::to_string(&Binding {
             api_version: RBAC,
             kind: binding,
             metadata,
@@ -314,7 +314,7 @@ impl AllPermissions {
         Ok(format!(
             "{}{}",
             self.comments(),
-            serde_saphyr::to_string(&values)?
+            configurator_yaml::to_string(&values)?
         ))
     }
 

@@ -205,6 +205,7 @@ impl ScenarioRunner {
     ) -> anyhow::Result<bool> {
         let mut scenario = Scenario::read(file)?;
         scenario.modules.extend(self.modules.iter().cloned());
+        scenario.warnings().iter().for_each(crate::input::warn);
         result.description.clone_from(&scenario.description);
         if scenario.workloads {
             result.description += &format!(" (seed {})", scenario.seed);

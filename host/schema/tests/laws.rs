@@ -279,7 +279,7 @@ fn a_real_application_is_valid_and_a_second_apply_changes_nothing() {
     let text = std::fs::read_to_string(configurator_tiers::data("online-boutique.yaml")).unwrap();
     let mut count = 0;
     for document in text.split("\n---") {
-        let Ok(object) = serde_saphyr::from_str::<Value>(document) else {
+        let Ok(object) = configurator_yaml::from_str::<Value>(document) else {
             continue;
         };
         if !object.is_object() {

@@ -20,6 +20,7 @@ pub mod api;
 pub mod explore;
 mod extensions;
 mod faults;
+mod files;
 pub mod loops;
 mod modules;
 mod observer;

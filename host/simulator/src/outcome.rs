@@ -60,9 +60,11 @@ impl Outcome {
         end.insert("secrets".into(), json!(self.secrets));
         end.insert("events".into(), json!(self.events));
         golden.insert("end".into(), end.into());
-        serde_saphyr::to_string(&Value::Object(golden)).map_err(|error| SimulatorError::Malformed {
-            path: "the golden file".into(),
-            message: error.to_string(),
+        configurator_yaml::to_string(&Value::Object(golden)).map_err(|error| {
+            SimulatorError::Malformed {
+                path: "the golden file".into(),
+                message: error.to_string(),
+            }
         })
     }
 
@@ -74,7 +76,7 @@ impl Outcome {
         let mut problems = self.unmet(scenario);
         let file = scenario.golden_file();
         let path = file.display().to_string();
-        match std::fs::read_to_string(&file) {
+        match std::fs::read(&file) {
             Ok(accepted) => problems.extend(difference(&path, &accepted, &self.golden()?)),
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
                 problems.push(format!("{path} does not exist; create it with --update"));
@@ -91,7 +93,7 @@ impl Outcome {
     pub fn accept(&self, scenario: &Scenario) -> Result<bool, SimulatorError> {
         let file = scenario.golden_file();
         let golden = self.golden()?;
-        if std::fs::read_to_string(&file).is_ok_and(|accepted| accepted == golden) {
+        if std::fs::read(&file).is_ok_and(|accepted| is_same(&accepted, &golden)) {
             return Ok(false);
         }
         write(&file, &golden)?;
@@ -196,10 +198,20 @@ fn write(file: &Path, text: &str) -> Result<(), SimulatorError> {
     })
 }
 
+/// Returns whether a golden file has the meaning of the actual outcome. Git, editors and formatters change its line ends and its style.
+fn is_same(accepted: &[u8], actual: &str) -> bool {
+    let read = configurator_yaml::from_slice::<Value>;
+    accepted == actual.as_bytes()
+        || read(accepted).is_ok_and(|accepted| read(actual.as_bytes()) == Ok(accepted))
+}
+
 /// Returns the diff between the golden file and the actual outcome, if they differ.
-fn difference(path: &str, accepted: &str, actual: &str) -> Option<String> {
-    (accepted != actual).then(|| {
-        let diff = TextDiff::from_lines(accepted, actual);
+fn difference(path: &str, accepted: &[u8], actual: &str) -> Option<String> {
+    (!is_same(accepted, actual)).then(|| {
+        let accepted = configurator_yaml::decode(accepted)
+            .unwrap_or_else(|_| String::from_utf8_lossy(accepted));
+        let accepted = accepted.replace("\r\n", "\n");
+        let diff = TextDiff::from_lines(accepted.as_str(), actual);
         let text = diff
             .unified_diff()
             .context_radius(3)
@@ -248,6 +260,8 @@ fn collect_mismatches(expected: &Value, found: &Value, path: &mut String, paths:
             }
         }
         (expected, found) if expected == found => {}
+        // The reader turns `1.0` into `1`.
+        (expected, found) if found.is_f64() && expected.as_f64() == found.as_f64() => {}
         (expected, found) => paths.push(format!("{path} is {found}, not {expected}")),
     }
 }

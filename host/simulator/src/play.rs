@@ -215,10 +215,7 @@ impl<'a> World<'a> {
             ConfiguratorSource::Manifest(manifest) => (scenario.file.clone(), manifest.clone()),
             ConfiguratorSource::File(file) => {
                 let file = scenario.resolve_path(file);
-                let with_path =
-                    |error: &dyn std::fmt::Display| format!("{}: {error}", file.display());
-                let text = std::fs::read_to_string(&file).map_err(|error| with_path(&error))?;
-                let manifest = serde_saphyr::from_str(&text).map_err(|error| with_path(&error))?;
+                let manifest = crate::files::configurator(&file)?;
                 (file, manifest)
             }
         };

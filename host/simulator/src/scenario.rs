@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use configurator_core::fault::FaultKind;
+use configurator_host::manifest_files;
 use configurator_host::objects::text;
 use k8s_openapi::schemars::{self, JsonSchema, Schema, SchemaGenerator};
 use kube::core::Duration;
@@ -11,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::SimulatorError;
+use crate::files::malformed;
 
 /// One test of a module, as written in YAML.
 #[derive(Debug, Clone, Deserialize, JsonSchema)]
@@ -49,7 +51,7 @@ pub struct Scenario {
     /// The maximum duration of the scenario, in virtual time.
     #[serde(default = "default_limit")]
     pub limit: Duration,
-    /// Files with initial objects, relative to the scenario's folder. The simulator creates these objects before `objects`.
+    /// Files or folders with initial objects, relative to the scenario's folder. The simulator creates these objects before `objects`.
     #[serde(default)]
     pub manifests: Vec<PathBuf>,
     /// The initial objects. The simulator replaces `uid-of(Kind namespace/name)` with the uid of an object created earlier.
@@ -274,16 +276,12 @@ impl Scenario {
     /// # Errors
     /// Fails if the simulator cannot read the file, or the scenario is invalid.
     pub fn read(file: &Path) -> Result<Self, SimulatorError> {
-        let path = file.display().to_string();
-        let text = std::fs::read_to_string(file).map_err(|source| SimulatorError::File {
-            path: path.clone(),
+        let bytes = manifest_files::load(file).map_err(|source| SimulatorError::File {
+            path: file.display().to_string(),
             source,
         })?;
-        let mut scenario: Self =
-            serde_saphyr::from_str(&text).map_err(|error| SimulatorError::Malformed {
-                path,
-                message: error.to_string(),
-            })?;
+        let (mut scenario, _) =
+            configurator_yaml::read_one::<Self>(&bytes).map_err(|error| malformed(file, error))?;
         scenario.file = file.to_owned();
         for fault in &scenario.faults {
             if fault.kind.is_some() == fault.answer.is_some() {
@@ -328,8 +326,8 @@ impl Scenario {
         self.file.with_extension("golden.yaml")
     }
 
-    /// Returns all scenario files under a folder, sorted by path, without reading them. These are the `*.yaml` files in folders named
-    /// `scenarios`, or else in the folder itself.
+    /// Returns all scenario files under a folder, sorted by path, without reading them. These are the `*.yaml` and `*.yml` files in folders
+    /// named `scenarios`, or else in the folder itself.
     ///
     /// # Errors
     /// Fails if the simulator cannot read a folder.
@@ -338,7 +336,7 @@ impl Scenario {
         collect(folder, folder.ends_with("scenarios"), 0, &mut files)?;
         if files.is_empty() && !folder.ends_with("scenarios") {
             collect(folder, true, 0, &mut files)?;
-            files.retain(|file| !file.ends_with("configurator.yaml"));
+            files.retain(|file| Self::name_of(file) != "configurator");
         }
         files.sort();
         Ok(files)
@@ -372,7 +370,10 @@ fn collect(
             {
                 collect(&path, name == "scenarios", depth + 1, files)?;
             }
-        } else if has_scenarios && name.ends_with(".yaml") && !name.ends_with(".golden.yaml") {
+        } else if has_scenarios
+            && (name.ends_with(".yaml") || name.ends_with(".yml"))
+            && !name.ends_with(".golden.yaml")
+        {
             files.push(path);
         }
     }

@@ -176,7 +176,7 @@ mod tests {
     #[test]
     fn the_manifests_match_the_expected_policy() {
         let manifests = include_str!("../../../deploy/kustomize/base/commands.yaml");
-        let manifests: Vec<Value> = serde_saphyr::from_multiple(manifests).unwrap();
+        let manifests: Vec<Value> = configurator_yaml::from_multiple(manifests).unwrap();
         let name = manifests[0]["metadata"]["name"].as_str().unwrap();
         assert!(is_same(&manifests[0]["spec"], &commands_policy()));
         assert!(is_same(&manifests[1]["spec"], &commands_binding(name)));

@@ -74,7 +74,7 @@ mod tests {
     use super::*;
 
     fn check(handler: Option<&str>, yaml: &str, expected: Expect) {
-        let specs: Vec<PipelineStepSpec> = serde_saphyr::from_str(yaml).unwrap();
+        let specs: Vec<PipelineStepSpec> = configurator_yaml::from_str(yaml).unwrap();
         expected.assert_eq(&match handler_ref("pipeline", handler, Some(&specs)) {
             Ok(checked) => checked
                 .unwrap()

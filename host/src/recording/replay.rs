@@ -255,7 +255,7 @@ fn simplify(value: &mut Value) {
 }
 
 fn yaml(value: &Value) -> String {
-    serde_saphyr::to_string(value).unwrap_or_else(|_| value.to_string())
+    configurator_yaml::to_string(value).unwrap_or_else(|_| value.to_string())
 }
 
 #[cfg(test)]

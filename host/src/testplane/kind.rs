@@ -99,7 +99,7 @@ impl TestKind {
 }
 
 fn parse(manifest: &str) -> Result<Value, InstallError> {
-    serde_saphyr::from_str(manifest).map_err(|error| InstallError::Manifest(error.to_string()))
+    configurator_yaml::from_str(manifest).map_err(|error| InstallError::Manifest(error.to_string()))
 }
 
 fn unrestricted() -> Value {

@@ -134,7 +134,7 @@ fn write_suite(folder: &Path, count: usize) -> Result<()> {
         std::fs::create_dir_all(&test_folder)?;
         std::fs::write(
             test_folder.join("chainsaw-test.yaml"),
-            serde_saphyr::to_string(&test)?,
+            configurator_yaml::to_string(&test)?,
         )?;
     }
     let mut convert = Command::new(target_path("configurator"));

@@ -72,7 +72,7 @@ fn cases() -> Vec<Case> {
 
 fn read(path: &Path) -> Vec<Case> {
     let text = std::fs::read_to_string(path).unwrap();
-    serde_saphyr::from_str(&text).unwrap()
+    configurator_yaml::from_str(&text).unwrap()
 }
 
 #[test]

@@ -64,7 +64,7 @@ pub async fn configured_keys(
 /// Returns the objects of a real application.
 pub fn application() -> Result<Vec<Value>> {
     let manifest = configurator_tiers::data("online-boutique.yaml");
-    let mut objects: Vec<Value> = serde_saphyr::from_multiple(&read(&manifest)?)?;
+    let mut objects: Vec<Value> = configurator_yaml::from_multiple(&read(&manifest)?)?;
     for object in &mut objects {
         object["metadata"]["namespace"] = "default".into();
     }

@@ -69,7 +69,7 @@ fn manifest() -> String {
 /// Responds like a Kubernetes API with the Configurator and the Pod of one host.
 fn respond(url: &str) -> Option<Vec<u8>> {
     let body = match url.split('?').next()?.rsplit('/').next()? {
-        "budget" => serde_saphyr::from_str::<Value>(&manifest())
+        "budget" => configurator_yaml::from_str::<Value>(&manifest())
             .unwrap()
             .to_string(),
         "pods" => json!({"metadata": {}, "items": [{"metadata": {"name": "host"}}]}).to_string(),

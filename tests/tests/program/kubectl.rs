@@ -446,7 +446,7 @@ fn namespaces_have_the_default_objects_that_clients_wait_for() -> Result<()> {
     let certificate =
         cluster.kubectl(r"get configmap kube-root-ca.crt -n new -o jsonpath={.data.ca\.crt}")?;
     let kubeconfig = std::fs::read_to_string(cluster.sandbox.folder().join("kubeconfig"))?;
-    let kubeconfig: Kubeconfig = serde_saphyr::from_str(&kubeconfig)?;
+    let kubeconfig: Kubeconfig = configurator_yaml::from_str(&kubeconfig)?;
     let clusters = kubeconfig
         .clusters
         .into_iter()

@@ -190,7 +190,7 @@ fn namespaces_select_configurators_and_an_ambiguous_name_is_refused() -> Result<
     "#]].assert_eq(&lines);
 
     let json: Value = serde_json::from_str(&run(&cluster, "get -A -o json").succeeds()?)?;
-    let yaml: Value = serde_saphyr::from_str(&run(&cluster, "get -A -o yaml").succeeds()?)?;
+    let yaml: Value = configurator_yaml::from_str(&run(&cluster, "get -A -o yaml").succeeds()?)?;
     for list in [json, yaml] {
         assert_eq!(list["items"][0]["kind"], "ClusterConfigurator");
         assert_eq!(list["items"][1]["spec"]["suspend"], true);
@@ -198,7 +198,7 @@ fn namespaces_select_configurators_and_an_ambiguous_name_is_refused() -> Result<
     let json: Value = serde_json::from_str(&run(&cluster, "status reader -o json").succeeds()?)?;
     assert_eq!(json["kind"], "ClusterConfigurator");
     let yaml: Value =
-        serde_saphyr::from_str(&run(&cluster, "status shop/reader -o yaml").succeeds()?)?;
+        configurator_yaml::from_str(&run(&cluster, "status shop/reader -o yaml").succeeds()?)?;
     assert_eq!(yaml["kind"], "Configurator");
     Ok(())
 }

@@ -27,7 +27,9 @@ fn respond(url: &str) -> Option<Vec<u8>> {
     let (status, body) = match Vec::from_iter(path.split('/'))[..] {
         [.., "clusterconfigurators", "reader"] => (
             200,
-            serde_saphyr::from_str::<Value>(READER).unwrap().to_string(),
+            configurator_yaml::from_str::<Value>(READER)
+                .unwrap()
+                .to_string(),
         ),
         [.., namespace, "pods"] => {
             let pods = namespace.split('-').filter(|pod| *pod != "configurator");

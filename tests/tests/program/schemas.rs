@@ -60,7 +60,7 @@ fn documents(file: &Path) -> Result<Vec<(String, Value)>> {
     if !is_scenario && !markers.any(|marker| text.contains(marker)) {
         return Ok(Vec::new());
     }
-    let all: Vec<Value> = serde_saphyr::from_multiple(&text)?;
+    let all: Vec<Value> = configurator_yaml::from_multiple(&text)?;
     let named = all.into_iter().filter_map(|document| {
         let name = match document["apiVersion"].as_str() {
             _ if is_scenario => "Scenario",
@@ -83,7 +83,7 @@ fn settings(toml: &str) -> Result<Value> {
         } else if !line.is_empty() && !line.starts_with('#') {
             let (name, value) = line.split_once(" = ").context("expected NAME = VALUE")?;
             // With colons, a TOML value is also a YAML value.
-            let value: Value = serde_saphyr::from_str(&value.replace(" = ", ": "))?;
+            let value: Value = configurator_yaml::from_str(&value.replace(" = ", ": "))?;
             match table {
                 Some(table) => settings[table][name] = value,
                 None => settings[name] = value,
@@ -150,7 +150,7 @@ fn the_schemas_reject_misspelled_fields_and_other_kinds() -> Result<()> {
     let schemas = schemas()?;
     let hello = fs::read_to_string(workspace().join("examples/rust-hello/configurator.yaml"))?;
     let misspelled = |from: &str, to: &str| hello.replace(from, to);
-    let yaml = |text: &str| serde_saphyr::from_str::<Value>(text).unwrap();
+    let yaml = |text: &str| configurator_yaml::from_str::<Value>(text).unwrap();
     let policy = "{configstore: [{prefixes: [a], verbs: [get]}], modules: {registres: []}}";
     let cluster = "ClusterConfigurator";
     let mut report = Vec::new();
@@ -199,7 +199,7 @@ fn the_files_of_a_new_module_name_schemas_that_accept_them() -> Result<()> {
         let path = comment.strip_prefix("# yaml-language-server: $schema=");
         let schema = fs::read_to_string(file.parent().unwrap().join(path.unwrap()))?;
         let schema: Value = serde_json::from_str(&schema)?;
-        let document: Value = serde_saphyr::from_str(&text)?;
+        let document: Value = configurator_yaml::from_str(&text)?;
         let errors = validator::errors(&schema, &document);
         assert!(errors.is_empty(), "{name}: {errors:#?}");
     }

@@ -236,6 +236,24 @@ fn the_schema_crate_has_no_io_or_clock() {
 }
 
 #[test]
+fn the_yaml_crate_has_no_io_or_clock() {
+    check(&["host/yaml/src"], IO_OR_CLOCK, expect![""]);
+}
+
+#[test]
+fn only_the_yaml_crate_uses_a_yaml_library() {
+    // The lock file lists the dependencies of tests too. The sources of `released-rust` are frozen.
+    let lock = fs::read_to_string(workspace().join("Cargo.lock")).unwrap();
+    let library = Regex::new(r#"(?m)^ ".*(saphyr|granit|ya?ml)"#).unwrap();
+    let users = lock.split("[[package]]").filter(|package| {
+        !package.contains("\nsource = ")
+            && library.is_match(&package.replace("configurator-yaml", ""))
+    });
+    let names = Vec::from_iter(users.filter_map(|package| package.split('"').nth(1)));
+    assert_eq!(names, ["configurator-yaml", "released-rust"]);
+}
+
+#[test]
 fn no_sink_decides_to_retry() {
     let folders = ["host/sinks/src", "host/etcd/src", "host/vault/src"];
     check(
@@ -379,17 +397,17 @@ fn crates_depend_on_each_other_as_the_diagram_shows() {
         configurators/disruption-budget: sdk
         configurators/integration-test: sdk
         configurators/load-test: sdk
-        configurators/manifests: sdk
+        configurators/manifests: sdk yaml
         configurators/move-to-vpc: sdk
         configurators/pod-config: sdk
         configurators/shared-storage-cluster: sdk
         configurators/workload-config: sdk
         configurators/workloads: sdk
-        host: apiserver background cluster core guest modules network resource schema sinks store tasks
-        host/apiserver: background schema store
+        host: apiserver background cluster core guest modules network resource schema sinks store tasks yaml
+        host/apiserver: background schema store yaml
         host/background:
         host/build: wasmtime
-        host/cli: apiserver background build core etcd guest host schema simulator store vault
+        host/cli: apiserver background build core etcd guest host schema simulator store vault yaml
         host/cluster: core tasks
         host/core:
         host/etcd: core sinks store tasks
@@ -398,11 +416,12 @@ fn crates_depend_on_each_other_as_the_diagram_shows() {
         host/network: core
         host/resource: core
         host/schema:
-        host/simulator: apiserver core guest host store
+        host/simulator: apiserver core guest host store yaml
         host/sinks: background cluster core network store
         host/store:
         host/tasks: core
         host/vault: core sinks store tasks
+        host/yaml:
     "#]]
     .assert_eq(&graph);
     check_diagram(&graph);

@@ -87,7 +87,8 @@ impl Renderer<'_> {
         let text = template
             .parse(source)?
             .execute_to_string(&gotmpl::to_value(self.object)?)?;
-        Ok(serde_saphyr::from_str(&text)?)
+        let (value, _) = configurator_yaml::read_one(text.as_bytes())?;
+        Ok(value)
     }
 }
 
@@ -114,7 +115,7 @@ fn call(name: &str, arguments: &[Value]) -> Value {
     match (name, arguments) {
         ("Quote", [value]) => json!(json!(text_of(value)).to_string()),
         ("YAML", [value, indent @ ..]) => {
-            let text = serde_saphyr::to_string(value).unwrap_or_default();
+            let text = configurator_yaml::to_string(value).unwrap_or_default();
             let levels = indent
                 .first()
                 .and_then(Value::as_u64)

@@ -45,7 +45,7 @@ fn files(folder: &Path, suffix: &str) -> Vec<String> {
 }
 
 fn read(file: &str) -> Value {
-    serde_saphyr::from_str(&std::fs::read_to_string(file).unwrap()).unwrap()
+    configurator_yaml::from_str(&std::fs::read_to_string(file).unwrap()).unwrap()
 }
 
 /// Returns the placeholder that KWOK's outputs have for a call.

@@ -42,7 +42,7 @@ pub fn status(args: &StatusArgs) -> Result<ExitCode> {
         let text = match args.output {
             Format::Text => describe(&found),
             Format::Json => serde_json::to_string_pretty(&manifest(&found)?)? + "\n",
-            Format::Yaml => serde_saphyr::to_string(&manifest(&found)?)?,
+            Format::Yaml => configurator_yaml::to_string(&manifest(&found)?)?,
         };
         anstream::print!("{text}");
         Ok(ExitCode::SUCCESS)

@@ -117,7 +117,7 @@ fn to_scenario(
     configurator: &str,
 ) -> anyhow::Result<ExitCode> {
     let scenario = Recording::read(recording)?.to_scenario(configurator);
-    let text = serde_saphyr::to_string(&scenario)?;
+    let text = configurator_yaml::to_string(&scenario)?;
     let Some(output) = output else {
         print!("{text}");
         return Ok(ExitCode::SUCCESS);

@@ -55,7 +55,7 @@ impl fmt::Display for Finding {
         }
         if !self.faults.is_empty() {
             let faults = BTreeMap::from([("faults", &self.faults)]);
-            let text = serde_saphyr::to_string(&faults).map_err(|_| fmt::Error)?;
+            let text = configurator_yaml::to_string(&faults).map_err(|_| fmt::Error)?;
             write!(f, "\nto reproduce it, add to the scenario:")?;
             for line in text.trim_end().lines() {
                 write!(f, "\n  {line}")?;

@@ -14,6 +14,7 @@ use kube::api::{Api, DeleteParams, DynamicObject, Patch, PatchParams, Validation
 use serde_json::{Value, json};
 
 use super::{BoxError, World};
+use crate::files;
 use crate::scenario::{ObjectName, Step};
 
 /// The field manager for the objects that a scenario applies.
@@ -27,16 +28,12 @@ impl World<'_> {
         }
         for file in &self.scenario.manifests {
             let file = self.scenario.resolve_path(file);
-            let located = |error: &dyn std::fmt::Display| format!("{}: {error}", file.display());
-            let text = std::fs::read_to_string(&file).map_err(|error| located(&error))?;
-            let objects: Vec<Value> =
-                serde_saphyr::from_multiple(&text).map_err(|error| located(&error))?;
-            for object in objects.into_iter().filter(|object| !object.is_null()) {
+            for object in files::objects(&file, &mut Vec::new())? {
                 self.apply(&resource_of(object)).await?;
             }
         }
-        for object in &self.scenario.objects {
-            self.apply(object).await?;
+        for document in &self.scenario.objects {
+            self.apply_all(document).await?;
         }
         let keys = self.scenario.config.iter();
         let keys = keys.map(|(key, value)| (key.clone(), Some(value.clone())));
@@ -49,7 +46,7 @@ impl World<'_> {
 
     pub(super) async fn execute_step(&self, step: &Step) -> Result<(), BoxError> {
         match step {
-            Step::Apply(object) => self.apply(object).await,
+            Step::Apply(document) => self.apply_all(document).await,
             Step::Status(object) => self.apply_status(object).await,
             Step::Delete(name) => self.delete(name).await,
             Step::Config(keys) => self.write_keys(keys).await,
@@ -67,6 +64,17 @@ impl World<'_> {
                 Err("cannot restart the host, because it is not running".into())
             }
         }
+    }
+
+    /// Applies an object, or the items of a list.
+    async fn apply_all(&self, document: &Value) -> Result<(), BoxError> {
+        if document.is_null() {
+            return Err("an object of the scenario is empty; check its indentation".into());
+        }
+        for object in configurator_yaml::list::objects(document.clone()) {
+            self.apply(&object).await?;
+        }
+        Ok(())
     }
 
     async fn write_keys(&self, keys: &BTreeMap<String, Option<String>>) -> Result<(), BoxError> {

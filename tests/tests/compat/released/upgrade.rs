@@ -109,7 +109,7 @@ impl Group {
                 .fixture
                 .read("manifests/objects.yaml")?
                 .replace("books", name);
-            for object in serde_saphyr::from_multiple::<Value>(&text)? {
+            for object in configurator_yaml::from_multiple::<Value>(&text)? {
                 objects::apply(&self.client, &object, &PatchParams::apply("test")).await?;
             }
         }

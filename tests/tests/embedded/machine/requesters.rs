@@ -124,7 +124,7 @@ async fn a_real_server_checks_the_creator_of_a_command() -> Result<()> {
 
     let manifests =
         std::fs::read_to_string(workspace().join("deploy/kustomize/base/commands.yaml"))?;
-    let manifests: Vec<Value> = serde_saphyr::from_multiple(&manifests)?;
+    let manifests: Vec<Value> = configurator_yaml::from_multiple(&manifests)?;
     for manifest in &manifests {
         apply(client, manifest).await?;
     }

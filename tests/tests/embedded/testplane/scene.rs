@@ -50,7 +50,7 @@ const SHORTHANDS: [(&str, &str); 5] = [
 
 pub fn parse(yaml: &str) -> Value {
     let expand = |yaml: String, (short, long): &(&str, &str)| yaml.replace(short, long);
-    serde_saphyr::from_str(&SHORTHANDS.iter().fold(yaml.to_owned(), expand)).unwrap()
+    configurator_yaml::from_str(&SHORTHANDS.iter().fold(yaml.to_owned(), expand)).unwrap()
 }
 
 /// The logged requests of the host's sinks, and their scripted faults and responses.

@@ -14,7 +14,7 @@ use crate::workloads::summary::KINDS;
 
 /// The objects that `create` starts from, by kind.
 static BASES: LazyLock<BTreeMap<String, Value>> = LazyLock::new(|| {
-    serde_saphyr::from_str(include_str!("../../../workloads/bases.yaml")).unwrap()
+    configurator_yaml::from_str(include_str!("../../../workloads/bases.yaml")).unwrap()
 });
 
 /// An action, after which the cluster settles.

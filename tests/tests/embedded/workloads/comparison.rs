@@ -34,7 +34,7 @@ type States = BTreeMap<String, Vec<Vec<String>>>;
 
 fn cases() -> Result<BTreeMap<String, Vec<Step>>> {
     let cases: BTreeMap<_, _> =
-        serde_saphyr::from_str(&read(&workspace().join("tests/workloads/cases.yaml"))?)?;
+        configurator_yaml::from_str(&read(&workspace().join("tests/workloads/cases.yaml"))?)?;
     ensure!(cases.len() >= 60, "cases are missing");
     Ok(cases)
 }

@@ -28,7 +28,7 @@ spec:
 async fn check(specs: &str, seconds: &[u64], expected: Expect) -> Result<World> {
     let world = workloads::simulated().await?;
     world.apply_yaml(OBJECTS).await?;
-    for (number, mut spec) in serde_saphyr::from_str::<Vec<Value>>(specs)?
+    for (number, mut spec) in configurator_yaml::from_str::<Vec<Value>>(specs)?
         .into_iter()
         .enumerate()
     {

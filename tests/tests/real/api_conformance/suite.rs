@@ -142,7 +142,7 @@ pub fn read() -> Vec<Topic> {
         .into_iter()
         .map(|path| {
             let text = fs::read_to_string(&path).unwrap();
-            let mut topic: Topic = serde_saphyr::from_str(&text)
+            let mut topic: Topic = configurator_yaml::from_str(&text)
                 .unwrap_or_else(|error| panic!("{}: {error}", path.display()));
             topic.file = path.file_stem().unwrap().to_string_lossy().into_owned();
             topic

@@ -31,7 +31,7 @@ podAnnotations: {team: shop}
     cluster.helm(&format!("lint --strict --values - {chart}"), &values);
     let render = format!("template shop {chart} --namespace shop --values -");
     let manifests = cluster.helm(&render, &values);
-    let objects: Vec<Value> = serde_saphyr::from_multiple(&manifests).unwrap();
+    let objects: Vec<Value> = configurator_yaml::from_multiple(&manifests).unwrap();
     let mut settings = None;
     for object in &objects {
         if object["kind"] == "ConfigMap" {

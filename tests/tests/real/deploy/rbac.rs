@@ -38,7 +38,7 @@ fn check(text: &str, flags: &str, expected: Expect) {
         .filter(|line| line.starts_with('#'))
         .map(str::to_owned)
         .collect();
-    let objects: Vec<Value> = serde_saphyr::from_multiple(&printed).unwrap();
+    let objects: Vec<Value> = configurator_yaml::from_multiple(&printed).unwrap();
     for object in &objects {
         lines.extend(summarize(object));
     }

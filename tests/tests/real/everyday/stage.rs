@@ -77,7 +77,7 @@ impl Stage {
         let file = tempfile::NamedTempFile::with_suffix(".yaml")?;
         std::fs::write(&file, configurator.to_string())?;
         let printed: Vec<Value> =
-            serde_saphyr::from_multiple(&rbac(&[file.path()], "--namespace default"))?;
+            configurator_yaml::from_multiple(&rbac(&[file.path()], "--namespace default"))?;
         let policy = json!({"spec": {"namespaceSelector": {"matchLabels": {"team": namespace}}, "capabilities": {"kubernetes": rules}}});
         let objects = [
             buckets(&group, 1),

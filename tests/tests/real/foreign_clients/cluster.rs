@@ -122,7 +122,7 @@ impl Cluster {
         cluster.apply(&namespace).await;
         let file = guests::workspace().join("tests/servers/controlplane/clients/widget.yaml");
         let text = std::fs::read_to_string(file).unwrap();
-        let definition = serde_saphyr::from_str(&text).unwrap();
+        let definition = configurator_yaml::from_str(&text).unwrap();
         cluster.apply(&definition).await;
         let definitions = cluster
             .api("apiextensions.k8s.io/v1", "CustomResourceDefinition")

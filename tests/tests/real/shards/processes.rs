@@ -65,7 +65,7 @@ impl Processes {
     /// Writes a kubeconfig that identifies the host in the audit log.
     fn kubeconfig(&self, host: &str) -> Result<PathBuf> {
         let text = std::fs::read_to_string(&self.info.kubernetes.kubeconfig)?;
-        let mut config: Value = serde_saphyr::from_str(&text)?;
+        let mut config: Value = configurator_yaml::from_str(&text)?;
         let user = config
             .pointer_mut("/users/0/user")
             .context("the kubeconfig has no user")?

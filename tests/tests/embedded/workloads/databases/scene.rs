@@ -196,7 +196,7 @@ impl Scene {
     /// Applies an object of the sample's group. `rest` holds all fields except the kind and name, as YAML.
     pub async fn create(&self, kind: &str, name: &str, rest: &str) -> Result<()> {
         let mut object = json!({"apiVersion": VERSION, "kind": kind, "metadata": {"name": name}});
-        json_patch::merge(&mut object, &serde_saphyr::from_str(rest)?);
+        json_patch::merge(&mut object, &configurator_yaml::from_str(rest)?);
         if !kind.ends_with("Definition") {
             object["metadata"]["namespace"] = json!(self.name);
         }
@@ -219,7 +219,7 @@ impl Scene {
             .patch(
                 name,
                 &params,
-                &Patch::Merge(serde_saphyr::from_str::<Value>(patch)?),
+                &Patch::Merge(configurator_yaml::from_str::<Value>(patch)?),
             )
             .await?;
         Ok(())

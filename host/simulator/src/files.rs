@@ -1,0 +1,79 @@
+//! Reads the files of a scenario.
+
+use std::fmt::Display;
+use std::path::Path;
+
+use configurator_host::manifest_files;
+use configurator_yaml::list;
+use serde_json::Value;
+
+use crate::SimulatorError;
+use crate::scenario::{ConfiguratorSource, Scenario};
+
+impl Scenario {
+    /// Reads the scenario's file and its manifests again, and returns their warnings, such as repeated keys and skipped subfolders.
+    #[must_use]
+    pub fn warnings(&self) -> Vec<String> {
+        let mut paths = vec![self.file.clone()];
+        if let ConfiguratorSource::File(file) = &self.configurator {
+            paths.push(self.resolve_path(file));
+        }
+        paths.extend(self.manifests.iter().map(|path| self.resolve_path(path)));
+        let mut warnings = Vec::new();
+        for path in &paths {
+            // Playing the scenario reports the errors.
+            if objects(path, &mut warnings).is_ok_and(|objects| objects.is_empty()) {
+                warnings.push(format!("{} has no objects", path.display()));
+            }
+            warnings.extend(manifest_files::skip_warnings(path, &paths));
+        }
+        warnings
+    }
+}
+
+/// Returns the objects in a file or a folder, and adds its warnings to `warnings`.
+pub(crate) fn objects(
+    path: &Path,
+    warnings: &mut Vec<String>,
+) -> Result<Vec<Value>, SimulatorError> {
+    let mut objects = Vec::new();
+    for file in manifest_files::at(path).map_err(|error| malformed(path, error))? {
+        let bytes = manifest_files::load(&file).map_err(|error| malformed(&file, error))?;
+        let (documents, found) =
+            configurator_yaml::read::<Value>(&bytes).map_err(|error| malformed(&file, error))?;
+        warnings.extend(
+            found
+                .iter()
+                .map(|warning| format!("{}: {warning}", file.display())),
+        );
+        objects.extend(
+            documents
+                .into_iter()
+                .flat_map(|document| list::objects(document.value)),
+        );
+    }
+    Ok(objects)
+}
+
+/// Returns the only object in the file of a Configurator.
+pub(crate) fn configurator(file: &Path) -> Result<Value, SimulatorError> {
+    match <[Value; 1]>::try_from(objects(file, &mut Vec::new())?) {
+        Ok([object]) => Ok(object),
+        Err(objects) => {
+            let count = objects.len();
+            Err(malformed(
+                file,
+                format!(
+                    "expected one Configurator, but found {count} objects; put other objects in `manifests`"
+                ),
+            ))
+        }
+    }
+}
+
+pub(crate) fn malformed(path: &Path, error: impl Display) -> SimulatorError {
+    SimulatorError::Malformed {
+        path: path.display().to_string(),
+        message: error.to_string(),
+    }
+}

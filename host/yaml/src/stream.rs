@@ -1,0 +1,96 @@
+//! Splits a file into documents. Like kubectl, the reader finds the separators first, and parses each part alone.
+
+use std::borrow::Cow;
+
+use serde::de::IgnoredAny;
+use serde_saphyr::granit_parser::ErrorKind;
+
+use crate::error::{Error, Position};
+use crate::repair::Repairer;
+use crate::tree::{self, Failure, FileState, Node};
+use crate::warning::Warnings;
+use crate::{encoding, limits};
+
+/// The byte order mark. Concatenated files have one at the start of each part.
+const BOM: char = '\u{feff}';
+
+type Visit<'v> = &'v mut dyn FnMut(&Node<'_>) -> Result<(), Error>;
+
+/// Visits each document of a file, except the empty ones.
+pub(crate) fn read(bytes: &[u8], visit: Visit<'_>) -> Result<Warnings, Error> {
+    let (text, invalid) = encoding::decode_lossy(bytes)?;
+    let mut file = FileState::default();
+    if let Some(position) = invalid {
+        file.warnings.push(position, format_args!("the text has an invalid encoding, so some characters become U+FFFD; save the file as UTF-8"));
+    }
+    let mut repairer = Repairer::new(text.len());
+    let (mut rest, mut position) = (&*text, Position::START);
+    while !rest.is_empty() {
+        rest = rest.trim_start_matches(BOM);
+        let (length, separator) = match json_length(rest) {
+            Some(length) => (length, ""),
+            None => find_separator(rest),
+        };
+        let (part, after) = rest.split_at(length);
+        if !part.trim_ascii().is_empty() {
+            read_part(part, position, &mut file, &mut repairer, visit)?;
+        }
+        position = position.after(part).after(separator);
+        rest = after.strip_prefix(separator).unwrap_or_default();
+    }
+    Ok(file.warnings)
+}
+
+/// Returns the length of the JSON object at the start of a text.
+fn json_length(text: &str) -> Option<usize> {
+    text.trim_ascii_start().strip_prefix('{')?;
+    let mut values = serde_json::Deserializer::from_str(text).into_iter::<IgnoredAny>();
+    values.next()?.ok()?;
+    Some(values.byte_offset())
+}
+
+/// Returns the offset and the text of the first separator line, or the end of the text. The parser handles a `---` that follows a
+/// directive or has content on its line.
+fn find_separator(text: &str) -> (usize, &str) {
+    let is_blank = |text: &str| matches!(text.trim_start().chars().next(), None | Some('#'));
+    let (mut offset, mut follows_directive) = (0, false);
+    for line in text.split_inclusive('\n') {
+        let is_separator = line
+            .trim_start_matches(BOM)
+            .strip_prefix("---")
+            .is_some_and(is_blank);
+        // A lone carriage return ends a line too, so content may follow the comment.
+        if is_separator && !follows_directive && !line.trim_end().contains('\r') {
+            return (offset, line);
+        }
+        follows_directive = line.starts_with('%') || (follows_directive && is_blank(line));
+        offset += line.len();
+    }
+    (offset, "")
+}
+
+fn read_part(
+    part: &str,
+    start: Position,
+    file: &mut FileState,
+    repairer: &mut Repairer,
+    visit: Visit<'_>,
+) -> Result<(), Error> {
+    let mut text = Cow::Borrowed(part);
+    loop {
+        let before = file.clone();
+        let error = match tree::build(&text, start, file) {
+            Ok(documents) => return documents.iter().try_for_each(visit),
+            Err(Failure::Content(error)) => return Err(error),
+            Err(Failure::Syntax(error)) => error,
+        };
+        let Some(repaired) = repairer.repair(&text, &error) else {
+            let position = start.of(error.marker());
+            return Err(match error.kind() {
+                ErrorKind::RecursionLimitExceeded => limits::too_deep().at(position),
+                _ => position.error(format!("invalid YAML: {}", error.info())),
+            });
+        };
+        (text, *file) = (repaired.into(), before);
+    }
+}
