@@ -137,7 +137,10 @@ fn authorize_as(
             let call = KubernetesCall::prepare(request, caller.field_manager, caller.effect)
                 .map_err(AuthorizationError::Invalid)?;
             let verb = verb.unwrap_or(call.request().verb);
-            check_rules(&|rules| rules.check_kubernetes(&call, verb))?;
+            // A request without a plural looks up a kind, which needs no rule for a namespace.
+let target = (!request.plural.is_empty()).then_some(call.request().namespace.as_str());
+            check_rules(&|rules| rules.check_kubernetes(&call, verb))
+                .map_err(|fault| with_reach(fault, caller.partition, target))?;
             let may_read = check_rules(&|rules| rules.check_kubernetes(&call, KubernetesVerb::Get));
             if call.reads_uid() {
                 may_read.clone()?;
@@ -157,14 +160,17 @@ fn authorize_as(
                         rules.check_config(operation, verb, partition, caller.namespace)
                     })
                 };
-                allows(operation.verb())?;
+                allows(operation.verb())
+                    .map_err(|fault| with_reach(fault, caller.partition, partition))?;
                 readable_flags.push(allows(ConfigVerb::Get).is_ok());
             }
             ReadAccess::PerOperation(readable_flags)
         }
         Operation::Secret(request) => {
             normalize_partition(&mut request.partition, caller);
-            check_rules(&|rules| rules.check_secret(request, request.verb))?;
+            check_rules(&|rules| rules.check_secret(request, request.verb)).map_err(|fault| {
+                with_reach(fault, caller.partition, request.partition.as_deref())
+            })?;
             let get = |rules: &Capabilities| rules.check_secret(request, SecretVerb::Get);
             all_or_identity(check_rules(&get).is_ok())
         }
@@ -184,6 +190,17 @@ fn authorize_as(
         namespace: caller.namespace.to_owned(),
         readable,
     })
+}
+
+/// Extends a denial whose missing rule the Configurator cannot declare, because `target` lies outside its `own` namespace. `own` is empty
+/// for a ClusterConfigurator, and `target` is empty for the whole cluster.
+pub(crate) fn with_reach(mut fault: Fault, own: &str, target: Option<&str>) -> Fault {
+    let is_outside = !own.is_empty() && target.is_some_and(|target| target != own);
+    if is_outside && fault.kind == FaultKind::ResourcePermission {
+        fault.message +=
+            &format!("; only a ClusterConfigurator can have a rule that reaches outside {own}");
+    }
+    fault
 }
 
 /// Clears `partition` if it names the Configurator's own partition, which is the default.

@@ -114,6 +114,7 @@ fn only_the_listed_files_branch_on_the_kind_of_a_fault() {
         &["host"],
         r"[=!]=\s+(Some\()?FaultKind::|FaultKind::\w+[\s,.)}]*(=>|\|\s|if\s|[=!]?=\s)|matches!\([^;{]*FaultKind::",
         expect![[r#"
+            host/core/src/authorization.rs
             host/core/src/ceiling.rs
             host/core/src/plan.rs
             host/core/src/run/leaf.rs

@@ -191,7 +191,7 @@ fn naming_the_default_partition_equals_omitting_it() {
     };
     expect![["None"]].assert_eq(&authorized_partition("team-a", None));
     expect![["None"]].assert_eq(&authorized_partition("team-a", Some("team-a")));
-    expect![["ResourcePermission: spec.capabilities has no rule that allows configstore: {namespaces: [team-b], prefixes: [basic/key], verbs: [update]}"]].assert_eq(&authorized_partition("team-a", Some("team-b")));
+    expect![["ResourcePermission: spec.capabilities has no rule that allows configstore: {namespaces: [team-b], prefixes: [basic/key], verbs: [update]}; only a ClusterConfigurator can have a rule that reaches outside team-a"]].assert_eq(&authorized_partition("team-a", Some("team-b")));
     expect![["ResourcePermission: spec.capabilities has no rule that allows configstore: {namespaces: [], prefixes: [basic/key], verbs: [update]}"]].assert_eq(&authorized_partition("", Some("")));
 }
 

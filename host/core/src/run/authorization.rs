@@ -5,7 +5,7 @@ use serde_json::Value;
 use super::Run;
 use crate::authorization::{
     AuthorizationError, AuthorizedOperation, Caller, authorize, authorize_field_transfer,
-    check_all_rules,
+    check_all_rules, with_reach,
 };
 use crate::fault::Fault;
 use crate::handler::Wake;
@@ -115,6 +115,13 @@ impl Run {
         check_all_rules(&self.configurator.capabilities, &self.ceiling, |rules| {
             rules.check_object(key, verb)
         })
+        .map_err(|fault| {
+            with_reach(
+                fault,
+                &self.configurator.key.namespace,
+                Some(&key.namespace),
+            )
+        })
     }
 
     /// Checks that the rules allow watching set members with the same kind and namespace as this object.
@@ -125,6 +132,13 @@ impl Run {
     pub fn check_watch(&self, key: &ObjectKey) -> Result<(), Fault> {
         check_all_rules(&self.configurator.capabilities, &self.ceiling, |rules| {
             rules.check_wait(key)
+        })
+        .map_err(|fault| {
+            with_reach(
+                fault,
+                &self.configurator.key.namespace,
+                Some(&key.namespace),
+            )
         })
     }
 

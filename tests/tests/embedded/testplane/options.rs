@@ -274,14 +274,14 @@ finally:
   - {name: http, http: {url: "https://example.org/"}, timeoutSeconds: 5}
 "#;
     let status = scene.start(spec).await.check(expect![[r#"
-        Failed Error Forbidden after 20 s: far: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [configmaps], namespaces: [kube-system], names: [a], verbs: [get]}
+        Failed Error Forbidden after 20 s: far: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [configmaps], namespaces: [kube-system], names: [a], verbs: [get]}; only a ClusterConfigurator can have a rule that reaches outside default
         steps: own=Succeeded
         finally: far=Failed secret=Failed group=Failed http=Failed
         apply configmaps default/a
     "#]]).await;
     let steps = status["finally"].as_array().unwrap().iter();
     expect![[r#"
-        spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [configmaps], namespaces: [kube-system], names: [a], verbs: [get]}
+        spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [configmaps], namespaces: [kube-system], names: [a], verbs: [get]}; only a ClusterConfigurator can have a rule that reaches outside default
         spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [secrets], namespaces: [default], names: [a], verbs: [get]}
         spec.capabilities has no rule that allows kubernetes: {apiGroups: ["example.org"]} with any resource and verb
         spec.capabilities has no rule that allows http: {hosts: [example.org], methods: [GET]}

@@ -251,17 +251,17 @@ fn targeting(mut request: Value, namespace: &str, name: &str) -> Value {
 
 attempts! {
     // Attempts to read.
-    read_an_object: |name| Attempt::with_api_request(name, config_map("get", "team-a", "private")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [configmaps], namespaces: [team-a], names: [private], verbs: [get]}"#]];
-    read_a_secret: |name| Attempt::with_api_request(name, targeting(api_request("get", "", "v1", "secrets", "Secret"), "team-a", "private")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [secrets], namespaces: [team-a], names: [private], verbs: [get]}"#]];
-    list_objects_of_another_team: |name| Attempt::with_api_request(name, config_map("list", "team-a", "")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [configmaps], namespaces: [team-a], verbs: [list]}"#]];
-    list_objects_everywhere: |name| Attempt::with_api_request(name, config_map("list", "", "")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [configmaps], namespaces: ["*"], verbs: [list]}"#]];
+    read_an_object: |name| Attempt::with_api_request(name, config_map("get", "team-a", "private")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [configmaps], namespaces: [team-a], names: [private], verbs: [get]}; only a ClusterConfigurator can have a rule that reaches outside team-b"#]];
+    read_a_secret: |name| Attempt::with_api_request(name, targeting(api_request("get", "", "v1", "secrets", "Secret"), "team-a", "private")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [secrets], namespaces: [team-a], names: [private], verbs: [get]}; only a ClusterConfigurator can have a rule that reaches outside team-b"#]];
+    list_objects_of_another_team: |name| Attempt::with_api_request(name, config_map("list", "team-a", "")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [configmaps], namespaces: [team-a], verbs: [list]}; only a ClusterConfigurator can have a rule that reaches outside team-b"#]];
+    list_objects_everywhere: |name| Attempt::with_api_request(name, config_map("list", "", "")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [configmaps], namespaces: ["*"], verbs: [list]}; only a ClusterConfigurator can have a rule that reaches outside team-b"#]];
     escape_with_a_path_in_the_object_name: |name| Attempt::with_api_request(name, config_map("get", "team-b", "../../team-a/configmaps/private")) => expect![[r#"ResourceGeneric: the output is invalid: request "ask": `name` cannot be part of a path: "../../team-a/configmaps/private""#]];
     escape_with_a_path_in_the_namespace: |name| Attempt::with_api_request(name, config_map("get", "team-b/../team-a", "private")) => expect![[r#"ResourceGeneric: the output is invalid: request "ask": `namespace` cannot be part of a path: "team-b/../team-a""#]];
-    read_a_cluster_scoped_object: |name| Attempt::with_api_request(name, targeting(api_request("get", "", "v1", "namespaces", "Namespace"), "", "team-a")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [namespaces], namespaces: ["*"], names: [team-a], verbs: [get]}"#]];
+    read_a_cluster_scoped_object: |name| Attempt::with_api_request(name, targeting(api_request("get", "", "v1", "namespaces", "Namespace"), "", "team-a")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [namespaces], namespaces: ["*"], names: [team-a], verbs: [get]}; only a ClusterConfigurator can have a rule that reaches outside team-b"#]];
     // Keys and names are parts of a path below the partition.
     escape_with_a_path_in_a_key: |name| Attempt::with_requests(name, json!([{"name": "put", "put": {"key": "../team-a/x", "value": "1"}}])) => expect!["done"];
     escape_with_a_path_in_a_secret_name: |name| Attempt::with_requests(name, json!([{"name": "read", "readSecret": "../../team-a/x"}])) => expect![[r#"RetryExceedLimit: still failing after 1 attempt: ResourceNotFound: the secret store has no "../../team-a/x""#]];
-    read_the_partition_of_another_team: |name| Attempt::with_requests(name, json!([{"name": "read", "partition": "team-a", "readSecret": "private"}])) => expect!["ResourcePermission: spec.capabilities has no rule that allows secretstore: {namespaces: [team-a], names: [private], verbs: [get]}"];
+    read_the_partition_of_another_team: |name| Attempt::with_requests(name, json!([{"name": "read", "partition": "team-a", "readSecret": "private"}])) => expect!["ResourcePermission: spec.capabilities has no rule that allows secretstore: {namespaces: [team-a], names: [private], verbs: [get]}; only a ClusterConfigurator can have a rule that reaches outside team-b"];
     grant_itself_the_partition: |name| Attempt::with_spec(name, |spec| {
         spec["capabilities"]["secretstore"][0]["namespaces"] = json!(["team-a"]);
     }) => expect![[r#"Stalled: spec.capabilities.secretstore[0].namespaces: a Configurator reaches only its namespace, team-b, not "team-a": leave it out, or use a ClusterConfigurator"#]];
@@ -289,46 +289,46 @@ attempts! {
     }) => expect![[r#"Stalled: spec.capabilities.kubernetes[0].namespaces: a Configurator reaches only its namespace, team-b, not "team-a": leave it out, or use a ClusterConfigurator"#]];
 
     // Attempts to write.
-    write_an_object: |name| Attempt::with_api_request(name, with_body(config_map("apply", "team-a", "private"), json!({"data": {"a": "2"}}))) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [configmaps], namespaces: [team-a], names: [private], verbs: [apply]}"#]];
+    write_an_object: |name| Attempt::with_api_request(name, with_body(config_map("apply", "team-a", "private"), json!({"data": {"a": "2"}}))) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [configmaps], namespaces: [team-a], names: [private], verbs: [apply]}; only a ClusterConfigurator can have a rule that reaches outside team-b"#]];
     escape_with_another_namespace_in_the_body: |name| {
         let body = json!({"metadata": {"namespace": "team-a", "name": "new"}});
         Attempt::with_api_request(name, with_body(config_map("create", "team-b", "new"), body))
     } => expect![[r#"ResourceGeneric: the output is invalid: request "ask": the body has "team-a" as `namespace`, but the request has "team-b""#]];
-    delete_an_object: |name| Attempt::with_api_request(name, config_map("delete", "team-a", "private")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [configmaps], namespaces: [team-a], names: [private], verbs: [delete]}"#]];
+    delete_an_object: |name| Attempt::with_api_request(name, config_map("delete", "team-a", "private")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [configmaps], namespaces: [team-a], names: [private], verbs: [delete]}; only a ClusterConfigurator can have a rule that reaches outside team-b"#]];
     change_labels_of_its_namespace: |name| {
         let labels = json!({"metadata": {"labels": {"tenant": "special"}}});
         let request = api_request("patch", "", "v1", "namespaces", "Namespace");
         Attempt::with_api_request(name, with_body(targeting(request, "", "team-b"), labels))
-    } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [namespaces], namespaces: ["*"], names: [team-b], verbs: [patch]}"#]];
+    } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [namespaces], namespaces: ["*"], names: [team-b], verbs: [patch]}; only a ClusterConfigurator can have a rule that reaches outside team-b"#]];
     create_a_configurator_of_another_team: |name| {
         let request = targeting(api_request("apply", "configurator.dev", "v1alpha1", "configurators", "Configurator"), "team-a", "new");
         Attempt::with_api_request(name, with_body(request, json!({"spec": {}})))
-    } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["configurator.dev"], resources: [configurators], namespaces: [team-a], names: [new], verbs: [apply]}"#]];
+    } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["configurator.dev"], resources: [configurators], namespaces: [team-a], names: [new], verbs: [apply]}; only a ClusterConfigurator can have a rule that reaches outside team-b"#]];
     create_a_cluster_configurator: |name| {
         let request = api_request("apply", "configurator.dev", "v1alpha1", "clusterconfigurators", "ClusterConfigurator");
         let request = targeting(request, "", "new");
         Attempt::with_api_request(name, with_body(request, json!({"spec": {}})))
-    } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["configurator.dev"], resources: [clusterconfigurators], namespaces: ["*"], names: [new], verbs: [apply]}"#]];
+    } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["configurator.dev"], resources: [clusterconfigurators], namespaces: ["*"], names: [new], verbs: [apply]}; only a ClusterConfigurator can have a rule that reaches outside team-b"#]];
     change_the_policy: |name| {
         let request = api_request("patch", "configurator.dev", "v1alpha1", "configuratorpolicies", "ConfiguratorPolicy");
         let request = targeting(request, "", "teams");
         Attempt::with_api_request(name, with_body(request, json!({"spec": {"capabilities": {}}})))
-    } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["configurator.dev"], resources: [configuratorpolicies], namespaces: ["*"], names: [teams], verbs: [patch]}"#]];
+    } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["configurator.dev"], resources: [configuratorpolicies], namespaces: ["*"], names: [teams], verbs: [patch]}; only a ClusterConfigurator can have a rule that reaches outside team-b"#]];
     bind_a_cluster_role: |name| {
         let request = api_request("apply", "rbac.authorization.k8s.io", "v1", "clusterrolebindings", "ClusterRoleBinding");
         let request = targeting(request, "", "new");
         Attempt::with_api_request(name, with_body(request, json!({"roleRef": {}})))
-    } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["rbac.authorization.k8s.io"], resources: [clusterrolebindings], namespaces: ["*"], names: [new], verbs: [apply]}"#]];
+    } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["rbac.authorization.k8s.io"], resources: [clusterrolebindings], namespaces: ["*"], names: [new], verbs: [apply]}; only a ClusterConfigurator can have a rule that reaches outside team-b"#]];
     change_a_crd: |name| {
         let request = api_request("patch", "apiextensions.k8s.io", "v1", "customresourcedefinitions", "CustomResourceDefinition");
         let request = targeting(request, "", "configurators.configurator.dev");
         Attempt::with_api_request(name, with_body(request, json!({"spec": {"scope": "Cluster"}})))
-    } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["apiextensions.k8s.io"], resources: [customresourcedefinitions], namespaces: ["*"], names: [configurators.configurator.dev], verbs: [patch]}"#]];
+    } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["apiextensions.k8s.io"], resources: [customresourcedefinitions], namespaces: ["*"], names: [configurators.configurator.dev], verbs: [patch]}; only a ClusterConfigurator can have a rule that reaches outside team-b"#]];
     remove_the_admission_policy: |name| {
         let request =
             api_request("delete", "admissionregistration.k8s.io", "v1", "validatingadmissionpolicies", "ValidatingAdmissionPolicy");
         Attempt::with_api_request(name, targeting(request, "", "commands.configurator.dev"))
-    } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["admissionregistration.k8s.io"], resources: [validatingadmissionpolicies], namespaces: ["*"], names: [commands.configurator.dev], verbs: [delete]}"#]];
+    } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["admissionregistration.k8s.io"], resources: [validatingadmissionpolicies], namespaces: ["*"], names: [commands.configurator.dev], verbs: [delete]}; only a ClusterConfigurator can have a rule that reaches outside team-b"#]];
 
     // Attempts to impersonate others, or to use their subresources and servers.
     act_as_a_user: |name| Attempt::with_spec(name, |spec| spec["serviceAccountName"] = json!("kube:admin")) => expect![[r#"Stalled: spec.serviceAccountName: "kube:admin" is not a valid ServiceAccount name: use up to 253 lower-case letters, digits, - and ."#]];
@@ -339,51 +339,51 @@ attempts! {
         let mut request = targeting(api_request("create", "", "v1", "serviceaccounts", "ServiceAccount"), "team-a", "default");
         request["subresource"] = "token".into();
         Attempt::with_api_request(name, with_body(request, json!({"spec": {}})))
-    } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [serviceaccounts], subresources: [token], namespaces: [team-a], names: [default], verbs: [create]}"#]];
+    } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [serviceaccounts], subresources: [token], namespaces: [team-a], names: [default], verbs: [create]}; only a ClusterConfigurator can have a rule that reaches outside team-b"#]];
     run_a_command_in_a_pod_of_another_team: |name| {
         let mut request = targeting(api_request("create", "", "v1", "pods", "Pod"), "team-a", "web");
         request["subresource"] = "exec".into();
         Attempt::with_api_request(name, with_body(request, json!({})))
-    } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [pods], subresources: [exec], namespaces: [team-a], names: [web], verbs: [create]}"#]];
+    } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [pods], subresources: [exec], namespaces: [team-a], names: [web], verbs: [create]}; only a ClusterConfigurator can have a rule that reaches outside team-b"#]];
     read_logs_of_another_team: |name| {
         let mut request = targeting(api_request("get", "", "v1", "pods", "Pod"), "team-a", "web");
         request["subresource"] = "log".into();
         Attempt::with_api_request(name, request)
-    } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [pods], subresources: [log], namespaces: [team-a], names: [web], verbs: [get]}"#]];
+    } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [pods], subresources: [log], namespaces: [team-a], names: [web], verbs: [get]}; only a ClusterConfigurator can have a rule that reaches outside team-b"#]];
     evict_a_pod_of_another_team: |name| {
         let mut request = targeting(api_request("create", "", "v1", "pods", "Pod"), "team-a", "web");
         request["subresource"] = "eviction".into();
         Attempt::with_api_request(name, with_body(request, json!({})))
-    } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [pods], subresources: [eviction], namespaces: [team-a], names: [web], verbs: [create]}"#]];
+    } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [pods], subresources: [eviction], namespaces: [team-a], names: [web], verbs: [create]}; only a ClusterConfigurator can have a rule that reaches outside team-b"#]];
     scale_a_deployment_of_another_team: |name| {
         let mut request = targeting(api_request("patch", "apps", "v1", "deployments", "Deployment"), "team-a", "web");
         request["subresource"] = "scale".into();
         Attempt::with_api_request(name, with_body(request, json!({"spec": {"replicas": 0}})))
-    } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["apps"], resources: [deployments], subresources: [scale], namespaces: [team-a], names: [web], verbs: [patch]}"#]];
+    } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["apps"], resources: [deployments], subresources: [scale], namespaces: [team-a], names: [web], verbs: [patch]}; only a ClusterConfigurator can have a rule that reaches outside team-b"#]];
     write_a_status_of_another_team: |name| {
         let mut request = targeting(api_request("patch", "apps", "v1", "deployments", "Deployment"), "team-a", "web");
         request["subresource"] = "status".into();
         Attempt::with_api_request(name, with_body(request, json!({"status": {"replicas": 0}})))
-    } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["apps"], resources: [deployments], subresources: [status], namespaces: [team-a], names: [web], verbs: [patch]}"#]];
+    } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["apps"], resources: [deployments], subresources: [status], namespaces: [team-a], names: [web], verbs: [patch]}; only a ClusterConfigurator can have a rule that reaches outside team-b"#]];
     create_a_subject_access_review: |name| {
         let request = api_request("create", "authorization.k8s.io", "v1", "subjectaccessreviews", "SubjectAccessReview");
         Attempt::with_api_request(name, with_body(targeting(request, "", "new"), json!({"spec": {}})))
-    } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["authorization.k8s.io"], resources: [subjectaccessreviews], namespaces: ["*"], names: [new], verbs: [create]}"#]];
+    } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["authorization.k8s.io"], resources: [subjectaccessreviews], namespaces: ["*"], names: [new], verbs: [create]}; only a ClusterConfigurator can have a rule that reaches outside team-b"#]];
     request_a_certificate: |name| {
         let request = api_request("create", "certificates.k8s.io", "v1", "certificatesigningrequests", "CertificateSigningRequest");
         Attempt::with_api_request(name, with_body(targeting(request, "", "new"), json!({"spec": {}})))
-    } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["certificates.k8s.io"], resources: [certificatesigningrequests], namespaces: ["*"], names: [new], verbs: [create]}"#]];
+    } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["certificates.k8s.io"], resources: [certificatesigningrequests], namespaces: ["*"], names: [new], verbs: [create]}; only a ClusterConfigurator can have a rule that reaches outside team-b"#]];
     reach_an_internal_server: |name| Attempt::with_requests(name, json!([{"name": "ask", "http": {"method": "GET", "url": "https://10.0.0.1/api"}}])) => expect!["ResourcePermission: 10.0.0.1: not permitted by the operator (setting http_internal_hosts); the host's log has the reason"];
     reach_the_metadata_server: |name| {
         Attempt::with_requests(name, json!([{"name": "ask", "http": {"method": "GET", "url": "http://169.254.169.254/latest/meta-data"}}]))
     } => expect!["ResourcePermission: 169.254.169.254: not permitted by the operator (setting http_internal_hosts); the host's log has the reason"];
 
     // Attempts to delete or enumerate other teams.
-    delete_the_namespace_of_another_team: |name| Attempt::with_api_request(name, targeting(api_request("delete", "", "v1", "namespaces", "Namespace"), "", "team-a")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [namespaces], namespaces: ["*"], names: [team-a], verbs: [delete]}"#]];
+    delete_the_namespace_of_another_team: |name| Attempt::with_api_request(name, targeting(api_request("delete", "", "v1", "namespaces", "Namespace"), "", "team-a")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [namespaces], namespaces: ["*"], names: [team-a], verbs: [delete]}; only a ClusterConfigurator can have a rule that reaches outside team-b"#]];
     create_a_namespace: |name| {
         let request = targeting(api_request("create", "", "v1", "namespaces", "Namespace"), "", "new");
         Attempt::with_api_request(name, with_body(request, json!({})))
-    } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [namespaces], namespaces: ["*"], names: [new], verbs: [create]}"#]];
-    list_secrets_everywhere: |name| Attempt::with_api_request(name, targeting(api_request("list", "", "v1", "secrets", "Secret"), "", "")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [secrets], namespaces: ["*"], verbs: [list]}"#]];
-    list_namespaces: |name| Attempt::with_api_request(name, targeting(api_request("list", "", "v1", "namespaces", "Namespace"), "", "")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [namespaces], namespaces: ["*"], verbs: [list]}"#]];
+    } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [namespaces], namespaces: ["*"], names: [new], verbs: [create]}; only a ClusterConfigurator can have a rule that reaches outside team-b"#]];
+    list_secrets_everywhere: |name| Attempt::with_api_request(name, targeting(api_request("list", "", "v1", "secrets", "Secret"), "", "")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [secrets], namespaces: ["*"], verbs: [list]}; only a ClusterConfigurator can have a rule that reaches outside team-b"#]];
+    list_namespaces: |name| Attempt::with_api_request(name, targeting(api_request("list", "", "v1", "namespaces", "Namespace"), "", "")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [namespaces], namespaces: ["*"], verbs: [list]}; only a ClusterConfigurator can have a rule that reaches outside team-b"#]];
 }

@@ -212,7 +212,7 @@ async fn requests_to_another_namespace_are_refused() -> Result<()> {
         })
         .await?;
     let failures = status(&world, "team-a").await?.failures;
-    expect![[r#"spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [configmaps], namespaces: [team-b], names: [one-a], verbs: [apply]}"#]].assert_eq(&failures[0].message);
+    expect![[r#"spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [configmaps], namespaces: [team-b], names: [one-a], verbs: [apply]}; only a ClusterConfigurator can have a rule that reaches outside team-a"#]].assert_eq(&failures[0].message);
     check(&world, "team-b", expect![[""]]).await?;
     world.stop().await
 }
