@@ -201,8 +201,35 @@ fn write(file: &Path, text: &str) -> Result<(), SimulatorError> {
 /// Returns whether a golden file has the meaning of the actual outcome. Git, editors and formatters change its line ends and its style.
 fn is_same(accepted: &[u8], actual: &str) -> bool {
     let read = configurator_yaml::from_slice::<Value>;
-    accepted == actual.as_bytes()
-        || read(accepted).is_ok_and(|accepted| read(actual.as_bytes()) == Ok(accepted))
+    if accepted == actual.as_bytes() {
+        return true;
+    }
+    let (Ok(accepted), Ok(mut actual)) = (read(accepted), read(actual.as_bytes())) else {
+        return false;
+    };
+    if accepted != actual
+        && let Some(objects) = actual.pointer_mut("/end/objects")
+    {
+        remove_cancellation_times(objects);
+    }
+    accepted == actual
+}
+
+/// Removes the `endTime` of a machine's canceled nodes, which the golden files of release 0.1.0 lack.
+fn remove_cancellation_times(value: &mut Value) {
+    match value {
+        Value::Object(node) => {
+            if node.get("done") == Some(&Value::Bool(false))
+                && node.contains_key("startTime")
+                && !node.contains_key("fatal")
+            {
+                node.remove("endTime");
+            }
+            node.values_mut().for_each(remove_cancellation_times);
+        }
+        Value::Array(items) => items.iter_mut().for_each(remove_cancellation_times),
+        _ => {}
+    }
 }
 
 /// Returns the diff between the golden file and the actual outcome, if they differ.
@@ -263,5 +290,19 @@ fn collect_mismatches(expected: &Value, found: &Value, path: &mut String, paths:
         // The reader turns `1.0` into `1`.
         (expected, found) if found.is_f64() && expected.as_f64() == found.as_f64() => {}
         (expected, found) => paths.push(format!("{path} is {found}, not {expected}")),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_golden_file_may_lack_the_end_time_only_of_a_canceled_node() {
+        let golden = |done, end| format!("end: {{objects: [{{{end}done: {done}, startTime: a}}]}}");
+        let same = |done, end| is_same(golden(done, end).as_bytes(), &golden(done, "endTime: b, "));
+        assert!(same(false, ""));
+        assert!(!same(false, "endTime: c, "));
+        assert!(!same(true, ""));
     }
 }

@@ -58,7 +58,12 @@ fn draw_phase(machine: &Machine, phase: &Phase, state: &State, now: Timestamp, t
         PhaseKind::Active {
             tree: Some(tree), ..
         } => {
-            let root = state.nodes.get(&phase.name);
+            let mut root = state.nodes.get(&phase.name).cloned();
+            if let Some(root) = &mut root {
+                let is_stopped = phase.name != state.phase || state.is_halted;
+                fill_end_times(root, is_stopped);
+            }
+            let root = root.as_ref();
             match root.filter(|root| machine.missing_tree(&phase.name, root).is_some()) {
                 None => draw_node(machine, tree, root, now, 0, current_marker, text),
                 Some(root_state) => {
@@ -81,6 +86,17 @@ fn draw_phase(machine: &Machine, phase: &Phase, state: &State, now: Timestamp, t
                 phase.name
             );
         }
+    }
+}
+
+/// Ends the nodes of a stopped tree that lack an end time, as in the states of release 0.1.0. Their duration is unknown.
+fn fill_end_times(state: &mut NodeState, is_stopped: bool) {
+    if is_stopped && state.end_time.is_none() && !state.is_running() {
+        state.end_time = state.start_time.take();
+    }
+    let is_stopped = is_stopped || state.is_finished();
+    for child in state.children.values_mut() {
+        fill_end_times(child, is_stopped);
     }
 }
 
@@ -141,6 +157,7 @@ fn mark_of(state: Option<&NodeState>) -> (anstyle::Style, &'static str) {
         Some(state) if state.leaf.is_unknown => (BAD, "?"),
         Some(state) if state.fatal => (BAD, "✗"),
         Some(state) if state.done => (GOOD, "✓"),
+        Some(state) if state.end_time.is_some() => (FAINT, "■"),
         Some(state) if state.failed => (WAITING, "↻"),
         Some(state) if matches!(state.leaf.status, LeafStatus::Waiting { .. }) => (WAITING, "‖"),
         Some(state) if state.start_time.is_some() => (NAME, "▶"),
@@ -182,7 +199,7 @@ fn summary_parts(node: &Node, state: &NodeState, now: Timestamp) -> Vec<String> 
             }
             LeafStatus::Idle | LeafStatus::Ready(_) | LeafStatus::Running { .. } => {}
         }
-        if let Some(remedy) = &state.leaf.remedy {
+        if let Some(remedy) = &state.leaf.remedy && state.end_time.is_none() {
             parts.push(format!("{} is being remedied", remedy.code));
         }
     }
@@ -301,5 +318,22 @@ mod tests {
         let mut text = String::new();
         draw_node(&machine, &node, Some(&state), now, 0, "", &mut text);
         assert_eq!(text.matches(r"\u{1b}[2J").count(), 4, "{text:?}");
+    }
+
+    #[test]
+    fn a_canceled_node_is_not_shown_as_running() {
+        let machine = Machine::new("Work".into(), Duration::ZERO, Vec::new(), BTreeMap::new());
+        let at = |seconds| Timestamp::default().after(Duration::from_secs(seconds));
+        for (end_time, is_stopped, expected) in [
+            (None, false, "▶ install  9.0 s\n"),
+            (Some(at(2)), true, "■ install  2.0 s\n"),
+            (None, true, "■ install\n"),
+        ] {
+            let mut state = NodeState { start_time: Some(at(0)), end_time, ..NodeState::default() };
+            fill_end_times(&mut state, is_stopped);
+            let (node, mut text) = (Node::leaf("install"), String::new());
+            draw_node(&machine, &node, Some(&state), at(9), 0, "", &mut text);
+            assert_eq!(anstream::adapter::strip_str(&text).to_string(), expected);
+        }
     }
 }

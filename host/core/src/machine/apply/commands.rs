@@ -133,6 +133,7 @@ impl<'m> Engine<'m> {
         }
         let mut node = std::mem::take(state);
         self.cancel_node(&mut node, None);
+        node.end_canceled(now);
         node.clear_failure();
         node.done = true;
         node.end_time = Some(now);
@@ -143,6 +144,9 @@ impl<'m> Engine<'m> {
         }
         if let Some((tree, root)) = tree.zip(self.state.nodes.get_mut(phase)) {
             root.derive(tree, now);
+            if !is_current || self.state.is_halted {
+                root.end_canceled(now);
+            }
         }
         if is_current {
             self.settle();

@@ -100,6 +100,9 @@ impl<'m> Engine<'m> {
             ExitReason::Failed(reason) => Some(reason.clone()),
         };
         if let Some(reason) = reason {
+            if let Some(root) = self.state.nodes.get_mut(&from) {
+                root.end_canceled(self.now);
+            }
             self.with_tree(|engine, tree, root| engine.record(tree, root, Some(&reason)));
         }
         if let ExitReason::Failed(_) = exit {

@@ -19,7 +19,7 @@ pub struct NodeState {
     /// The time at which the machine first entered the node, or `None` if the node has not started.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub start_time: Option<Timestamp>,
-    /// The time at which the node finished.
+    /// The time at which the node finished or was canceled.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub end_time: Option<Timestamp>,
     /// True if the node has failed.
@@ -217,6 +217,15 @@ impl NodeState {
         self.leaf.status = LeafStatus::Idle;
     }
 
+    /// Sets the end time of each node that has started and has not ended. These nodes stay unfinished, so that they can resume.
+    pub(in crate::machine) fn end_canceled(&mut self, now: Timestamp) {
+        self.for_each_mut(&mut |node| {
+            if node.start_time.is_some() {
+                node.end_time.get_or_insert(now);
+            }
+        });
+    }
+
     /// Clears the node's failure state.
     pub(in crate::machine) fn clear_failure(&mut self) {
         self.failed = false;
@@ -276,13 +285,14 @@ impl NodeState {
         if self.has_own_failure || self.skipped.is_some() {
             return;
         }
+        let canceled_at = self.end_time.filter(|_| !self.is_finished());
         self.done = is_done;
         self.failed = !errors.is_empty();
         self.fatal = fatal;
         self.errors = errors;
         self.end_time = match self.is_finished() {
             true => self.end_time.or(Some(now)),
-            false => None,
+            false => canceled_at,
         };
     }
 

@@ -253,3 +253,30 @@ fn commands_that_do_not_fit_the_state_are_refused() {
         "#]],
     );
 }
+
+#[test]
+fn a_canceled_node_has_an_end_time_until_it_resumes() {
+    let stops: [fn(&mut Harness); 3] = [
+        |harness| harness.command("c1", Verb::Cancel),
+        |harness| harness.fail_permanently("Work/a"),
+        |harness| harness.command("c1", skip("Work/outer")),
+    ];
+    for stop in stops {
+        let outer = serial("outer", vec![serial("inner", vec![leaf("b")])]);
+        let tree = parallel("", vec![leaf("a"), outer]);
+        let work = active("Work", Some(tree), "", "");
+        let mut harness = Harness::started(machine(vec![work]));
+        harness.advance(5);
+        stop(&mut harness);
+        let stopped_at = Some(harness.now);
+        harness.advance(5);
+        let ends = |harness: &Harness| {
+            ["Work/outer/inner", "Work/outer/inner/b"].map(|path| harness.node(path).end_time)
+        };
+        assert_eq!(ends(&harness), [stopped_at; 2]);
+        if harness.state.is_halted {
+            harness.command("c2", Verb::Resume(None));
+            assert_eq!(ends(&harness), [None; 2]);
+        }
+    }
+}
