@@ -84,14 +84,14 @@ podDisruptionBudget:
 
 networkPolicy:
   enabled: true
-  # The peers that may read metrics.
+  # The peers that may read metrics. An empty list admits nobody.
   metricsFrom:
     - namespaceSelector:
         matchLabels:
           kubernetes.io/metadata.name: monitoring
-  # The Kubernetes API, etcd and Vault.
+  # The TCP ports that the host may reach at any address: the Kubernetes API, etcd and Vault. An empty list leaves only DNS and extraEgress.
   egressPorts: [443, 6443, 2379, 8200]
-  # Additional egress rules, such as for the hosts of the http sink.
+  # Additional egress rules, such as for the hosts of the http sink. Kubernetes reads an empty `to` or `ports` in a rule as "all".
   extraEgress: []
 
 resources:
@@ -100,6 +100,13 @@ resources:
     memory: 256Mi
   limits:
     memory: 2Gi
+
+# Fields of the Pod's securityContext, in addition to runAsNonRoot, fsGroupChangePolicy and seccompProfile.
+# OpenShift assigns the IDs itself, so set each of the three to null there.
+podSecurityContext:
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
 
 nodeSelector: {}
 tolerations: []

@@ -23,6 +23,15 @@ spec:
           protocol: UDP
         - port: 53
           protocol: TCP
+    - to:
+        - namespaceSelector:
+            matchLabels:
+              kubernetes.io/metadata.name: openshift-dns
+      ports:
+        - port: 5353
+          protocol: UDP
+        - port: 5353
+          protocol: TCP
     # The Kubernetes API, etcd and Vault. The rule has no selector, because a Pod selector cannot match the Kubernetes API.
     - ports:
         - port: 443

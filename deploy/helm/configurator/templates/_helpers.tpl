@@ -4,13 +4,19 @@
 {{- end }}
 {{- end }}
 
+{{- /* Unlike the name of a release, the name of a Service must start with a letter and have no dots. */ -}}
+{{- define "configurator.service" -}}
+{{- $name := include "configurator.name" . | replace "." "-" }}
+{{- regexReplaceAll "^[0-9]" $name "metrics-${0}" | trunc 63 | trimAll "-" }}
+{{- end }}
+
 {{- define "configurator.serviceAccount" -}}
 {{- .Values.serviceAccount.name | default (include "configurator.name" .) }}
 {{- end }}
 
 {{- define "configurator.selector" -}}
-app.kubernetes.io/name: {{ .Chart.Name }}
-app.kubernetes.io/instance: {{ .Release.Name }}
+app.kubernetes.io/name: {{ .Chart.Name | quote }}
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end }}
 
 {{- define "configurator.labels" -}}
@@ -64,6 +70,29 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- else if gt (int .Values.replicas) 1 }}
 {{- fail "without shards, every replica would process every object; set shards, or replicas: 1" }}
 {{- end }}
-{{- /* Helm parses all numbers in a values file as floats, but the settings need integers. */}}
-{{- regexReplaceAll "(?m)^(\\s*\\w+ = -?[0-9]+)\\.0$" (toToml $settings | trim) "${1}" }}
+{{- include "configurator.restoreIntegers" $settings }}
+{{- /* YAML reads these characters as line breaks. */}}
+{{- toToml $settings | trim | replace "\u0085" `\u0085` | replace "\u2028" `\u2028` | replace "\u2029" `\u2029` }}
+{{- end }}
+
+{{- /* Converts the whole numbers in a table to integers, in place. Helm parses all numbers in a values file as floats. */ -}}
+{{- define "configurator.restoreIntegers" -}}
+{{- range $key, $value := . }}
+{{- if or (kindIs "map" $value) (kindIs "slice" $value) }}
+{{- include "configurator.restoreIntegers" $value }}
+{{- else if and (kindIs "map" $) (kindIs "float64" $value) }}
+{{- if eq $value (float64 (int64 $value)) }}
+{{- $_ := set $ $key (int64 $value) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- /* Labels or annotations. Kubernetes accepts only strings as their values. */ -}}
+{{- define "configurator.strings" -}}
+{{- range $key, $value := . }}
+{{- if not (kindIs "invalid" $value) }}
+{{ quote $key }}: {{ kindIs "string" $value | ternary $value (toJson $value) | quote }}
+{{- end }}
+{{- end }}
 {{- end }}

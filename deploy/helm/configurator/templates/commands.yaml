@@ -4,7 +4,7 @@
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
-  name: {{ include "configurator.name" . }}-commands
+  name: {{ printf "%s-commands" (include "configurator.name" .) | quote }}
   labels:
     {{- include "configurator.labels" . | nindent 4 }}
 spec:
@@ -26,9 +26,9 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
-  name: {{ include "configurator.name" . }}-commands
+  name: {{ printf "%s-commands" (include "configurator.name" .) | quote }}
   labels:
     {{- include "configurator.labels" . | nindent 4 }}
 spec:
-  policyName: {{ include "configurator.name" . }}-commands
+  policyName: {{ printf "%s-commands" (include "configurator.name" .) | quote }}
   validationActions: [Deny]

@@ -1,8 +1,8 @@
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ include "configurator.name" . }}
-  namespace: {{ .Release.Namespace }}
+  name: {{ include "configurator.name" . | quote }}
+  namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "configurator.labels" . | nindent 4 }}
 data:

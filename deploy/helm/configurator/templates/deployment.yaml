@@ -1,8 +1,8 @@
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  name: {{ include "configurator.name" . }}
-  namespace: {{ .Release.Namespace }}
+  name: {{ include "configurator.name" . | quote }}
+  namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "configurator.labels" . | nindent 4 }}
 spec:
@@ -16,12 +16,12 @@ spec:
         {{- include "configurator.labels" . | nindent 8 }}
       annotations:
         # The host reads its settings and its policy only when it starts.
-        checksum/config: {{ print (include "configurator.settings" .) (toYaml .Values.policy) | sha256sum }}
+        checksum/config: {{ print (include "configurator.settings" .) (toYaml .Values.policy) | sha256sum | quote }}
         {{- with .Values.podAnnotations }}
-        {{- toYaml . | nindent 8 }}
+        {{- include "configurator.strings" . | trim | nindent 8 }}
         {{- end }}
     spec:
-      serviceAccountName: {{ include "configurator.serviceAccount" . }}
+      serviceAccountName: {{ include "configurator.serviceAccount" . | quote }}
       automountServiceAccountToken: true
       enableServiceLinks: false
       {{- with .Values.imagePullSecrets }}
@@ -31,17 +31,17 @@ spec:
       # Statuses are written after the runs have ended.
       terminationGracePeriodSeconds: {{ add (.Values.settings.grace_seconds | default 30) 10 }}
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
-        fsGroup: 65532
-        # Keeps the host's private files private on a persistent volume.
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile:
-          type: RuntimeDefault
+        {{- /* OnRootMismatch keeps the host's private files private on a persistent volume. */}}
+        {{- $context := dict "runAsNonRoot" true "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
+        {{- /* With --reuse-values, the values of an older chart lack this key. */}}
+        {{- $ids := dict "runAsUser" 65532 "runAsGroup" 65532 "fsGroup" 65532 }}
+        {{- range $key, $value := hasKey .Values "podSecurityContext" | ternary .Values.podSecurityContext $ids }}
+        {{- $_ := set $context $key $value }}
+        {{- end }}
+        {{- toYaml $context | nindent 8 }}
       {{- with .Values.nodeSelector }}
       nodeSelector:
-        {{- toYaml . | nindent 8 }}
+        {{- include "configurator.strings" . | trim | nindent 8 }}
       {{- end }}
       {{- with .Values.tolerations }}
       tolerations:
@@ -62,7 +62,7 @@ spec:
         {{- end }}
       containers:
         - name: configurator
-          image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+          image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           args:
             - run
@@ -130,19 +130,19 @@ spec:
       volumes:
         - name: config
           configMap:
-            name: {{ include "configurator.name" . }}
+            name: {{ include "configurator.name" . | quote }}
         - name: modules
           {{- if .Values.modules.volume }}
           {{- toYaml .Values.modules.volume | nindent 10 }}
           {{- else }}
           configMap:
-            name: {{ .Values.modules.configMap }}
+            name: {{ .Values.modules.configMap | quote }}
             optional: true
           {{- end }}
         {{- with .Values.etcd.tlsSecret }}
         - name: etcd
           secret:
-            secretName: {{ . }}
+            secretName: {{ . | quote }}
         {{- end }}
         - name: cache
           {{- if .Values.cache.volume }}

@@ -2,8 +2,8 @@
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ include "configurator.name" . }}
-  namespace: {{ .Release.Namespace }}
+  name: {{ include "configurator.name" . | quote }}
+  namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "configurator.labels" . | nindent 4 }}
 spec:
@@ -30,10 +30,22 @@ spec:
           protocol: UDP
         - port: 53
           protocol: TCP
+    - to:
+        - namespaceSelector:
+            matchLabels:
+              kubernetes.io/metadata.name: openshift-dns
+      ports:
+        - port: 5353
+          protocol: UDP
+        - port: 5353
+          protocol: TCP
+    {{- /* A rule without ports would allow all traffic. */}}
+    {{- with .Values.networkPolicy.egressPorts }}
     - ports:
-        {{- range .Values.networkPolicy.egressPorts }}
+        {{- range . }}
         - port: {{ . }}
         {{- end }}
+    {{- end }}
     {{- with .Values.networkPolicy.extraEgress }}
     {{- toYaml . | nindent 4 }}
     {{- end }}

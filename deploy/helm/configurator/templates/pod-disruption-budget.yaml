@@ -2,8 +2,8 @@
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: {{ include "configurator.name" . }}
-  namespace: {{ .Release.Namespace }}
+  name: {{ include "configurator.name" . | quote }}
+  namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "configurator.labels" . | nindent 4 }}
 spec:

@@ -6,7 +6,7 @@
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: {{ $name }}
+  name: {{ $name | quote }}
   labels:
     {{- include "configurator.labels" $ | nindent 4 }}
 rules:
@@ -15,17 +15,17 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: {{ $name }}
+  name: {{ $name | quote }}
   labels:
     {{- include "configurator.labels" $ | nindent 4 }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: {{ $name }}
+  name: {{ $name | quote }}
 subjects:
   - kind: ServiceAccount
-    name: {{ include "configurator.serviceAccount" $ }}
-    namespace: {{ $.Release.Namespace }}
+    name: {{ include "configurator.serviceAccount" $ | quote }}
+    namespace: {{ $.Release.Namespace | quote }}
 {{- end }}
 {{- end }}
 {{- range $namespace, $rules := .Values.rbac.namespaces }}
@@ -33,8 +33,8 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: {{ $name }}
-  namespace: {{ $namespace }}
+  name: {{ $name | quote }}
+  namespace: {{ $namespace | quote }}
   labels:
     {{- include "configurator.labels" $ | nindent 4 }}
 rules:
@@ -43,18 +43,18 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: {{ $name }}
-  namespace: {{ $namespace }}
+  name: {{ $name | quote }}
+  namespace: {{ $namespace | quote }}
   labels:
     {{- include "configurator.labels" $ | nindent 4 }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
-  name: {{ $name }}
+  name: {{ $name | quote }}
 subjects:
   - kind: ServiceAccount
-    name: {{ include "configurator.serviceAccount" $ }}
-    namespace: {{ $.Release.Namespace }}
+    name: {{ include "configurator.serviceAccount" $ | quote }}
+    namespace: {{ $.Release.Namespace | quote }}
 {{- end }}
 {{- range $namespace, $accounts := .Values.rbac.serviceAccounts }}
 {{- range $account, $rules := $accounts }}
@@ -62,8 +62,8 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: {{ $name }}-{{ $account }}
-  namespace: {{ $namespace }}
+  name: {{ printf "%s-%s" $name $account | quote }}
+  namespace: {{ $namespace | quote }}
   labels:
     {{- include "configurator.labels" $ | nindent 4 }}
 rules:
@@ -72,18 +72,18 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: {{ $name }}-{{ $account }}
-  namespace: {{ $namespace }}
+  name: {{ printf "%s-%s" $name $account | quote }}
+  namespace: {{ $namespace | quote }}
   labels:
     {{- include "configurator.labels" $ | nindent 4 }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
-  name: {{ $name }}-{{ $account }}
+  name: {{ printf "%s-%s" $name $account | quote }}
 subjects:
   - kind: ServiceAccount
-    name: {{ $account }}
-    namespace: {{ $namespace }}
+    name: {{ $account | quote }}
+    namespace: {{ $namespace | quote }}
 {{- end }}
 {{- end }}
 {{- end }}

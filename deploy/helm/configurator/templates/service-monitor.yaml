@@ -2,12 +2,12 @@
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
-  name: {{ include "configurator.name" . }}
-  namespace: {{ .Release.Namespace }}
+  name: {{ include "configurator.name" . | quote }}
+  namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "configurator.labels" . | nindent 4 }}
     {{- with .Values.serviceMonitor.labels }}
-    {{- toYaml . | nindent 4 }}
+    {{- include "configurator.strings" . | trim | nindent 4 }}
     {{- end }}
 spec:
   selector:
@@ -15,5 +15,5 @@ spec:
       {{- include "configurator.selector" . | nindent 6 }}
   endpoints:
     - port: metrics
-      interval: {{ .Values.serviceMonitor.interval }}
+      interval: {{ .Values.serviceMonitor.interval | quote }}
 {{- end }}

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use configurator_tests::controlplane::ControlPlaneOptions;
 use expect_test::expect;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::deploy::cluster::{Cluster, file, rbac};
 use crate::deploy::kustomize::check_settings;
@@ -201,6 +201,66 @@ async fn the_chart_mounts_a_policy_and_a_volume_for_recordings() {
     cluster.helm(&install, &values("example.org/b/*"));
     assert_ne!(get("deployment")["spec"]["template"], pod);
     cluster.helm("uninstall team --namespace team --wait", "");
+}
+
+#[tokio::test]
+async fn empty_lists_open_no_traffic() {
+    let values = "networkPolicy: {egressPorts: [], metricsFrom: []}";
+    let objects = render("shop", values).await;
+    let policy = &find(&objects, "NetworkPolicy")["spec"];
+    assert_eq!(policy["ingress"], Value::Null);
+    let namespace = |rule: &Value| rule["to"][0]["namespaceSelector"]["matchLabels"]["kubernetes.io/metadata.name"].clone();
+    let peers = Vec::from_iter(policy["egress"].as_array().unwrap().iter().map(namespace));
+    assert_eq!(peers, ["kube-system", "openshift-dns"]);
+}
+
+#[tokio::test]
+async fn names_stay_text_and_integers_stay_integers() {
+    let values = r#"
+settings: {state_retention_seconds: 2592000, log: "a\u2028b", etcd: {timeout_seconds: 1000000}}
+etcd: {tlsSecret: "2026"}
+modules: {configMap: "2026"}
+serviceAccount: {name: "2026", annotations: {year: 2026}}
+serviceMonitor: {enabled: true, labels: {year: 2026}}
+podAnnotations: {year: 2026}
+nodeSelector: {year: 2026}
+rbac:
+  cluster: &rules [{apiGroups: [""], resources: [pods], verbs: [get]}]
+  namespaces: {"2026": *rules}
+  serviceAccounts: {"2026": {"2026": *rules}}
+"#;
+    let objects = render("2026", values).await;
+    let text = json!(objects).to_string();
+    assert!(!text.contains(":2026"), "{text}");
+    assert_eq!(find(&objects, "Service")["metadata"]["name"], "metrics-2026-configurator");
+    let settings = find(&objects, "ConfigMap")["data"]["config.toml"].as_str().unwrap();
+    for value in ["= 2592000\n", "= 1000000\n", r#"= "a\u2028b""#] {
+        assert!(settings.contains(value), "{settings}");
+    }
+}
+
+#[tokio::test]
+async fn the_cluster_may_assign_the_user_and_the_groups() {
+    let unset = "podSecurityContext: {runAsUser: null, runAsGroup: null, fsGroup: null}";
+    for (values, id) in [("", json!(65532)), (unset, Value::Null)] {
+        let objects = render("shop", values).await;
+        let context = &find(&objects, "Deployment")["spec"]["template"]["spec"]["securityContext"];
+        assert_eq!(context["runAsNonRoot"], true);
+        for field in ["runAsUser", "runAsGroup", "fsGroup"] {
+            assert_eq!(context[field], id);
+        }
+    }
+}
+
+/// Renders a release with one replica, in the namespace of the same name.
+async fn render(name: &str, values: &str) -> Vec<Value> {
+    let chart = file("deploy/helm/configurator");
+    let command = format!("template {name} {} --namespace {name} --set replicas=1,shards=0 --values -", chart.display());
+    configurator_yaml::from_multiple(&Cluster::shared().await.helm(&command, values)).unwrap()
+}
+
+fn find<'a>(objects: &'a [Value], kind: &str) -> &'a Value {
+    objects.iter().find(|object| object["kind"] == kind).unwrap()
 }
 
 #[track_caller]
