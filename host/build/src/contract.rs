@@ -24,7 +24,7 @@ pub(crate) fn write(folder: &Path) -> Result<(), BuildError> {
     fs::create_dir_all(folder).map_err(BuildError::file("create", folder))?;
     for (name, text) in FILES {
         let path = folder.join(name);
-        fs::write(&path, text).map_err(BuildError::file("write", &path))?;
+        configurator_files::write(&path, text).map_err(BuildError::file("write", &path))?;
     }
     Ok(())
 }

@@ -146,7 +146,7 @@ fn write_script(modules: &Path) -> Result<PathBuf, BuildError> {
     fs::create_dir_all(&folder).map_err(BuildError::file("create", &folder))?;
     let path = folder.join("componentize.mjs");
     if !fs::read(&path).is_ok_and(|old| old == SCRIPT.as_bytes()) {
-        fs::write(&path, SCRIPT).map_err(BuildError::file("write", &path))?;
+        configurator_files::write(&path, SCRIPT).map_err(BuildError::file("write", &path))?;
     }
     Ok(path)
 }

@@ -205,7 +205,7 @@ pub(crate) fn write_if_changed(path: &Path, content: &[u8]) -> Result<(), BuildE
         fs::create_dir_all(parent).map_err(BuildError::file("create", parent))?;
     }
     if !fs::read(path).is_ok_and(|old| old == content) {
-        fs::write(path, content).map_err(BuildError::file("write", path))?;
+        configurator_files::write(path, content).map_err(BuildError::file("write", path))?;
     }
     Ok(())
 }

@@ -67,6 +67,15 @@ pub(crate) fn check(name: &str, language: Language) -> Result<(), BuildError> {
     }
 }
 
+/// Returns a valid module name as a YAML scalar. Quotes the words that YAML reads as a boolean, a number or null.
+pub(crate) fn as_yaml(name: &str) -> String {
+    match name {
+        "y" | "n" | "yes" | "no" | "on" | "off" | "true" | "false" | "null" | "inf"
+        | "infinity" | "nan" => format!("\"{name}\""),
+        _ => name.to_owned(),
+    }
+}
+
 /// Returns the base name for a module's files: the last part of a module name such as `@team/greeter` or `example.com/greeter`.
 ///
 /// # Errors

@@ -106,7 +106,7 @@ impl Scaffold {
             if let Some(parent) = path.parent() {
                 fs::create_dir_all(parent).map_err(BuildError::file("create", parent))?;
             }
-            fs::write(&path, content).map_err(BuildError::file("write", &path))?;
+            configurator_files::write(&path, content).map_err(BuildError::file("write", &path))?;
         }
         Ok(())
     }
@@ -146,8 +146,13 @@ impl Scaffold {
                 .replace(&old.replace('-', "_"), &self.name.replace('-', "_"))
                 .replace(&format!("../../guest-sdk/{}", self.language.name()), SDK)
         };
+        let [plain, quoted] =
+            [&self.name, &name::as_yaml(&self.name)].map(|name| format!("name: {name}}}"));
         let files = files.into_iter().map(|(name, content)| {
             let content = match String::from_utf8(content) {
+                Ok(text) if name.ends_with(".yaml") => {
+                    rename(&text).replace(&plain, &quoted).into_bytes()
+                }
                 Ok(text) => rename(&text).into_bytes(),
                 Err(binary) => binary.into_bytes(),
             };
@@ -298,6 +303,24 @@ mod tests {
             }
             let again = scaffold.create().unwrap_err().to_string();
             assert!(again.contains("is not empty"), "{again}");
+        }
+    }
+
+    #[test]
+    fn a_name_that_yaml_reads_as_a_boolean_is_quoted() {
+        for (language, template) in Language::ALL
+            .into_iter()
+            .flat_map(|language| Template::ALL.map(|template| (language, template)))
+        {
+            let mut scaffold = Scaffold::within(Path::new(""), language, "off");
+            scaffold.template = template;
+            let files = scaffold.module_files().into_iter();
+            let yaml = files.filter(|(name, _)| name.ends_with(".yaml"));
+            let text = String::from_utf8(yaml.flat_map(|(_, content)| content).collect()).unwrap();
+            assert!(
+                text.contains("name: \"off\"") && !text.contains("name: off"),
+                "{text}"
+            );
         }
     }
 }

@@ -192,7 +192,7 @@ impl Outcome {
 }
 
 fn write(file: &Path, text: &str) -> Result<(), SimulatorError> {
-    std::fs::write(file, text).map_err(|source| SimulatorError::File {
+    configurator_files::write(file, text).map_err(|source| SimulatorError::File {
         path: file.display().to_string(),
         source,
     })

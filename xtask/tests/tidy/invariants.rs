@@ -365,7 +365,7 @@ fn check_diagram(graph: &str) {
         let (from, names) = line.trim_start_matches("host/").split_once(':').unwrap();
         edges.extend(names.split_whitespace().map(|to| (from, to)));
     }
-    edges.retain(|&(_, to)| !matches!(to, "core" | "wasmtime"));
+    edges.retain(|&(_, to)| !matches!(to, "core" | "files" | "wasmtime"));
     let mut expected = BTreeSet::from_iter(edges.iter().copied());
     expected.retain(|&(from, to)| !depends_indirectly(&edges, from, to));
     let diagram = fs::read_to_string(workspace().join("docs/images/crates.svg")).unwrap();
@@ -407,17 +407,18 @@ fn crates_depend_on_each_other_as_the_diagram_shows() {
         host: apiserver background cluster core guest modules network resource schema sinks store tasks yaml
         host/apiserver: background schema store yaml
         host/background:
-        host/build: wasmtime
-        host/cli: apiserver background build core etcd guest host schema simulator store vault yaml
+        host/build: files wasmtime
+        host/cli: apiserver background build core etcd files guest host schema simulator store vault yaml
         host/cluster: core tasks
         host/core:
         host/etcd: core sinks store tasks
+        host/files:
         host/guest: background core wasmtime
         host/modules: cluster core guest network resource
         host/network: core
         host/resource: core
         host/schema:
-        host/simulator: apiserver core guest host store yaml
+        host/simulator: apiserver core files guest host store yaml
         host/sinks: background cluster core network store
         host/store:
         host/tasks: core

@@ -199,7 +199,9 @@ fn summary_parts(node: &Node, state: &NodeState, now: Timestamp) -> Vec<String> 
             }
             LeafStatus::Idle | LeafStatus::Ready(_) | LeafStatus::Running { .. } => {}
         }
-        if let Some(remedy) = &state.leaf.remedy && state.end_time.is_none() {
+        if let Some(remedy) = &state.leaf.remedy
+            && state.end_time.is_none()
+        {
             parts.push(format!("{} is being remedied", remedy.code));
         }
     }
@@ -329,7 +331,11 @@ mod tests {
             (Some(at(2)), true, "■ install  2.0 s\n"),
             (None, true, "■ install\n"),
         ] {
-            let mut state = NodeState { start_time: Some(at(0)), end_time, ..NodeState::default() };
+            let mut state = NodeState {
+                start_time: Some(at(0)),
+                end_time,
+                ..NodeState::default()
+            };
             fill_end_times(&mut state, is_stopped);
             let (node, mut text) = (Node::leaf("install"), String::new());
             draw_node(&machine, &node, Some(&state), at(9), 0, "", &mut text);

@@ -209,7 +209,9 @@ async fn empty_lists_open_no_traffic() {
     let objects = render("shop", values).await;
     let policy = &find(&objects, "NetworkPolicy")["spec"];
     assert_eq!(policy["ingress"], Value::Null);
-    let namespace = |rule: &Value| rule["to"][0]["namespaceSelector"]["matchLabels"]["kubernetes.io/metadata.name"].clone();
+    let namespace = |rule: &Value| {
+        rule["to"][0]["namespaceSelector"]["matchLabels"]["kubernetes.io/metadata.name"].clone()
+    };
     let peers = Vec::from_iter(policy["egress"].as_array().unwrap().iter().map(namespace));
     assert_eq!(peers, ["kube-system", "openshift-dns"]);
 }
@@ -232,8 +234,13 @@ rbac:
     let objects = render("2026", values).await;
     let text = json!(objects).to_string();
     assert!(!text.contains(":2026"), "{text}");
-    assert_eq!(find(&objects, "Service")["metadata"]["name"], "metrics-2026-configurator");
-    let settings = find(&objects, "ConfigMap")["data"]["config.toml"].as_str().unwrap();
+    assert_eq!(
+        find(&objects, "Service")["metadata"]["name"],
+        "metrics-2026-configurator"
+    );
+    let settings = find(&objects, "ConfigMap")["data"]["config.toml"]
+        .as_str()
+        .unwrap();
     for value in ["= 2592000\n", "= 1000000\n", r#"= "a\u2028b""#] {
         assert!(settings.contains(value), "{settings}");
     }
@@ -255,12 +262,18 @@ async fn the_cluster_may_assign_the_user_and_the_groups() {
 /// Renders a release with one replica, in the namespace of the same name.
 async fn render(name: &str, values: &str) -> Vec<Value> {
     let chart = file("deploy/helm/configurator");
-    let command = format!("template {name} {} --namespace {name} --set replicas=1,shards=0 --values -", chart.display());
+    let command = format!(
+        "template {name} {} --namespace {name} --set replicas=1,shards=0 --values -",
+        chart.display()
+    );
     configurator_yaml::from_multiple(&Cluster::shared().await.helm(&command, values)).unwrap()
 }
 
 fn find<'a>(objects: &'a [Value], kind: &str) -> &'a Value {
-    objects.iter().find(|object| object["kind"] == kind).unwrap()
+    objects
+        .iter()
+        .find(|object| object["kind"] == kind)
+        .unwrap()
 }
 
 #[track_caller]
