@@ -3,6 +3,7 @@
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
+use configurator_schema::builtin_defaults;
 use configurator_store::Store;
 use serde_json::{Value, json};
 
@@ -46,7 +47,7 @@ pub(crate) fn registry(store: &Store) -> Result<Registry, OpenServerError> {
     }
 }
 
-/// Creates the default namespaces that are missing.
+/// Creates the default namespaces that are missing, and adds the name label and the phase to stored ones that lack them.
 pub(crate) async fn create_namespaces(server: &Arc<Inner>) -> Result<()> {
     let Some(resource) = server.registry().resource("", "v1", "namespaces") else {
         return Ok(());
@@ -57,20 +58,20 @@ pub(crate) async fn create_namespaces(server: &Arc<Inner>) -> Result<()> {
             namespace: String::new(),
             name: name.to_owned(),
         };
-        if server.live(&target)?.is_some() {
-            continue;
-        }
-        let namespace = system_object(
-            server,
-            &target,
-            json!({"apiVersion": "v1", "kind": "Namespace"}),
-        )?;
         server
             .commit(&target, false, |live| {
-                Ok(if live.is_some() {
-                    WriteAction::Keep
-                } else {
-                    WriteAction::Put(namespace.clone())
+                let mut namespace = match live {
+                    Some(live) => live.value.clone(),
+                    None => system_object(
+                        server,
+                        &target,
+                        json!({"apiVersion": "v1", "kind": "Namespace"}),
+                    )?,
+                };
+                builtin_defaults("", "v1", "Namespace", &mut namespace);
+                Ok(match live {
+                    Some(live) if live.value == namespace => WriteAction::Keep,
+                    _ => WriteAction::Put(namespace),
                 })
             })
             .await?;

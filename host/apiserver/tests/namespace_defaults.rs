@@ -106,3 +106,15 @@ async fn existing_namespaces_get_the_defaults() {
     read(&api, &account("old")).await;
     read(&api, &root_ca("old")).await;
 }
+
+#[tokio::test]
+async fn the_initial_namespaces_have_the_name_label_and_a_phase() {
+    let api = open(Store::memory()).await;
+    for name in ["default", "kube-node-lease", "kube-public", "kube-system"] {
+        let path = format!("{NAMESPACES}?labelSelector=kubernetes.io/metadata.name%3D{name}");
+        assert_eq!(
+            read(&api, &path).await["items"][0]["status"]["phase"],
+            "Active"
+        );
+    }
+}
