@@ -2,6 +2,8 @@
 //!
 //! `docs/reference/settings.md` is generated from the doc comments of the fields, so their links are relative to `docs/reference`.
 
+mod environment;
+mod errors;
 mod names;
 
 use std::net::SocketAddr;
@@ -21,12 +23,12 @@ use configurator_host::network::{
 };
 use configurator_host::recording::{DEFAULT_RECORDING_AGE, DEFAULT_RECORDINGS_SIZE};
 use configurator_vault::VaultOptions;
-use figment::error::Kind;
-use figment::providers::{Env, Format, Serialized};
-use figment::{Figment, Source};
+use figment::Figment;
+use figment::providers::{Format as _, Serialized};
 use serde::de::Error as _;
 use serde::{Deserialize, Serialize};
 
+use self::errors::{Toml, explain};
 use crate::servers::{EtcdSettings, RegistrySettings, ShardingSettings};
 
 /// All settings of the host. A setting such as `data_dir = "…"` in the file is `CONFIGURATOR_DATA_DIR` in the environment. A setting in a
@@ -182,9 +184,9 @@ pub struct Settings {
 pub struct ByteSize(pub u64);
 
 #[derive(Deserialize, schemars::JsonSchema)]
-#[serde(untagged)]
+#[serde(untagged, expecting = "expected a number of bytes such as 64Mi")]
 enum ByteSizeText {
-    Number(u64),
+    Number(#[schemars(with = "u64")] serde_json::Number),
     Text(String),
 }
 
@@ -322,16 +324,7 @@ impl Settings {
         }
         let variables = std::env::vars_os().map(|(name, _)| name.to_string_lossy().into_owned());
         let unknown = names::unknown(variables)?;
-        let ignored = unknown.names;
-        let settings: Self = figment
-            .merge(
-                Env::prefixed(names::PREFIX)
-                    .filter(move |name| {
-                        let name = name.as_str().to_ascii_lowercase();
-                        names::is_for_settings(&name) && !ignored.contains(&name)
-                    })
-                    .split("__"),
-            )
+        let settings: Self = environment::merge(figment, &unknown.names)
             .merge(Serialized::defaults(flags))
             .extract()
             .map_err(explain)?;
@@ -395,58 +388,12 @@ impl Settings {
     }
 }
 
-/// The format of the settings file. Figment's own would add a second version of the parser.
-struct Toml;
-
-impl Format for Toml {
-    type Error = toml::de::Error;
-    const NAME: &'static str = "TOML";
-
-    fn from_str<T: serde::de::DeserializeOwned>(text: &str) -> Result<T, Self::Error> {
-        toml::from_str(text)
-    }
-}
-
-/// Rewrites a settings error to name the file key or the environment variable that the user wrote.
-fn explain(error: figment::Error) -> anyhow::Error {
-    let problem = match &error.kind {
-        Kind::UnknownField(name, known) => {
-            let all = names::all();
-            let all = all.iter().map(String::as_str);
-            match names::near_miss(name, known.iter().copied().chain(all)) {
-                Some(suggestion) => format!("unknown setting; did you mean {suggestion}?"),
-                None => format!("unknown setting; expected one of {}", known.join(", ")),
-            }
-        }
-        Kind::UnknownVariant(found, known) => format!(
-            "unknown value {found:?}; expected one of {}",
-            known.join(", ")
-        ),
-        Kind::InvalidType(found, expected) if expected == "a sequence" => {
-            format!("expected a list, found {found}; write it in brackets")
-        }
-        kind => kind.to_string().trim_end().to_owned(),
-    };
-    let setting = error.path.join(".");
-    let source = error.metadata.and_then(|metadata| metadata.source);
-    match (source, setting.as_str()) {
-        (Some(Source::File(file)), "") => anyhow::anyhow!("{}: {problem}", file.display()),
-        (Some(Source::File(file)), _) => {
-            anyhow::anyhow!("{}: {setting}: {problem}", file.display())
-        }
-        _ => anyhow::anyhow!(
-            "CONFIGURATOR_{}: {problem}",
-            setting.replace('.', "__").to_uppercase()
-        ),
-    }
-}
-
 /// Deserializes paths like [`list`], but with colons as separators.
 pub fn folders<'de, D: serde::Deserializer<'de>>(
     deserializer: D,
 ) -> Result<Vec<PathBuf>, D::Error> {
     #[derive(Deserialize)]
-    #[serde(untagged)]
+    #[serde(untagged, expecting = "expected a string or a list of strings")]
     enum Folders {
         List(Vec<PathBuf>),
         Text(String),
@@ -460,7 +407,7 @@ pub fn folders<'de, D: serde::Deserializer<'de>>(
 /// Deserializes a list or a comma-separated string.
 pub fn list<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Vec<String>, D::Error> {
     #[derive(Deserialize)]
-    #[serde(untagged)]
+    #[serde(untagged, expecting = "expected a string or a list of strings")]
     enum Entries {
         List(Vec<String>),
         Text(String),

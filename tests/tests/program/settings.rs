@@ -98,7 +98,7 @@ fn an_error_in_the_settings_is_reported_with_its_location() -> Result<()> {
         (
             "listen = 6480",
             expect![[r#"
-            error: FOLDER/settings.toml: listen: invalid type: found signed int `6480`, expected socket address
+            error: FOLDER/settings.toml: listen: expected socket address
         "#]],
         ),
         (
@@ -110,7 +110,7 @@ fn an_error_in_the_settings_is_reported_with_its_location() -> Result<()> {
         (
             "grace_seconds = -1",
             expect![[r#"
-            error: FOLDER/settings.toml: grace_seconds: invalid value signed int `-1`, expected u64
+            error: FOLDER/settings.toml: grace_seconds: expected a whole number, 0 or more
         "#]],
         ),
         (
@@ -122,11 +122,7 @@ fn an_error_in_the_settings_is_reported_with_its_location() -> Result<()> {
         (
             "data_dir = ",
             expect![[r#"
-            error: FOLDER/settings.toml: TOML parse error at line 1, column 12
-              |
-            1 | data_dir = 
-              |            ^
-            string values must be quoted, expected literal string
+            error: FOLDER/settings.toml: line 1, column 12: string values must be quoted, expected literal string
         "#]],
         ),
     ];
@@ -159,7 +155,7 @@ fn an_error_in_the_settings_is_reported_with_its_location() -> Result<()> {
             "CONFIGURATOR_GRACE_SECONDS",
             "soon",
             expect![[r#"
-            error: CONFIGURATOR_GRACE_SECONDS: invalid type: found string "soon", expected u64
+            error: CONFIGURATOR_GRACE_SECONDS: expected a whole number, 0 or more
         "#]],
         ),
         (
@@ -287,5 +283,30 @@ fn variables_of_a_kubernetes_service_with_the_same_name_are_ignored() -> Result<
         .env("CONFIGURATOR_MODULES", "nowhere:modules");
     let output = program.output()?;
     assert!(output.status.success(), "{output:?}");
+    Ok(())
+}
+
+#[test]
+fn a_password_of_digits_is_text_and_no_error_shows_it() -> Result<()> {
+    let sandbox = Sandbox::new()?;
+    let validate = || sandbox.program("validate", "--config settings.toml");
+    sandbox.write("settings.toml", "")?;
+    validate()
+        .env("CONFIGURATOR_ETCD__PASSWORD", "07654321")
+        .succeeds()?;
+    for text in [
+        "etcd.password = 7654321",
+        "etcd.password = 76543217654321765432176",
+        "etcd.password = x7654321",
+        "etcd.password = \"7654321",
+        "etcd = {password = \"7654321\", user = }",
+        "etcd = \"https://host:7654321@etcd\"",
+        "vault = {address = \"a\", auth = \"7654321\"}",
+        "secret_key = 7654321.5",
+    ] {
+        sandbox.write("settings.toml", text)?;
+        let printed = validate().fails()?;
+        assert!(!printed.contains("7654321"), "{printed}");
+    }
     Ok(())
 }
