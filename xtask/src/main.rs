@@ -19,6 +19,7 @@ mod compat;
 mod conda;
 mod cross;
 mod debian;
+mod fuzz;
 mod go;
 mod helm;
 mod languages;

@@ -20,6 +20,7 @@ pub struct Tool {
 
 pub const CC: Tool = Tool::new("a C compiler", "${CC:-cc} --version", "gcc libc6-dev");
 pub const CURL: Tool = Tool::new("curl", "curl --version", "curl");
+pub const CXX: Tool = Tool::new("a C++ compiler", "${CXX:-c++} --version", "g++");
 pub const GIT: Tool = Tool::new("git", "git --version", "git");
 pub const GO: Tool = Tool::new("Go", "go version", "golang").since(&[1, 26]);
 pub const JAVA: Tool = Tool::new("a JDK", "javac -version", "default-jdk-headless").since(&[17]);

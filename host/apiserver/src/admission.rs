@@ -5,9 +5,10 @@ use std::net::Ipv4Addr;
 use configurator_schema::FieldError;
 use serde_json::{Value, json};
 
+use crate::names::NameRule;
 use crate::names::{self, name_error};
 use crate::object;
-use crate::resource::{NameRule, Resource};
+use crate::resource::Resource;
 use crate::state::Inner;
 use crate::status::{Result, Status};
 

@@ -2,7 +2,8 @@
 
 use std::sync::{Arc, OnceLock};
 
-use crate::resource::{NameRule, Resource, Rules, ScalePaths, SelectableField};
+use crate::names::NameRule;
+use crate::resource::{Resource, Rules, ScalePaths, SelectableField};
 
 /// Returns all built-in resources, in the order of discovery.
 pub(crate) fn resources() -> Vec<Arc<Resource>> {

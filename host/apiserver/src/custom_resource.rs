@@ -5,7 +5,8 @@ use std::sync::{Arc, OnceLock};
 use configurator_schema::table::Table;
 use serde_json::{Value, json};
 
-use crate::resource::{CrdVersion, NameRule, Resource, Rules, ScalePaths, SelectableField};
+use crate::names::NameRule;
+use crate::resource::{CrdVersion, Resource, Rules, ScalePaths, SelectableField};
 
 /// Returns the resources of an established CRD, one for each served version.
 pub(crate) fn served_resources(definition: &Value) -> Vec<Arc<Resource>> {

@@ -53,7 +53,10 @@ fn budget_of(server: &Inner, call: &Call, pod: &Value) -> Result<Option<Target>>
     budgets.retain(|(_, budget)| {
         let selector = budget.pointer("/spec/selector").map(selector_text);
         let requirements = selector.and_then(|text| labels::parse(&text).ok());
-        requirements.is_some_and(|all| all.iter().all(|requirement| requirement.matches(&fields)))
+        requirements.is_some_and(|all| {
+            all.iter()
+                .all(|requirement| requirement.matches(|key| fields.label(key)))
+        })
     });
     if budgets.len() > 1 {
         return Err(Status::unclassified(

@@ -9,6 +9,8 @@ use serde_json::{Map, Number, Value};
 
 /// The maximum total size in bytes of the paths that [`parse`] returns. The result includes the first path even if it is longer.
 const MAX_PATH_BYTES: usize = 16 << 10;
+/// The deepest nesting that serde_json reads.
+const MAX_DEPTH: usize = 127;
 
 /// Parses a document, and returns it with the paths of its duplicate fields. The last value of a duplicate field wins, except that the
 /// parser merges two objects.
@@ -42,7 +44,7 @@ pub(crate) fn walk(
         .deserialize(&mut input)
         .and_then(|value| input.end().map(|()| value))
         .map_err(|error| {
-            let syntax_error = check_syntax(body, usize::MAX).err();
+            let syntax_error = check_syntax(body, MAX_DEPTH).err();
             syntax_error.unwrap_or_else(|| error.to_string())
         })
 }
@@ -164,7 +166,8 @@ pub(crate) fn is_too_deep(body: &[u8], max_depth: usize) -> bool {
     check_syntax(body, max_depth).is_err_and(|error| error == TOO_DEEP)
 }
 
-fn check_syntax(body: &[u8], max_depth: usize) -> Result<(), String> {
+/// Finds the first syntax error, or the first value below `max_depth` levels.
+pub(crate) fn check_syntax(body: &[u8], max_depth: usize) -> Result<(), String> {
     let mut scanner = Scanner {
         rest: body,
         levels_left: max_depth,
@@ -317,18 +320,38 @@ impl Scanner<'_> {
     }
 
     fn number(&mut self) -> Result<(), String> {
-        if self.rest.first() == Some(&b'-') {
-            self.skip(1);
+        self.skip_one_of(b"-");
+        if !self.skip_one_of(b"0") {
+            self.digits("in numeric literal")?;
         }
-        match self.next()? {
-            b'0'..=b'9' => {}
-            other => return Err(unexpected(other, "in numeric literal")),
+        if self.skip_one_of(b".") {
+            self.digits("after decimal point in numeric literal")?;
         }
-        let is_number_byte =
-            |byte: &&u8| byte.is_ascii_digit() || matches!(byte, b'.' | b'e' | b'E' | b'+' | b'-');
-        let rest = self.rest.iter().take_while(is_number_byte).count();
-        self.skip(rest);
+        if self.skip_one_of(b"eE") {
+            self.skip_one_of(b"+-");
+            self.digits("in exponent of numeric literal")?;
+        }
         Ok(())
+    }
+
+    fn digits(&mut self, context: &str) -> Result<(), String> {
+        let first = self.next()?;
+        if !first.is_ascii_digit() {
+            return Err(unexpected(first, context));
+        }
+        self.skip(
+            self.rest
+                .iter()
+                .take_while(|byte| byte.is_ascii_digit())
+                .count(),
+        );
+        Ok(())
+    }
+
+    fn skip_one_of(&mut self, bytes: &[u8]) -> bool {
+        let is_next = self.rest.first().is_some_and(|next| bytes.contains(next));
+        self.skip(is_next.into());
+        is_next
     }
 }
 
@@ -428,5 +451,19 @@ mod tests {
         let body = format!("{{{name:?}:{{{fields}}}}}");
         let (_, duplicates) = parse(body.as_bytes()).unwrap();
         assert_eq!(duplicates.len(), 1);
+    }
+
+    #[test]
+    fn the_scanner_refuses_malformed_numbers_and_endless_nesting() {
+        check("[01]", expect!["invalid character '1' after array element"]);
+        check(
+            "[1.]",
+            expect!["invalid character ']' after decimal point in numeric literal"],
+        );
+        check(
+            "[1e+]",
+            expect!["invalid character ']' in exponent of numeric literal"],
+        );
+        check(&"[".repeat(1 << 20), expect!["exceeded max depth"]);
     }
 }

@@ -3,7 +3,6 @@
 use serde_json::{Value, json};
 
 use crate::names::{label_key_error, label_value_error};
-use crate::object::SelectableFields;
 
 /// One part of a label selector.
 #[derive(Debug, Clone, PartialEq)]
@@ -17,21 +16,18 @@ pub(crate) enum LabelRequirement {
 }
 
 impl LabelRequirement {
-    pub(crate) fn matches(&self, fields: &SelectableFields) -> bool {
-        let number = |key: &str| {
-            fields
-                .label(key)
-                .and_then(|value| value.parse::<i64>().ok())
-        };
+    /// Returns whether an object meets the requirement. `label` looks up the object's labels.
+    pub(crate) fn matches<'a>(&self, label: impl Fn(&str) -> Option<&'a str>) -> bool {
+        let number = |key: &str| label(key).and_then(|value| value.parse::<i64>().ok());
         match self {
-            Self::In(key, values) => fields
-                .label(key)
-                .is_some_and(|value| values.iter().any(|candidate| candidate == value)),
-            Self::NotIn(key, values) => fields
-                .label(key)
-                .is_none_or(|value| values.iter().all(|candidate| candidate != value)),
-            Self::Exists(key) => fields.label(key).is_some(),
-            Self::Absent(key) => fields.label(key).is_none(),
+            Self::In(key, values) => {
+                label(key).is_some_and(|value| values.iter().any(|candidate| candidate == value))
+            }
+            Self::NotIn(key, values) => {
+                label(key).is_none_or(|value| values.iter().all(|candidate| candidate != value))
+            }
+            Self::Exists(key) => label(key).is_some(),
+            Self::Absent(key) => label(key).is_none(),
             Self::Greater(key, bound) => number(key).is_some_and(|value| value > *bound),
             Self::Less(key, bound) => number(key).is_some_and(|value| value < *bound),
         }

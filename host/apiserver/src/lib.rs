@@ -42,6 +42,7 @@ mod document;
 mod error;
 mod event;
 mod eviction;
+mod field_terms;
 mod garbage;
 mod history;
 mod json;

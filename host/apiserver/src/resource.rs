@@ -6,6 +6,8 @@ use configurator_schema::Schema;
 use configurator_schema::table::Table;
 use serde_json::Value;
 
+use crate::names::NameRule;
+
 /// The second group that serves events, besides the core group.
 pub(crate) const EVENTS_GROUP: &str = "events.k8s.io";
 
@@ -52,14 +54,6 @@ pub(crate) struct Rules {
     /// True if the response to a DELETE contains the object.
     pub(crate) returns_deleted: bool,
     pub(crate) names: NameRule,
-}
-
-/// The required format of an object's name.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum NameRule {
-    Subdomain,
-    Label,
-    PathSegment,
 }
 
 /// The locations of the fields of a `Scale` in an object.

@@ -3,6 +3,7 @@
 use memchr::memmem::Finder;
 use serde_json::json;
 
+use crate::field_terms::{self, Term};
 use crate::labels::{self, LabelRequirement};
 use crate::object::SelectableFields;
 use crate::resource::Resource;
@@ -116,25 +117,13 @@ impl Selector {
             && self
                 .labels
                 .iter()
-                .all(|requirement| requirement.matches(selectable))
+                .all(|requirement| requirement.matches(|key| selectable.label(key)))
     }
 }
 
 fn parse_fields(text: &str, resource: &Resource) -> Result<Vec<FieldRequirement>> {
     let mut requirements = Vec::new();
-    for part in split_escaped(text) {
-        if part.is_empty() {
-            continue;
-        }
-        let (name, value, equal) = if let Some((name, value)) = part.split_once("!=") {
-            (name, value, false)
-        } else if let Some((name, value)) = part.split_once("==").or_else(|| part.split_once('=')) {
-            (name, value, true)
-        } else {
-            return Err(Status::bad_request(format!(
-                "invalid selector: '{part}'; can't understand '{part}'"
-            )));
-        };
+    for Term { name, value, equal } in field_terms::parse(text).map_err(Status::bad_request)? {
         let field = match name {
             "metadata.name" => Field::Name,
             "metadata.namespace" if resource.namespaced => Field::Namespace,
@@ -149,35 +138,11 @@ fn parse_fields(text: &str, resource: &Resource) -> Result<Vec<FieldRequirement>
         };
         requirements.push(FieldRequirement {
             field,
-            value: unescape(value),
+            value,
             equal,
         });
     }
     Ok(requirements)
-}
-
-/// Splits at commas that are not escaped with a backslash.
-fn split_escaped(text: &str) -> Vec<&str> {
-    let mut escaped = false;
-    text.split(|character| {
-        let split = character == ',' && !escaped;
-        escaped = character == '\\' && !escaped;
-        split
-    })
-    .collect()
-}
-
-fn unescape(value: &str) -> String {
-    let mut plain = String::with_capacity(value.len());
-    let mut characters = value.chars();
-    while let Some(character) = characters.next() {
-        if character == '\\' {
-            plain.extend(characters.next())
-        } else {
-            plain.push(character)
-        }
-    }
-    plain
 }
 
 #[cfg(test)]

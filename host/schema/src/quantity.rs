@@ -29,7 +29,8 @@ enum Format {
 pub struct QuantityError;
 
 const NANO: i128 = 1_000_000_000;
-const DECIMAL: [(&str, i32); 10] = [
+const MAX_NANOS: i128 = 10_i128.pow(38);
+const DECIMAL: [(&str, i64); 10] = [
     ("n", -9),
     ("u", -6),
     ("m", -3),
@@ -47,7 +48,7 @@ impl Quantity {
     /// Reads a quantity.
     ///
     /// # Errors
-    /// Fails with [`QuantityError`] if the text is malformed. Clamps an oversized value to the largest quantity.
+    /// Fails with [`QuantityError`] if the text is malformed. Clamps a binary quantity to 2⁶³ − 1 as Kubernetes does, and any other to 10²⁹.
     pub fn parse(text: &str) -> Result<Quantity, QuantityError> {
         let (negative, rest) = match text.strip_prefix('-') {
             Some(rest) => (true, rest),
@@ -58,25 +59,19 @@ impl Quantity {
             .unwrap_or(rest.len());
         let (number, suffix) = rest.split_at_checked(end).ok_or(QuantityError)?;
         let (integer, fraction) = number.split_once('.').unwrap_or((number, ""));
-        if (integer.is_empty() && fraction.is_empty())
-            || fraction.contains('.')
-            || number.len() > 64
-        {
+        let (format, exponent, factor) = suffix_of(suffix)?;
+        let digits = [integer, fraction].concat();
+        // Kubernetes reads a missing number as zero, except with a very small or very large unit.
+        let needs_digits = text.is_empty() || exponent < -9 || factor > 1 << 40;
+        if fraction.contains('.') || digits.is_empty() && needs_digits {
             return Err(QuantityError);
         }
-        let (format, exponent, factor) = suffix_of(suffix)?;
-        let digits: String = format!("{integer}{fraction}");
-        let mantissa: i128 = digits
-            .trim_start_matches('0')
-            .get(..30.min(digits.trim_start_matches('0').len()))
-            .map_or(Ok(0), |d| if d.is_empty() { Ok(0) } else { d.parse() })
-            .map_err(|_| QuantityError)?;
-        let dropped_digits =
-            i32::try_from(digits.trim_start_matches('0').len().saturating_sub(30)).unwrap_or(0);
-        let scale =
-            exponent - i32::try_from(fraction.len()).unwrap_or(i32::MAX) + dropped_digits + 9;
-        let nanos = scaled(mantissa.saturating_mul(factor), scale);
-        let nanos = nanos.min(i128::from(i64::MAX) * NANO);
+        let decimals = i64::try_from(fraction.len()).map_err(|_| QuantityError)?;
+        let nanos = scaled(&digits, factor, exponent.saturating_add(9 - decimals));
+        let nanos = nanos.min(match format {
+            Format::Binary => i128::from(i64::MAX) * NANO,
+            Format::Decimal | Format::Exponent => MAX_NANOS,
+        });
         Ok(Quantity {
             nanos: if negative { -nanos } else { nanos },
             format,
@@ -89,7 +84,7 @@ impl Quantity {
     /// Fails with [`QuantityError`] if the value has another type or is malformed.
     pub fn from_json(value: &Value) -> Result<Quantity, QuantityError> {
         match value {
-            Value::String(text) => Quantity::parse(text),
+            Value::String(text) => Quantity::parse(text.trim_matches(' ')),
             Value::Number(number) => Quantity::parse(&number.to_string()),
             _ => Err(QuantityError),
         }
@@ -123,6 +118,12 @@ impl Quantity {
         (self.nanos % NANO == 0)
             .then(|| i64::try_from(self.nanos / NANO).ok())
             .flatten()
+    }
+
+    /// Returns the value rounded up to a whole number, or `None` if it is negative or does not fit.
+    pub fn rounded_up(self) -> Option<u64> {
+        let nanos = u128::try_from(self.nanos).ok()?;
+        u64::try_from(nanos.div_ceil(NANO.unsigned_abs())).ok()
     }
 
     /// Formats the quantity in units of 10⁻⁹, so that equal quantities are equal strings.
@@ -173,7 +174,7 @@ impl fmt::Display for Quantity {
             return write!(f, "{value}{suffix}");
         }
         let (mut value, mut exponent) = (self.nanos, -9);
-        while value % 1000 == 0 && exponent < 18 {
+        while value % 1000 == 0 && (exponent < 18 || self.format == Format::Exponent) {
             value /= 1000;
             exponent += 3;
         }
@@ -192,7 +193,7 @@ impl fmt::Display for Quantity {
     }
 }
 
-fn suffix_of(suffix: &str) -> Result<(Format, i32, i128), QuantityError> {
+fn suffix_of(suffix: &str) -> Result<(Format, i64, i128), QuantityError> {
     if let Some((_, exponent)) = DECIMAL.iter().find(|(s, _)| *s == suffix) {
         return Ok((Format::Decimal, *exponent, 1));
     }
@@ -200,22 +201,30 @@ fn suffix_of(suffix: &str) -> Result<(Format, i32, i128), QuantityError> {
         return Ok((Format::Binary, 0, 1_i128 << (10 * (index + 1))));
     }
     let exponent = suffix.strip_prefix(['e', 'E']).ok_or(QuantityError)?;
-    let exponent: i32 = exponent.parse().map_err(|_| QuantityError)?;
-    Ok((Format::Exponent, exponent.clamp(-100, 100), 1))
+    let exponent: i64 = exponent.parse().map_err(|_| QuantityError)?;
+    Ok((Format::Exponent, exponent, 1))
 }
 
-/// Returns `mantissa · 10^exponent`, rounded up and saturating on overflow.
-fn scaled(mantissa: i128, exponent: i32) -> i128 {
-    let power = 10_i128.checked_pow(exponent.unsigned_abs());
-    if exponent >= 0 {
-        return power
-            .and_then(|p| mantissa.checked_mul(p))
-            .unwrap_or(if mantissa == 0 { 0 } else { i128::MAX });
+/// Returns `digits · factor · 10^exponent`, rounded up and saturating on overflow. The result is exact for any number of digits.
+fn scaled(digits: &str, factor: i128, exponent: i64) -> i128 {
+    let decimals = usize::try_from(exponent.min(0).unsigned_abs()).unwrap_or(usize::MAX);
+    let digits = digits.bytes().map(|digit| i128::from(digit - b'0'));
+    // Multiply the fraction from its last digit. A carry has at most 19 digits, so further leading zeros change nothing.
+    let (mut carry, mut is_inexact) = (0, false);
+    for digit in digits.clone().rev().chain([0; 20]).take(decimals) {
+        let product = digit * factor + carry;
+        is_inexact |= product % 10 != 0;
+        carry = product / 10;
     }
-    match power {
-        Some(power) => mantissa / power + i128::from(mantissa % power != 0),
-        None => i128::from(mantissa != 0),
-    }
+    let length = digits.len().saturating_sub(decimals);
+    let whole = digits.take(length).fold(0_i128, |sum, digit| {
+        sum.saturating_mul(10).saturating_add(digit)
+    });
+    let power = 10_i128.saturating_pow(u32::try_from(exponent.max(0)).unwrap_or(u32::MAX));
+    whole
+        .saturating_mul(factor)
+        .saturating_mul(power)
+        .saturating_add(carry + i128::from(is_inexact))
 }
 
 #[cfg(test)]
@@ -246,7 +255,17 @@ mod tests {
             ("0.0000000001", "1n"),
             (".5", "500m"),
             ("5.", "5"),
-            ("99999999999999999999", "9223372036854775807"),
+            ("99999999999999999999", "99999999999999999999"),
+            ("9Ei", "9223372036854775807"),
+            ("1e21", "1e21"),
+            ("1.00000000000000000000000000000Gi", "1Gi"),
+            (
+                "1.0000000000000000000000000000000000000000000000000000000000000000001",
+                "1000000001n",
+            ),
+            ("1e-200", "1e-9"),
+            (".", "0"),
+            ("Gi", "0"),
             ("64Mi", "64Mi"),
             ("2000Ki", "2000Ki"),
         ];
@@ -264,7 +283,7 @@ mod tests {
     #[test]
     fn malformed_quantities_are_refused() {
         for text in [
-            "", "x", "1x", ".", "1.2.3", "1 Gi", "Gi", "1e", "--1", "1KI", "1ki",
+            "", "x", "1x", "1.2.3", "1 Gi", "Ei", "1e", "--1", "1KI", "1ki",
         ] {
             assert_eq!(Quantity::parse(text), Err(QuantityError), "{text}");
         }

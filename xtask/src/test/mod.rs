@@ -12,18 +12,19 @@ use anyhow::{Result, ensure};
 use self::catalog::{Catalog, Selection};
 use self::need::{Need, Tier};
 use crate::prerequisites::{
-    CC, CURL, GIT, GO, JAVA, MAVEN, NODE, PYTHON, SHELLCHECK, SKOPEO, UMOCI, require,
+    CC, CURL, CXX, GIT, GO, JAVA, MAVEN, NODE, PYTHON, SHELLCHECK, SKOPEO, UMOCI, require,
 };
 use crate::release::Release;
 use crate::stages::Stages;
-use crate::{cargo, compat, cross, languages, lint, packages};
+use crate::{cargo, compat, cross, fuzz, languages, lint, packages};
 
 type Check = fn() -> Result<()>;
 
 /// The areas of the full tier that do not consist of Rust tests.
-const CHECKS: [(&str, Check); 5] = [
+const CHECKS: [(&str, Check); 6] = [
     ("sdks", test_sdks),
     ("features", check_features),
+    ("fuzz", fuzz::run),
     ("packaging", rehearse_release),
     ("platforms", cross::check),
     ("api", compat::check_api),
@@ -50,7 +51,7 @@ impl Test {
         let is_everything = self.full && area.is_none();
         require(match is_everything {
             true => &[
-                CC, CURL, GIT, GO, JAVA, MAVEN, NODE, PYTHON, SHELLCHECK, SKOPEO, UMOCI,
+                CC, CURL, CXX, GIT, GO, JAVA, MAVEN, NODE, PYTHON, SHELLCHECK, SKOPEO, UMOCI,
             ],
             false => &[CC],
         })?;
@@ -152,7 +153,7 @@ fn describe_left_out(selection: &Selection, tier: Tier) -> String {
     if tier != Tier::Full {
         let command = Tier::Full.command();
         text += &format!(
-            "  full counts, packaging, other platforms, and the comparison of the API: `{command}`\n"
+            "  full counts, fuzzing, packaging, other platforms, and the comparison of the API: `{command}`\n"
         );
     }
     text

@@ -7,7 +7,8 @@ use serde_json::{Map, Value, json};
 
 use super::message::{self, Field, Scalar, Shape, Table};
 use super::{MAGIC, message_name};
-use crate::json_body::{self, Purpose};
+
+const TOO_DEEP: &str = "the document is nested too deeply";
 
 /// Decodes a protobuf document of at most `depth` levels into JSON.
 ///
@@ -44,7 +45,21 @@ pub(crate) fn decode(body: &[u8], depth: usize) -> Result<Value, String> {
     decode_message(table, &name, raw, depth, &mut object)?;
     object.insert("apiVersion".to_owned(), json!(api_version));
     object.insert("kind".to_owned(), json!(kind));
-    Ok(Value::Object(object))
+    let object = Value::Object(object);
+    // Lists, maps and embedded JSON add levels that are not messages.
+    match fits(&object, depth) {
+        true => Ok(object),
+        false => Err(TOO_DEEP.to_owned()),
+    }
+}
+
+/// Returns whether a value has at most `depth` levels.
+fn fits(value: &Value, depth: usize) -> bool {
+    match value {
+        Value::Array(items) => depth > 0 && items.iter().all(|item| fits(item, depth - 1)),
+        Value::Object(fields) => depth > 0 && fields.values().all(|field| fits(field, depth - 1)),
+        _ => true,
+    }
 }
 
 /// A value in wire format.
@@ -121,9 +136,7 @@ fn decode_message(
     depth: usize,
     object: &mut Map<String, Value>,
 ) -> Result<(), String> {
-    let depth = depth
-        .checked_sub(1)
-        .ok_or("the document is nested too deeply")?;
+    let depth = depth.checked_sub(1).ok_or(TOO_DEEP)?;
     let fields = table
         .fields(name)
         .ok_or_else(|| format!("unknown message type {name}"))?;
@@ -240,9 +253,7 @@ fn value(table: &Table, scalar: &Scalar, wire: Wire<'_>, depth: usize) -> Result
             if inner.is_empty() {
                 return Ok(Value::Null);
             }
-            json_body::parse(inner, depth, Purpose::Patch)
-                .map(|(value, _)| value)
-                .map_err(|status| status.message)
+            crate::json::parse(inner).map(|(value, _)| value)
         }
         Scalar::Strings => {
             let mut items = Vec::new();
@@ -435,5 +446,12 @@ mod tests {
                 let _ = decode(&body, 100);
             }
         }
+    }
+
+    #[test]
+    fn a_list_counts_toward_the_depth() {
+        let pod = envelope("v1", "Pod", &field(2, &field(2, &field(1, b"main"))));
+        assert!(decode(&pod, 4).is_ok());
+        assert_eq!(decode(&pod, 3).unwrap_err(), TOO_DEEP);
     }
 }

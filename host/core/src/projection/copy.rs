@@ -45,7 +45,7 @@ impl<'a> Source<'a> {
                 self.copy_field(name, rest, to)
             }
             (Segment::Wildcard, Value::Object(from), Value::Object(to)) => {
-                for name in Vec::from_iter(from.keys().chain(to.keys()).cloned()) {
+                for name in BTreeSet::from_iter(from.keys().chain(to.keys()).cloned()) {
                     self.copy_field(&name, rest, to);
                 }
             }
@@ -157,5 +157,15 @@ mod tests {
             desired["ports"],
             json!([{"port": 53, "protocol": "UDP"}, {"port": 53, "nodePort": 30053}])
         );
+    }
+
+    #[test]
+    fn a_wildcard_visits_a_shared_field_once() {
+        let nested = |leaf| (0..64).fold(json!(leaf), |inner, _| json!({"a": inner}));
+        let mut desired = nested(1);
+        Projection::parse(&[".*".repeat(64)])
+            .unwrap()
+            .copy(&nested(2), &mut desired);
+        assert_eq!(desired, nested(2));
     }
 }

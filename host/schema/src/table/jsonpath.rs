@@ -46,6 +46,10 @@ const OPERATORS: [(&str, Operator); 6] = [
 impl JsonPath {
     /// Parses a path, which may be enclosed in braces.
     pub(crate) fn parse(text: &str) -> Result<JsonPath, String> {
+        Self::parse_with(text, bracket_step)
+    }
+
+    fn parse_with(text: &str, bracket_step: fn(&str) -> Option<Step>) -> Result<JsonPath, String> {
         let inner = text.trim();
         let inner = inner
             .strip_prefix('{')
@@ -94,7 +98,9 @@ impl JsonPath {
 
 /// Parses a path that consists only of field names.
 pub(crate) fn names(path: &str) -> Result<Vec<String>, String> {
-    JsonPath::parse(path)?
+    // A filter contains such a path, so parsing a filter here would recurse without a limit.
+    let name = |content: &str| Some(unquoted(content.trim()).map_or(Step::All, Step::Name));
+    JsonPath::parse_with(path, name)?
         .steps
         .into_iter()
         .map(|step| match step {
@@ -288,5 +294,11 @@ mod tests {
         for path in [".a[", ".a[x]", ".a..b", ".a[?(b==1)]", "."] {
             assert!(JsonPath::parse(path).is_err(), "{path}");
         }
+    }
+
+    #[test]
+    fn nested_filters_are_refused_without_recursion() {
+        let path = "[?(@".repeat(50_000) + &")]".repeat(50_000);
+        assert!(JsonPath::parse(&path).is_err());
     }
 }

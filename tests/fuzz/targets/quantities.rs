@@ -1,0 +1,5 @@
+//! Fuzzes quantities.
+
+#![no_main]
+
+libfuzzer_sys::fuzz_target!(|input: &[u8]| configurator_fuzz::properties::quantities::check(input));
