@@ -10,6 +10,7 @@ mod machine;
 mod modules;
 mod namespace;
 pub mod policy;
+mod size;
 mod watch;
 
 use std::collections::BTreeMap;
@@ -29,6 +30,8 @@ use kube::core::Selector;
 
 pub use self::capabilities::capabilities;
 pub use self::flows::{FlowSet, Flows};
+pub use self::machine::check_flow;
+pub use self::size::{format_bytes, parse_bytes};
 use crate::resource::{
     self, DeletionBySpec, InstancePolicySpec, LimitsSpec, ParametersSourceSpec, SetsDeletionSpec,
     SetsSpec,
@@ -47,6 +50,25 @@ pub struct DeclarationError {
     pub path: String,
     /// A description of the problem and how to fix it.
     pub message: String,
+}
+
+/// The start of the message about a reference to an unknown flow.
+const MISSING_FLOW: &str = "there is no flow";
+
+impl DeclarationError {
+    /// Returns whether the error is a reference to an unknown flow, which another resource can resolve.
+    #[must_use]
+    pub fn is_missing_flow(&self) -> bool {
+        self.message.starts_with(MISSING_FLOW)
+    }
+}
+
+/// Checks that the host could read the whole spec of a stored resource.
+pub(crate) fn check_readable(resource: &impl kube::ResourceExt) -> Result<(), DeclarationError> {
+    resource::spec_error(resource).map_or(Ok(()), |error| {
+        let (path, message) = error.split_once(": ").unwrap_or(("spec", error));
+        Err(invalid_field(path, message))
+    })
 }
 
 /// Returns the ServiceAccount that a Configurator acts as, or `None` if it acts as the host.
@@ -80,6 +102,7 @@ pub fn check(
     resource: &resource::Configurator,
     flows: &FlowSet,
 ) -> Result<Configurator, DeclarationError> {
+    check_readable(resource)?;
     let spec = &resource.spec;
     let key = resource.key();
     let name = &key.name;
@@ -105,10 +128,7 @@ pub fn check(
         (None, Some(machine)) => (
             Vec::new(),
             None,
-            Some(machine::check(
-                machine,
-                &flows.of_namespace(&key.namespace),
-            )?),
+            Some(machine::check(machine, &flows.shared_with(&key.namespace))?),
         ),
         (None, None) | (Some(_), Some(_)) => {
             return Err(invalid_field(
@@ -390,38 +410,6 @@ fn check_count(path: &str, number: u32) -> Result<usize, DeclarationError> {
 
 fn check_bytes(path: &str, text: &str) -> Result<u64, DeclarationError> {
     parse_bytes(text).map_err(|message| invalid_field(path, &message))
-}
-
-/// The byte size units, largest first.
-const UNITS: [(&str, u64); 3] = [("Gi", 1 << 30), ("Mi", 1 << 20), ("Ki", 1 << 10)];
-
-/// Parses a byte size: digits with an optional `Ki`, `Mi` or `Gi` suffix.
-///
-/// # Errors
-/// Returns a message for the author if the text is malformed or the size is zero or too large.
-pub fn parse_bytes(text: &str) -> Result<u64, String> {
-    let (digits, factor) = UNITS
-        .into_iter()
-        .find_map(|(suffix, factor)| text.strip_suffix(suffix).map(|digits| (digits, factor)))
-        .unwrap_or((text, 1));
-    digits
-        .parse::<u64>()
-        .ok()
-        .and_then(|number| number.checked_mul(factor))
-        .filter(|number| *number > 0)
-        .ok_or_else(|| format!("{text:?} is not a number of bytes such as 64Mi"))
-}
-
-/// Formats a byte size for [`parse_bytes`], with the largest unit that keeps the value exact.
-#[must_use]
-pub fn format_bytes(bytes: u64) -> String {
-    let unit = UNITS
-        .into_iter()
-        .find(|(_, factor)| bytes > 0 && bytes.is_multiple_of(*factor));
-    match unit {
-        Some((suffix, factor)) => format!("{}{suffix}", bytes / factor),
-        None => bytes.to_string(),
-    }
 }
 
 #[cfg(test)]

@@ -2,6 +2,7 @@
 
 mod args;
 mod components;
+mod refusals;
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -42,7 +43,7 @@ const SETTLE_TIME: Duration = Duration::from_millis(500);
 /// Runs the host until it receives a stop signal or, with `--until-settled`, until the host has settled.
 ///
 /// # Errors
-/// Fails if a setting is invalid, a store cannot be opened, a port is in use, or the API rejects a manifest.
+/// Fails if a setting is invalid, a store cannot be opened, a port is in use, or a manifest is invalid.
 pub fn run(args: RunArgs) -> anyhow::Result<ExitCode> {
     let settings = args.settings()?;
     let telemetry = telemetry::start(&settings)?;
@@ -68,6 +69,7 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
         configurator_store::format::check_folder(folder)?;
     }
     let objects = manifests::read(&args.files)?;
+    crate::validate::check(&objects)?;
     let config_store: Arc<dyn ConfigStore> = match servers::etcd(&settings.etcd)? {
         Some(store) => Arc::new(store),
         None => Arc::new(embedded::open_config_store(settings)?),
@@ -103,9 +105,9 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
         (cluster, listener)
     };
     let mut module_folders = settings.modules.clone();
-    let mut declared = Vec::new();
+    let mut keys = Vec::new();
     for manifest in objects.iter().filter(|manifest| manifest.is_configurator()) {
-        declared.push(manifest.configurator()?.key().to_string());
+        keys.push(manifest.configurator()?.key());
         let folder = manifest
             .file
             .parent()
@@ -115,6 +117,7 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
             module_folders.push(folder);
         }
     }
+    let mut declared = Vec::from_iter(keys.iter().map(ToString::to_string));
     if module_folders.is_empty() {
         module_folders.push(PathBuf::from("."));
     }
@@ -241,11 +244,11 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
             None => std::future::pending().await,
         }
     };
-    tokio::select! {
-        () = settled => {}
-        () = reapplying => {}
-        () = signals.next() => {}
-    }
+    let has_settled = tokio::select! {
+        () = settled => true,
+        () = reapplying => false,
+        () = signals.next() => false,
+    };
     if is_interactive && !args.until_settled {
         load_spinner::suspend(|| {
             anstream::println!("{FAINT}stopping; a second signal stops immediately{FAINT:#}")
@@ -260,6 +263,9 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
         serving
             .await
             .context("the embedded API stopped unexpectedly")?;
+    }
+    if has_settled {
+        refusals::check(&client, &keys).await?;
     }
     Ok(ExitCode::SUCCESS)
 }

@@ -1,26 +1,35 @@
 //! `configurator validate`.
 
-mod policy;
-mod test;
+mod api;
+mod rules;
+pub(crate) mod test;
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::Args;
+use configurator_core::count::counted;
 use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::GuestRuntime;
 use configurator_host::controller::reconciler::{check_memory, check_module};
 use configurator_host::declaration::{self, FlowSet};
 use configurator_host::modules::{ModuleDirectory, ModulePolicies, ModuleSource as _};
-use configurator_host::resource;
+use configurator_host::objects::text;
 use configurator_host::testplane::TestKind;
-use configurator_schema::Schema;
 
+use self::api::ScratchApi;
+pub use self::rules::check;
+use self::rules::{Rules, schema_errors};
+use crate::escape::Escaped;
 use crate::manifests::{self, Manifest};
 use crate::servers;
 use crate::settings::{ByteSize, Settings};
 use crate::terminal::{BAD, FAINT, GOOD};
 use crate::{guest, progress};
+
+/// The API groups whose objects the command checks.
+const GROUPS: [&str; 2] = ["configurator.dev", "infra.testplane.io"];
 
 /// Check Configurators, tests and settings without running anything.
 #[derive(Args)]
@@ -76,17 +85,18 @@ pub fn validate(args: &ValidateArgs) -> anyhow::Result<ExitCode> {
 
 /// Prints the name of the checked item and its errors.
 fn print_result(name: &str, note: &str, errors: &[String]) {
+    let name = Escaped(name);
     if errors.is_empty() {
         anstream::println!("{GOOD}✓{GOOD:#} {name}{FAINT}{note}{FAINT:#}");
         return;
     }
     anstream::println!("{BAD}✗{BAD:#} {name}");
-    for error in errors {
-        anstream::println!("  {error}");
+    for line in errors.iter().flat_map(|error| error.lines()) {
+        anstream::println!("  {}", Escaped(line));
     }
 }
 
-/// Checks the Configurators, ConfiguratorPolicies and tests in these files, and returns how many are invalid. Enforces the host's
+/// Checks the host's resources and the tests in these files, and returns how many are invalid. Enforces the host's
 /// `guest_memory` setting if it is known.
 fn validate_manifests(
     files: &[PathBuf],
@@ -94,65 +104,67 @@ fn validate_manifests(
     guest_memory: Option<ByteSize>,
 ) -> anyhow::Result<usize> {
     let manifests = manifests::read(files)?;
-    let flows = manifests::flows(&manifests)?;
+    let rules = Rules::new(&manifests)?;
     let guest = GuestRuntime::new(GuestOptions {
         memory: guest_memory.map_or(u64::MAX, |memory| memory.0),
         ..guest::options()
     })?;
-    let schema = manifests::schema()?;
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()?;
-    let mut checked = 0;
+    let (own, others): (Vec<_>, Vec<_>) = manifests.iter().partition(|manifest| {
+        let group = text(&manifest.object, "/apiVersion").split('/').next();
+        group.is_some_and(|group| GROUPS.contains(&group))
+    });
+    anyhow::ensure!(
+        !own.is_empty(),
+        "these files contain no Configurator, Flow, Command, ConfiguratorPolicy or test"
+    );
+    let mut api = runtime.block_on(ScratchApi::open())?;
+    let mut tests = test::Checker::new(modules);
     let mut invalid = 0;
-    for manifest in manifests
-        .iter()
-        .filter(|manifest| manifest.is_configurator())
-    {
-        checked += 1;
-        let mut folders = modules.to_vec();
-        folders.extend(manifest.file.parent().map(PathBuf::from));
-        let errors = runtime.block_on(errors(manifest, &schema, &flows, &guest, folders));
-        let name = format!("{} {}", manifest.file.display(), manifest.name());
-        invalid += usize::from(!errors.is_empty());
-        let note = match manifest.object.pointer("/spec/module/file") {
-            Some(_) => "",
-            None => " without its module, which is not a local file",
+    for manifest in own {
+        let test = TestKind::of(&manifest.object);
+        let mut errors = match test {
+            Some(kind) => tests.errors(kind, manifest)?,
+            None => rules.errors(manifest),
         };
+        if errors.is_empty() {
+            let definition = test.map(TestKind::definition).transpose()?;
+            let definition = definition.as_ref().or(rules.definition(manifest.kind()));
+            let applied = runtime.block_on(api.check(definition, manifest.object.clone()));
+            errors.extend(applied.err().map(|error| error.to_string()));
+        }
+        let mut note = "";
+        if errors.is_empty() && manifest.is_configurator() {
+            let mut folders = modules.to_vec();
+            folders.extend(manifest.file.parent().map(PathBuf::from));
+            errors = runtime.block_on(load_errors(manifest, &rules.flows, &guest, folders));
+            if manifest.object.pointer("/spec/module/file").is_none() {
+                note = " without its module, which is not a local file";
+            }
+        }
+        invalid += usize::from(!errors.is_empty());
+        let name = format!("{} {}", manifest.file.display(), manifest.name());
         print_result(&name, note, &errors);
     }
-    let mut tests = test::Checker::new(modules);
-    for manifest in &manifests {
-        let errors = match TestKind::of(&manifest.object) {
-            Some(kind) => tests.errors(kind, manifest)?,
-            None if policy::is_policy(&manifest.object) => policy::errors(manifest.object.clone())?,
-            None => continue,
-        };
-        checked += 1;
-        invalid += usize::from(!errors.is_empty());
-        let name = format!("{} {}", manifest.file.display(), manifest.name());
-        print_result(&name, "", &errors);
+    if !others.is_empty() {
+        let kinds = BTreeSet::from_iter(others.iter().map(|manifest| manifest.kind()));
+        let kinds = Escaped(Vec::from_iter(kinds).join(", "));
+        let count = counted(others.len(), "other object");
+        anstream::println!("{FAINT}{count} not checked: {kinds}{FAINT:#}");
     }
-    anyhow::ensure!(
-        checked > 0,
-        "these files contain no Configurator, ConfiguratorPolicy or test"
-    );
     Ok(invalid)
 }
 
-async fn errors(
+/// Returns the errors that a host with these flows and module folders finds when it loads a Configurator.
+async fn load_errors(
     manifest: &Manifest,
-    schema: &Schema,
     flows: &FlowSet,
     guest: &GuestRuntime,
     folders: Vec<PathBuf>,
 ) -> Vec<String> {
-    let mut object = manifest.object.clone();
-    let mut errors = schema_errors(schema, &mut object);
-    if !errors.is_empty() {
-        return errors;
-    }
-    let resource = match resource::read(object) {
+    let resource = match manifest.configurator() {
         Ok(resource) => resource,
         Err(error) => return vec![error.to_string()],
     };
@@ -164,6 +176,7 @@ async fn errors(
         return vec![refused.message];
     }
     let directory = ModuleDirectory::of(folders);
+    let mut errors = Vec::new();
     // Only a host can fetch from a registry or a cluster.
     for declared in resource
         .spec
@@ -201,21 +214,4 @@ pub fn check_schema(manifest: &Manifest) -> anyhow::Result<()> {
         errors.join("; ")
     );
     Ok(())
-}
-
-/// Removes unknown fields, fills in the defaults, and returns the unknown and invalid fields.
-fn schema_errors(schema: &Schema, object: &mut serde_json::Value) -> Vec<String> {
-    let mut errors: Vec<String> = schema
-        .prune(object)
-        .into_iter()
-        .map(|path| format!("{path}: unknown field"))
-        .collect();
-    schema.default(object);
-    errors.extend(
-        schema
-            .validate(object, None)
-            .iter()
-            .map(ToString::to_string),
-    );
-    errors
 }

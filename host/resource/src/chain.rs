@@ -51,6 +51,8 @@ pub struct BatchSpec {
     pub max_size: u32,
     /// The maximum time that an object waits for other objects to join its batch.
     #[serde(default = "default_batch_delay")]
+    #[serde(deserialize_with = "crate::duration::required")]
+    #[schemars(regex(pattern = crate::duration::PATTERN))]
     pub max_delay: Duration,
 }
 

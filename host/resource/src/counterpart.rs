@@ -5,6 +5,8 @@ use kube::Resource;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
+use crate::reading::parse_manifest;
+
 /// Parses an object of either kind from a file. As with kubectl, a namespaced object defaults to the namespace `default`, and a
 /// cluster-scoped object has no namespace.
 ///
@@ -16,11 +18,11 @@ where
     C: Resource<DynamicType = ()> + DeserializeOwned + Into<N>,
 {
     if field::text(&object, "/kind") == C::kind(&()) {
-        let mut resource: C = serde_json::from_value(object)?;
+        let mut resource: C = parse_manifest(object)?;
         resource.meta_mut().namespace = None;
         return Ok(resource.into());
     }
-    let mut resource: N = serde_json::from_value(object)?;
+    let mut resource: N = parse_manifest(object)?;
     let namespace = &mut resource.meta_mut().namespace;
     namespace.get_or_insert_with(|| "default".to_owned());
     Ok(resource)

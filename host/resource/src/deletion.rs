@@ -20,6 +20,8 @@ pub struct DeletionSpec {
     /// The maximum time that a finalizer delays the deletion of an object. Without it, the host keeps trying and never gives up. It does not
     /// apply to a Configurator with sets.
     #[serde(default = "no_timeout", skip_serializing_if = "is_no_timeout")]
+    #[serde(deserialize_with = "crate::duration::required")]
+    #[schemars(regex(pattern = crate::duration::PATTERN))]
     pub timeout: Duration,
     /// The action to take on the desired sets when you delete the Configurator itself. A desired set consists of the members (objects, keys
     /// and secrets) that the host maintains for one watched object, its owner.

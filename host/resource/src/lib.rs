@@ -9,6 +9,7 @@ pub mod command;
 mod counterpart;
 mod definitions;
 mod deletion;
+pub mod duration;
 pub mod flow;
 mod limits;
 pub mod machine;
@@ -17,9 +18,12 @@ pub mod object_set;
 mod parameters;
 mod pipeline;
 pub mod policy;
+mod reading;
 mod scope;
 mod sets;
+pub mod size;
 mod status;
+mod stored;
 mod watch;
 
 use std::collections::BTreeMap;
@@ -43,12 +47,14 @@ pub use self::module::{
 };
 pub use self::parameters::{ParametersReference, ParametersSourceSpec};
 pub use self::pipeline::PipelineStepSpec;
+pub use self::reading::parse;
 pub use self::scope::{get, is_configurator, key_of, kind_of, read, segment_of};
 pub use self::sets::{SetsSpec, UndoSpec};
 pub use self::status::{
     CanaryStatus, ConfiguratorStatus, CountsStatus, DegradedStatus, DelayStatus, FailureStatus,
     HostCanaryStatus, HostStatus, ModeStatus, RolledBackStatus,
 };
+pub use self::stored::{Stored, spec_error};
 pub use self::watch::{EventSpec, RelatedSpec, RelationSpec, WatchSpec};
 
 /// Declares which objects to watch, which module handles them, in which phases, and with which capabilities.

@@ -10,18 +10,23 @@ use serde::{Deserialize, Serialize};
 pub struct LimitsSpec {
     /// The maximum CPU time of a call. A call may take ten times as long in wall-clock time.
     #[serde(default = "default_deadline")]
+    #[serde(deserialize_with = "crate::duration::required")]
+    #[schemars(regex(pattern = crate::duration::PATTERN))]
     pub deadline: Duration,
     /// The maximum linear memory of an instance, such as `64Mi`.
     #[serde(default = "default_memory")]
-    #[schemars(regex(pattern = "^[0-9]+(Ki|Mi|Gi)?$"))]
+    #[serde(deserialize_with = "crate::size::required")]
+    #[schemars(schema_with = "crate::size::required_schema")]
     pub memory: String,
     /// The maximum size of the input of a call.
     #[serde(default = "default_input_size")]
-    #[schemars(regex(pattern = "^[0-9]+(Ki|Mi|Gi)?$"))]
+    #[serde(deserialize_with = "crate::size::required")]
+    #[schemars(schema_with = "crate::size::required_schema")]
     pub input_size: String,
     /// The maximum size of the output of a call.
     #[serde(default = "default_output_size")]
-    #[schemars(regex(pattern = "^[0-9]+(Ki|Mi|Gi)?$"))]
+    #[serde(deserialize_with = "crate::size::required")]
+    #[schemars(schema_with = "crate::size::required_schema")]
     pub output_size: String,
     /// The number of calls that an instance serves before the host replaces it. Applies only with `instancePolicy: Reuse`.
     #[serde(default = "default_instance_calls")]
@@ -43,13 +48,19 @@ pub struct RetrySpec {
     pub max_attempts: u32,
     /// The delay after the first failure. It doubles after each further failure.
     #[serde(default = "default_initial_delay")]
+    #[serde(deserialize_with = "crate::duration::required")]
+    #[schemars(regex(pattern = crate::duration::PATTERN))]
     pub initial_delay: Duration,
     /// The maximum delay between two attempts.
     #[serde(default = "default_max_delay")]
+    #[serde(deserialize_with = "crate::duration::required")]
+    #[schemars(regex(pattern = crate::duration::PATTERN))]
     pub max_delay: Duration,
     /// The longest wait for the early resync of an object that has failed on a request or used up its attempts. `0s` disables early resyncs.
     /// Defaults to `5m`, or to `0s` if `watch.resyncPeriod` is `0s`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(deserialize_with = "crate::duration::optional")]
+    #[schemars(regex(pattern = crate::duration::PATTERN))]
     pub max_resync_delay: Option<Duration>,
 }
 

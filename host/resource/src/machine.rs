@@ -33,6 +33,8 @@ pub struct MachineSpec {
     pub error_codes: BTreeMap<String, ErrorCodeSpec>,
     /// The delay before the host retries a non-fatal failure. Defaults to 1m.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(deserialize_with = "crate::duration::optional")]
+    #[schemars(regex(pattern = crate::duration::PATTERN))]
     pub requeue_after: Option<Duration>,
     /// The storage settings for an object's state. By default, the host stores the state in the object's status.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -43,6 +45,8 @@ pub struct MachineSpec {
     /// The maximum time that the host may delay storing the state while handlers run one after another. After a crash, the host repeats the
     /// handler invocations whose results it had not stored. Defaults to 0s.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(deserialize_with = "crate::duration::optional")]
+    #[schemars(regex(pattern = crate::duration::PATTERN))]
     pub checkpoint_interval: Option<Duration>,
 }
 
@@ -161,6 +165,8 @@ pub struct PhaseSpec {
     pub retry: NodeRetrySpec,
     /// The maximum duration of the phase, including waits and retries.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(deserialize_with = "crate::duration::optional")]
+    #[schemars(regex(pattern = crate::duration::PATTERN))]
     pub timeout: Option<Duration>,
 }
 
@@ -210,6 +216,8 @@ pub struct NodeSpec {
     pub retry: NodeRetrySpec,
     /// The maximum duration of the node, including waits and retries.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(deserialize_with = "crate::duration::optional")]
+    #[schemars(regex(pattern = crate::duration::PATTERN))]
     pub timeout: Option<Duration>,
 }
 
@@ -252,6 +260,8 @@ pub struct NodeRetrySpec {
     pub threshold: Option<u32>,
     /// The delay before the next attempt. Defaults to the value of the parent node, and then to `spec.machine.requeueAfter`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(deserialize_with = "crate::duration::optional")]
+    #[schemars(regex(pattern = crate::duration::PATTERN))]
     pub delay: Option<Duration>,
 }
 

@@ -115,6 +115,8 @@ pub struct OciSpec {
     /// The interval at which the host checks whether the tag has moved. The minimum is `1s`. The host does not check a module that you pin
     /// by digest.
     #[serde(default = "default_oci_interval")]
+    #[serde(deserialize_with = "crate::duration::required")]
+    #[schemars(regex(pattern = crate::duration::PATTERN))]
     interval: Duration,
     /// A Secret of type `kubernetes.io/dockerconfigjson` with the credentials for the registry.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -169,6 +171,8 @@ pub struct CanarySpec {
     pub percent: u8,
     /// The minimum time before the host promotes the canary.
     #[serde(default = "default_canary_duration")]
+    #[serde(deserialize_with = "crate::duration::required")]
+    #[schemars(regex(pattern = crate::duration::PATTERN))]
     pub duration: Duration,
     /// The minimum number of finished runs before the host promotes the canary. In a machine, the host counts entries (invocations of
     /// handlers) instead. If the canary handles fewer objects than this, one run per object is enough.

@@ -61,10 +61,13 @@ pub struct ConfiguratorPolicySpec {
 pub struct PolicyLimitsSpec {
     /// The maximum for `spec.limits.memory`, such as `64Mi`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(regex(pattern = "^[0-9]+(Ki|Mi|Gi)?$"))]
+    #[serde(deserialize_with = "crate::size::optional")]
+    #[schemars(schema_with = "crate::size::optional_schema")]
     pub memory: Option<String>,
     /// The maximum for `spec.limits.deadline`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(deserialize_with = "crate::duration::optional")]
+    #[schemars(regex(pattern = crate::duration::PATTERN))]
     pub deadline: Option<Duration>,
     /// The maximum for `spec.concurrency`.
     #[serde(default, skip_serializing_if = "Option::is_none")]

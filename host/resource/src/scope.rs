@@ -6,7 +6,7 @@ use kube::api::{Api, ApiResource};
 use kube::{Client, ResourceExt as _};
 use serde_json::Value;
 
-use super::{ClusterConfigurator, Configurator, ModuleSpec, counterpart};
+use super::{ClusterConfigurator, Configurator, ModuleSpec, Stored, counterpart};
 
 impl Configurator {
     /// Fills in the Configurator's namespace for module and parameter sources that do not specify one.
@@ -69,20 +69,19 @@ pub fn segment_of(key: &ObjectRef) -> String {
     }
 }
 
-/// Fetches a Configurator. Returns `None` if it does not exist.
+/// Fetches a Configurator, as [`Stored`] reads it. Returns `None` if it does not exist.
 ///
 /// # Errors
-/// Fails if the API request fails or returns a malformed object.
+/// Fails if the API request fails.
 pub async fn get(client: &Client, key: &ObjectRef) -> Result<Option<Configurator>, kube::Error> {
     match key.namespace.as_str() {
         "" => {
-            let api: Api<ClusterConfigurator> = Api::all(client.clone());
-            Ok(api.get_opt(&key.name).await?.map(Into::into))
+            let api: Api<Stored<ClusterConfigurator>> = Api::all(client.clone());
+            Ok(api.get_opt(&key.name).await?.map(|stored| stored.0.into()))
         }
         namespace => {
-            Api::namespaced(client.clone(), namespace)
-                .get_opt(&key.name)
-                .await
+            let api: Api<Stored<Configurator>> = Api::namespaced(client.clone(), namespace);
+            Ok(api.get_opt(&key.name).await?.map(|stored| stored.0))
         }
     }
 }

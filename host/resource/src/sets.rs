@@ -24,6 +24,8 @@ pub struct SetsSpec {
     /// The poll interval for members that no watch covers: members in the config store or the secret store, and objects that the host does
     /// not watch. The minimum is `1s`. While a member in a store is not ready, the host polls it every 5 seconds.
     #[serde(default = "default_poll_interval")]
+    #[serde(deserialize_with = "crate::duration::required")]
+    #[schemars(regex(pattern = crate::duration::PATTERN))]
     pub poll_interval: Duration,
     /// The maximum number of watches for members. A watch covers one kind in one namespace. A ClusterConfigurator with members of a kind in
     /// 8 or more namespaces uses one watch for all namespaces, if RBAC allows it. Every `pollInterval`, the host lists the kinds and
@@ -35,6 +37,8 @@ pub struct SetsSpec {
     /// host keeps only a summary of the set in memory. A later change to a member costs one extra read of the set's ObjectSet. The minimum
     /// is `1s`.
     #[serde(default = "default_idle_after")]
+    #[serde(deserialize_with = "crate::duration::required")]
+    #[schemars(regex(pattern = crate::duration::PATTERN))]
     pub idle_after: Duration,
     /// The field managers whose fields the set takes over when an object becomes a member through `on-existing: adopt`. `*` matches any
     /// number of characters. The host removes fields that these managers have set and that the entry does not mention. Other managers keep

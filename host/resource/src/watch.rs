@@ -36,6 +36,8 @@ pub struct WatchSpec {
     pub events: Vec<EventSpec>,
     /// The resync interval: the maximum time between two runs of an unchanged object. `0s` disables resyncs.
     #[serde(default = "default_resync")]
+    #[serde(deserialize_with = "crate::duration::required")]
+    #[schemars(regex(pattern = crate::duration::PATTERN))]
     pub resync_period: Duration,
     /// JSONPaths of the fields that the host keeps for each object. If the list is empty, the host keeps all fields except managedFields.
     /// Handlers do not receive other fields, and changes to other fields do not start runs.
@@ -64,6 +66,8 @@ pub struct RelatedSpec {
     /// The debounce interval. The first change starts runs at once. The host then collects further changes for this long. The minimum is
     /// `10ms`.
     #[serde(default = "default_related_interval")]
+    #[serde(deserialize_with = "crate::duration::required")]
+    #[schemars(regex(pattern = crate::duration::PATTERN))]
     pub interval: Duration,
 }
 

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use configurator_core::fault::FaultKind;
 use configurator_host::manifest_files;
 use configurator_host::objects::text;
+use configurator_host::resource::duration;
 use k8s_openapi::schemars::{self, JsonSchema, Schema, SchemaGenerator};
 use kube::core::Duration;
 use serde::{Deserialize, Serialize};
@@ -50,6 +51,7 @@ pub struct Scenario {
     pub start: String,
     /// The maximum duration of the scenario, in virtual time.
     #[serde(default = "default_limit")]
+    #[serde(deserialize_with = "duration::required")]
     pub limit: Duration,
     /// Files or folders with initial objects, relative to the scenario's folder. The simulator creates these objects before `objects`.
     #[serde(default)]
@@ -181,6 +183,7 @@ pub struct InjectedFault {
     pub status: Option<u16>,
     /// The retry delay that the server requests.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(deserialize_with = "duration::optional")]
     pub retry_after: Option<Duration>,
 }
 
@@ -209,7 +212,7 @@ pub enum Step {
     /// Writes secrets as an external writer. Deletes secrets with the value `null`.
     Secrets(BTreeMap<String, Value>),
     /// Advances virtual time.
-    Wait(Duration),
+    Wait(#[serde(deserialize_with = "duration::required")] Duration),
     /// Stops the host, executes the `whileStopped` steps, and starts a new host on the same stores.
     Restart {
         /// The steps to execute while no host is running.

@@ -22,6 +22,7 @@ use serde_json::json;
 use super::machine_run::MachineContext;
 use crate::clock::SharedClock;
 use crate::cluster::WatchBackoff;
+use crate::resource::Stored;
 use crate::resource::command::{
     Command, CommandPhase, CommandStatus, CommandVerb, ConfiguratorKind, ConfiguratorReference,
     RequesterStatus,
@@ -36,7 +37,7 @@ const MAX_QUEUED_TASKS: usize = 1024;
 const RETRY_DELAY: Duration = Duration::from_secs(5);
 
 /// A watch event for Commands, with the watched namespace (empty for all namespaces).
-pub(crate) type CommandEvent = (String, watcher::Result<Event<Command>>);
+pub(crate) type CommandEvent = (String, watcher::Result<Event<Stored<Command>>>);
 
 /// Lists and then watches the Commands in these namespaces, or in all namespaces if the list is empty.
 pub(crate) fn watch_commands(
@@ -50,7 +51,7 @@ pub(crate) fn watch_commands(
     };
     let client = client.clone();
     let streams = namespaces.into_iter().map(move |namespace| {
-        let api: Api<Command> = match namespace.as_str() {
+        let api: Api<Stored<Command>> = match namespace.as_str() {
             "" => Api::all(client.clone()),
             namespace => Api::namespaced(client.clone(), namespace),
         };
@@ -213,7 +214,7 @@ pub(crate) async fn report_outcome(
 
 /// Applies a merge patch to a Command's status. Skips a Command that was deleted or has changed meanwhile.
 async fn patch_status(client: &Client, key: &ObjectRef, body: &serde_json::Value) {
-    let api: Api<Command> = Api::namespaced(client.clone(), &key.namespace);
+    let api: Api<Stored<Command>> = Api::namespaced(client.clone(), &key.namespace);
     let params = PatchParams::default();
     match api
         .patch_status(&key.name, &params, &Patch::Merge(body))
@@ -376,7 +377,7 @@ async fn run(
             patch_status(&client, &command.key, &body).await;
         }
         CommandTask::Delete(key, uid) => {
-            let api: Api<Command> = Api::namespaced(client, &key.namespace);
+            let api: Api<Stored<Command>> = Api::namespaced(client, &key.namespace);
             let params = DeleteParams::default().preconditions(Preconditions {
                 uid: Some(uid),
                 resource_version: None,

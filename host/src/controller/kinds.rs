@@ -4,13 +4,13 @@ use std::fmt::Debug;
 
 use futures::{Stream, StreamExt as _};
 use kube::api::Api;
-use kube::core::DeserializeGuard;
 use kube::runtime::watcher::{self, Event};
 use kube::runtime::{WatchStreamExt as _, watcher as watch_kind};
 use kube::{Client, Resource};
 use serde::de::DeserializeOwned;
 
 use crate::cluster::WatchBackoff;
+use crate::resource::Stored;
 
 /// The kind that an event belongs to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -34,7 +34,7 @@ impl Scope {
 }
 
 /// An event of either kind. The watch converts cluster-scoped objects to the namespaced type, without a namespace.
-pub(super) type KindEvent<N> = (Scope, watcher::Result<Event<DeserializeGuard<N>>>);
+pub(super) type KindEvent<N> = (Scope, watcher::Result<Event<Stored<N>>>);
 
 /// Watches both kinds in the whole cluster.
 pub(super) fn watch_both<N, C>(
@@ -46,11 +46,8 @@ where
     C: Resource<DynamicType = ()> + Clone + Debug + DeserializeOwned + Send + 'static + Into<N>,
 {
     let cluster = watch_one::<C>(client, seed).map(|event| {
-        let event = event.map(|event| {
-            map_event(event, |guard: DeserializeGuard<C>| {
-                DeserializeGuard(guard.0.map(Into::into))
-            })
-        });
+        let event =
+            event.map(|event| map_event(event, |stored: Stored<C>| Stored(stored.0.into())));
         (Scope::Cluster, event)
     });
     let namespaces = watch_one::<N>(client, seed).map(|event| (Scope::Namespace, event));
@@ -60,11 +57,11 @@ where
 fn watch_one<K>(
     client: &Client,
     seed: u64,
-) -> impl Stream<Item = watcher::Result<Event<DeserializeGuard<K>>>> + use<K>
+) -> impl Stream<Item = watcher::Result<Event<Stored<K>>>> + use<K>
 where
     K: Resource<DynamicType = ()> + Clone + Debug + DeserializeOwned + Send + 'static,
 {
-    let api: Api<DeserializeGuard<K>> = Api::all(client.clone());
+    let api: Api<Stored<K>> = Api::all(client.clone());
     watch_kind(api, watcher::Config::default()).backoff(WatchBackoff::new(seed))
 }
 

@@ -13,7 +13,7 @@ use configurator_core::service_account::ServiceAccount;
 use futures::StreamExt as _;
 use kube::ResourceExt as _;
 use kube::api::Api;
-use kube::core::{DeserializeGuard, Selector, SelectorExt as _};
+use kube::core::{Selector, SelectorExt as _};
 use kube::runtime::watcher::{self, Event};
 use kube::runtime::{WatchStreamExt as _, watcher as watch_kind};
 use tokio::sync::watch;
@@ -27,8 +27,8 @@ use crate::declaration::policy::{Policy, PolicyLimits, Quotas, lower, selector};
 use crate::declaration::{self, DeclarationError};
 use crate::modules::ModulePolicies;
 use crate::objects;
-use crate::resource::Configurator;
 use crate::resource::policy::ConfiguratorPolicy;
+use crate::resource::{Configurator, Stored};
 use crate::sinks::{Scope, Sink, Sinks};
 
 /// The longest wait for the policies when the host loads a Configurator.
@@ -149,7 +149,7 @@ impl NamespacePolicy {
 enum ParsedPolicy {
     /// A policy that selects these namespaces. If the policy has an error, it denies everything in them.
     Selecting(Selector, Result<Arc<Policy>, String>),
-    /// The selector is invalid or the resource cannot be parsed, so the policy denies everything in all namespaces.
+    /// The selector is invalid, so the policy denies everything in all namespaces.
     InvalidSelector(String),
 }
 
@@ -329,7 +329,7 @@ pub(crate) async fn run(host: Arc<HostContext>) {
         seed,
         ..
     } = &*host;
-    let api: Api<DeserializeGuard<ConfiguratorPolicy>> = Api::all(client.clone());
+    let api: Api<Stored<ConfiguratorPolicy>> = Api::all(client.clone());
     let mut events = watch_kind(api, watcher::Config::default())
         .backoff(WatchBackoff::new(*seed))
         .boxed();
@@ -387,15 +387,13 @@ fn is_access_denied(error: &watcher::Error) -> bool {
     matches!(watch_status(error), Some(401 | 403 | 404))
 }
 
-fn read_policy(guard: DeserializeGuard<ConfiguratorPolicy>) -> (String, ParsedPolicy) {
-    let name = guard.name_any();
-    let policy = match guard.0 {
-        Ok(policy) => policy,
-        Err(error) => return (name, ParsedPolicy::InvalidSelector(error.error)),
-    };
+fn read_policy(Stored(policy): Stored<ConfiguratorPolicy>) -> (String, ParsedPolicy) {
+    let name = policy.name_any();
     let parsed = match selector(&policy.spec.namespace_selector) {
         Ok(selector) => {
-            let checked = Policy::check(&name, &policy.spec).map(Arc::new);
+            let checked = declaration::check_readable(&policy)
+                .and_then(|()| Policy::check(&name, &policy.spec))
+                .map(Arc::new);
             ParsedPolicy::Selecting(selector, checked.map_err(|error| error.to_string()))
         }
         Err(error) => ParsedPolicy::InvalidSelector(error.to_string()),

@@ -8,7 +8,6 @@ use std::sync::Arc;
 use configurator_core::request::ObjectRef;
 use futures::future::{BoxFuture, Fuse, FusedFuture as _};
 use futures::{FutureExt as _, StreamExt};
-use kube::core::DeserializeGuard;
 use kube::runtime::watcher::Event;
 use kube::{Resource, ResourceExt};
 use tokio::sync::watch;
@@ -25,7 +24,7 @@ use crate::declaration::FlowSet;
 use crate::objects;
 use crate::resource::flow::{ClusterFlow, Flow};
 use crate::resource::key_of;
-use crate::resource::{ClusterConfigurator, Configurator, HostStatus};
+use crate::resource::{ClusterConfigurator, Configurator, HostStatus, Stored};
 use crate::shards::changed;
 use crate::tasks::Tasks;
 
@@ -142,9 +141,9 @@ impl Supervisor {
             Ok(Event::InitApply(flow)) => {
                 let listing = self.listing_flows.entry(scope).or_default();
                 listing.insert(key_of(&flow));
-                return self.insert_flow(flow);
+                return self.flows.insert(flow.0);
             }
-            Ok(Event::Apply(flow)) => self.insert_flow(flow),
+            Ok(Event::Apply(flow)) => self.flows.insert(flow.0),
             Ok(Event::Delete(flow)) => self.flows.remove(&key_of(&flow)),
             Ok(Event::InitDone) => {
                 let listed = self.listing_flows.remove(&scope).unwrap_or_default();
@@ -173,20 +172,6 @@ impl Supervisor {
             }
             has_changed
         });
-    }
-
-    fn insert_flow(&mut self, flow: DeserializeGuard<Flow>) {
-        let key = key_of(&flow);
-        match flow.0 {
-            Ok(flow) => self.flows.insert(flow),
-            Err(invalid) => {
-                tracing::warn!(
-                    flow = %key,
-                    error = invalid.error,
-                    "the Flow cannot be read and is ignored"
-                );
-            }
-        }
     }
 
     fn on_event(&mut self, (scope, event): KindEvent<Configurator>) {
@@ -313,25 +298,11 @@ impl Supervisor {
         }
     }
 
-    fn apply(&mut self, object: DeserializeGuard<Configurator>) {
-        let key = key_of(&object);
-        let resource = match object.0 {
-            Ok(mut resource) => {
-                // These fields are as large as the rest of the resource, and the host never reads them.
-                resource.metadata.managed_fields = None;
-                resource.annotations_mut().remove(LAST_APPLIED);
-                Arc::new(resource.resolved())
-            }
-            Err(invalid) => {
-                tracing::warn!(
-                    configurator = %key,
-                    error = invalid.error,
-                    "the Configurator cannot be read and is ignored"
-                );
-                return;
-            }
-        };
-        self.apply_resource(key, resource);
+    fn apply(&mut self, Stored(mut resource): Stored<Configurator>) {
+        // These fields are as large as the rest of the resource, and the host never reads them.
+        resource.metadata.managed_fields = None;
+        resource.annotations_mut().remove(LAST_APPLIED);
+        self.apply_resource(resource.key(), Arc::new(resource.resolved()));
     }
 
     fn apply_resource(&mut self, key: ObjectRef, resource: Arc<Configurator>) {

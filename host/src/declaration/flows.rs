@@ -4,16 +4,20 @@ use std::collections::BTreeMap;
 
 use configurator_core::request::ObjectRef;
 
+use super::{DeclarationError, check_readable};
 use crate::resource::flow::Flow;
 use crate::resource::machine::FlowSpec;
 
 /// Flows by the names that Configurators use.
 pub type Flows = BTreeMap<String, FlowSpec>;
 
+/// Flows by name, with an error in place of each unreadable flow.
+pub(super) type SharedFlows = BTreeMap<String, Result<FlowSpec, DeclarationError>>;
+
 /// The Flows and ClusterFlows of a cluster.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct FlowSet {
-    flows: BTreeMap<ObjectRef, (String, FlowSpec)>,
+    flows: BTreeMap<ObjectRef, (String, Result<FlowSpec, DeclarationError>)>,
     /// The number of changes to the flows of each namespace. The empty namespace counts changes to ClusterFlows.
     changes: BTreeMap<String, u64>,
 }
@@ -21,7 +25,9 @@ pub struct FlowSet {
 impl FlowSet {
     /// Adds a Flow, or replaces it.
     pub fn insert(&mut self, flow: Flow) {
-        let (key, named) = (flow.key(), flow.named());
+        let (key, readable) = (flow.key(), check_readable(&flow));
+        let (name, spec) = flow.named();
+        let named = (name, readable.map(|()| spec));
         if self.flows.get(&key) != Some(&named) {
             self.count_change(&key);
             self.flows.insert(key, named);
@@ -62,6 +68,14 @@ impl FlowSet {
     /// For ClusterConfigurators, pass an empty namespace.
     #[must_use]
     pub fn of_namespace(&self, namespace: &str) -> Flows {
+        let flows = self.shared_with(namespace).into_iter();
+        flows
+            .filter_map(|(name, spec)| Some((name, spec.ok()?)))
+            .collect()
+    }
+
+    /// Returns the same flows as [`of_namespace`](Self::of_namespace), and also the unreadable ones.
+    pub(super) fn shared_with(&self, namespace: &str) -> SharedFlows {
         // ClusterFlows sort first, so Flows with the same name override them.
         let all = self.flows.iter();
         let usable = all.filter(|(key, _)| key.namespace.is_empty() || key.namespace == namespace);

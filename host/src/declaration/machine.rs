@@ -2,7 +2,7 @@
 
 mod tree;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -13,8 +13,10 @@ use configurator_core::machine::phase::{
 use configurator_schema::cel::Condition;
 
 use self::tree::Trees;
+use super::flows::SharedFlows;
 use super::handler::{handler_ref, parameters};
-use super::{DeclarationError, Flows, check_duration, invalid_field};
+use super::{DeclarationError, FlowSet, check_duration, invalid_field};
+use crate::resource::flow::Flow;
 use crate::resource::machine::{
     ErrorActionSpec, ErrorCodeSpec, MachineSpec, ModuleUpgradeSpec, NodeSpec, PhaseSpec,
     StatePlaceSpec, StateSpec,
@@ -27,7 +29,10 @@ const REQUEUE_AFTER: Duration = Duration::from_secs(60);
 const REMEDY_ATTEMPTS: u32 = 3;
 
 /// Checks `spec.machine`.
-pub(super) fn check(spec: &MachineSpec, shared: &Flows) -> Result<MachineMode, DeclarationError> {
+pub(super) fn check(
+    spec: &MachineSpec,
+    shared: &SharedFlows,
+) -> Result<MachineMode, DeclarationError> {
     if spec.phases.is_empty() {
         return Err(invalid_field(
             "spec.machine.phases",
@@ -85,6 +90,17 @@ pub(super) fn check(spec: &MachineSpec, shared: &Flows) -> Result<MachineMode, D
             None => Duration::ZERO,
         },
     })
+}
+
+/// Validates a Flow or a ClusterFlow as a Configurator that uses it would. `flows` holds the flows that its steps may use.
+///
+/// # Errors
+/// Returns the first validation error.
+pub fn check_flow(flow: Flow, flows: &FlowSet) -> Result<(), DeclarationError> {
+    let mut shared = flows.shared_with(&flow.key().namespace);
+    let (name, spec) = flow.named();
+    shared.insert(name.clone(), Ok(spec));
+    Trees::new(&BTreeMap::new(), &shared).check_flow(&name)
 }
 
 /// Checks that each phase has a name that is unique in the machine.

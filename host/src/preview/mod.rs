@@ -169,8 +169,9 @@ async fn declaration(
         .items
         .pop();
     let stored = stored
-        .map(|stored| resource::read(serde_json::to_value(stored)?))
-        .transpose()?;
+        .map(|stored| resource::parse(&serde_json::to_value(stored)?))
+        .transpose()?
+        .map(|resource::Stored(stored)| resource::Configurator::resolved(stored));
     match (
         stored,
         request
@@ -183,13 +184,10 @@ async fn declaration(
             "the manifest declares {}, not {key}",
             changed.key()
         ))),
-        (Some(stored), Some(changed)) => Ok((
-            resource::Configurator {
-                spec: changed.spec,
-                ..stored
-            },
-            stored.spec,
-        )),
+        (Some(mut stored), Some(changed)) => {
+            let before = stored.replace_spec(changed.spec);
+            Ok((stored, before))
+        }
         (stored, changed) => stored
             .or(changed)
             .map(|found| (found.clone(), found.spec))

@@ -26,4 +26,5 @@ mod recording;
 mod reload;
 mod scenarios;
 mod testplane;
+mod unreadable;
 mod workloads;

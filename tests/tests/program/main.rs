@@ -38,5 +38,6 @@ mod simulating;
 mod spinners;
 mod stopping;
 mod traces;
+mod verdicts;
 mod web;
 mod workloads;

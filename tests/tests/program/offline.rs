@@ -177,7 +177,7 @@ fn validate_reports_every_error_with_its_location() -> Result<()> {
           spec.deletion.by: Invalid value: the host never places a finalizer on Pods, Nodes or Namespaces: use deletion.by: Ledger
     "#]].assert_eq(&both.fails()?);
     expect![[r#"
-        error: these files contain no Configurator, ConfiguratorPolicy or test
+        error: these files contain no Configurator, Flow, Command, ConfiguratorPolicy or test
     "#]]
     .assert_eq(&sandbox.program("validate", "shop.yaml").fails()?);
     Ok(())

@@ -248,6 +248,7 @@ spec:
                       maxDelay:
                         default: 200ms
                         description: The maximum time that an object waits for other objects to join its batch.
+                        pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                         type: string
                       maxSize:
                         default: 100
@@ -407,6 +408,7 @@ spec:
                     description: |-
                       The maximum time that a finalizer delays the deletion of an object. Without it, the host keeps trying and never gives up. It does not
                       apply to a Configurator with sets.
+                    pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                     type: string
                 type: object
               instancePolicy:
@@ -431,12 +433,13 @@ spec:
                     description: >-
                       The maximum CPU time of a call. A call may take ten times as long in wall-clock
                       time.
+                    pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                     type: string
                   inputSize:
                     default: 4Mi
                     description: The maximum size of the input of a call.
-                    pattern: ^[0-9]+(Ki|Mi|Gi)?$
-                    type: string
+                    pattern: ^\+?([0-9]+\.?[0-9]*|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][-+]?[0-9]+)?$
+                    x-kubernetes-int-or-string: true
                   instanceCalls:
                     default: 100
                     description: "The number of calls that an instance serves before the host replaces it. Applies only with `instancePolicy: Reuse`."
@@ -447,13 +450,13 @@ spec:
                   memory:
                     default: 64Mi
                     description: The maximum linear memory of an instance, such as `64Mi`.
-                    pattern: ^[0-9]+(Ki|Mi|Gi)?$
-                    type: string
+                    pattern: ^\+?([0-9]+\.?[0-9]*|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][-+]?[0-9]+)?$
+                    x-kubernetes-int-or-string: true
                   outputSize:
                     default: 1Mi
                     description: The maximum size of the output of a call.
-                    pattern: ^[0-9]+(Ki|Mi|Gi)?$
-                    type: string
+                    pattern: ^\+?([0-9]+\.?[0-9]*|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][-+]?[0-9]+)?$
+                    x-kubernetes-int-or-string: true
                   requests:
                     default: 1000
                     description: The maximum number of requests in the output of a call.
@@ -473,6 +476,7 @@ spec:
                       The maximum time that the host may delay storing the state while handlers run one after another. After a crash, the host repeats the
                       handler invocations whose results it had not stored. Defaults to 0s.
                     nullable: true
+                    pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                     type: string
                   errorCodes:
                     additionalProperties:
@@ -609,12 +613,14 @@ spec:
                                       The delay before the next attempt. Defaults to the value of the parent node,
                                       and then to `spec.machine.requeueAfter`.
                                     nullable: true
+                                    pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                                     type: string
                                   threshold:
                                     description: |-
                                       The number of consecutive failures after which the failure is fatal. Defaults to the value of the parent node. If no node sets a
                                       threshold, retries are unlimited.
                                     format: int64
+                                    maximum: 4294967295.0
                                     minimum: 1.0
                                     nullable: true
                                     type: integer
@@ -629,6 +635,7 @@ spec:
                               timeout:
                                 description: The maximum duration of the node, including waits and retries.
                                 nullable: true
+                                pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                                 type: string
                               view:
                                 description: The display style of the node. Defaults to None.
@@ -725,12 +732,14 @@ spec:
                                       The delay before the next attempt. Defaults to the value of the parent node,
                                       and then to `spec.machine.requeueAfter`.
                                     nullable: true
+                                    pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                                     type: string
                                   threshold:
                                     description: |-
                                       The number of consecutive failures after which the failure is fatal. Defaults to the value of the parent node. If no node sets a
                                       threshold, retries are unlimited.
                                     format: int64
+                                    maximum: 4294967295.0
                                     minimum: 1.0
                                     nullable: true
                                     type: integer
@@ -749,6 +758,7 @@ spec:
                               timeout:
                                 description: The maximum duration of the node, including waits and retries.
                                 nullable: true
+                                pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                                 type: string
                               view:
                                 description: The display style of the node. Defaults to None.
@@ -930,12 +940,14 @@ spec:
                                       The delay before the next attempt. Defaults to the value of the parent node,
                                       and then to `spec.machine.requeueAfter`.
                                     nullable: true
+                                    pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                                     type: string
                                   threshold:
                                     description: |-
                                       The number of consecutive failures after which the failure is fatal. Defaults to the value of the parent node. If no node sets a
                                       threshold, retries are unlimited.
                                     format: int64
+                                    maximum: 4294967295.0
                                     minimum: 1.0
                                     nullable: true
                                     type: integer
@@ -950,6 +962,7 @@ spec:
                               timeout:
                                 description: The maximum duration of the node, including waits and retries.
                                 nullable: true
+                                pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                                 type: string
                               view:
                                 description: The display style of the node. Defaults to None.
@@ -1004,12 +1017,14 @@ spec:
                                 The delay before the next attempt. Defaults to the value of the parent node,
                                 and then to `spec.machine.requeueAfter`.
                               nullable: true
+                              pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                               type: string
                             threshold:
                               description: |-
                                 The number of consecutive failures after which the failure is fatal. Defaults to the value of the parent node. If no node sets a
                                 threshold, retries are unlimited.
                               format: int64
+                              maximum: 4294967295.0
                               minimum: 1.0
                               nullable: true
                               type: integer
@@ -1093,12 +1108,14 @@ spec:
                                       The delay before the next attempt. Defaults to the value of the parent node,
                                       and then to `spec.machine.requeueAfter`.
                                     nullable: true
+                                    pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                                     type: string
                                   threshold:
                                     description: |-
                                       The number of consecutive failures after which the failure is fatal. Defaults to the value of the parent node. If no node sets a
                                       threshold, retries are unlimited.
                                     format: int64
+                                    maximum: 4294967295.0
                                     minimum: 1.0
                                     nullable: true
                                     type: integer
@@ -1113,6 +1130,7 @@ spec:
                               timeout:
                                 description: The maximum duration of the node, including waits and retries.
                                 nullable: true
+                                pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                                 type: string
                               view:
                                 description: The display style of the node. Defaults to None.
@@ -1133,6 +1151,7 @@ spec:
                         timeout:
                           description: The maximum duration of the phase, including waits and retries.
                           nullable: true
+                          pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                           type: string
                         upkeep:
                           description: |-
@@ -1186,6 +1205,7 @@ spec:
                   requeueAfter:
                     description: The delay before the host retries a non-fatal failure. Defaults to 1m.
                     nullable: true
+                    pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                     type: string
                   state:
                     description: >-
@@ -1267,6 +1287,7 @@ spec:
                         description: |-
                           The interval at which the host checks whether the tag has moved. The minimum is `1s`. The host does not check a module that you pin
                           by digest.
+                        pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                         type: string
                       pullSecret:
                         description: >-
@@ -1305,6 +1326,7 @@ spec:
                           duration:
                             default: 600s
                             description: The minimum time before the host promotes the canary.
+                            pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                             type: string
                           maxFaults:
                             default: 5
@@ -1321,6 +1343,7 @@ spec:
                               The minimum number of finished runs before the host promotes the canary. In a machine, the host counts entries (invocations of
                               handlers) instead. If the canary handles fewer objects than this, one run per object is enough.
                             format: int64
+                            maximum: 4294967295.0
                             minimum: 0.0
                             type: integer
                           percent:
@@ -1383,6 +1406,7 @@ spec:
                           description: |-
                             The interval at which the host checks whether the tag has moved. The minimum is `1s`. The host does not check a module that you pin
                             by digest.
+                          pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                           type: string
                         pullSecret:
                           description: >-
@@ -1421,6 +1445,7 @@ spec:
                             duration:
                               default: 600s
                               description: The minimum time before the host promotes the canary.
+                              pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                               type: string
                             maxFaults:
                               default: 5
@@ -1437,6 +1462,7 @@ spec:
                                 The minimum number of finished runs before the host promotes the canary. In a machine, the host counts entries (invocations of
                                 handlers) instead. If the canary handles fewer objects than this, one run per object is enough.
                               format: int64
+                              maximum: 4294967295.0
                               minimum: 0.0
                               type: integer
                             percent:
@@ -1555,6 +1581,7 @@ spec:
                   initialDelay:
                     default: 1s
                     description: The delay after the first failure. It doubles after each further failure.
+                    pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                     type: string
                   maxAttempts:
                     default: 10
@@ -1566,12 +1593,14 @@ spec:
                   maxDelay:
                     default: 60s
                     description: The maximum delay between two attempts.
+                    pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                     type: string
                   maxResyncDelay:
                     description: |-
                       The longest wait for the early resync of an object that has failed on a request or used up its attempts. `0s` disables early resyncs.
                       Defaults to `5m`, or to `0s` if `watch.resyncPeriod` is `0s`.
                     nullable: true
+                    pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                     type: string
                 type: object
               serviceAccountName:
@@ -1612,6 +1641,7 @@ spec:
                       The idle timeout of a complete set, which has only ready entries and no members left to delete. After this time without events, the
                       host keeps only a summary of the set in memory. A later change to a member costs one extra read of the set's ObjectSet. The minimum
                       is `1s`.
+                    pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                     type: string
                   maxEntries:
                     default: 1000
@@ -1636,6 +1666,7 @@ spec:
                       8 or more namespaces uses one watch for all namespaces, if RBAC allows it. Every `pollInterval`, the host lists the kinds and
                       namespaces that exceed this limit or that RBAC does not let it watch.
                     format: int64
+                    maximum: 4294967295.0
                     minimum: 1.0
                     type: integer
                   pollInterval:
@@ -1643,6 +1674,7 @@ spec:
                     description: |-
                       The poll interval for members that no watch covers: members in the config store or the secret store, and objects that the host does
                       not watch. The minimum is `1s`. While a member in a store is not ready, the host polls it every 5 seconds.
+                    pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                     type: string
                   pruneEarly:
                     description: |-
@@ -1655,6 +1687,7 @@ spec:
                       The minimum number of members that a change must delete before `maxPrunePercent` applies. The host allows a change that deletes
                       fewer members, regardless of the percentage.
                     format: int64
+                    maximum: 4294967295.0
                     minimum: 0.0
                     type: integer
                   rerunOnMemberChange:
@@ -1859,6 +1892,7 @@ spec:
                           description: |-
                             The debounce interval. The first change starts runs at once. The host then collects further changes for this long. The minimum is
                             `10ms`.
+                          pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                           type: string
                         kind:
                           description: The kind, such as `Pod`.
@@ -1882,6 +1916,7 @@ spec:
                   resyncPeriod:
                     default: 36000s
                     description: "The resync interval: the maximum time between two runs of an unchanged object. `0s` disables resyncs."
+                    pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                     type: string
                 required:
                 - apiVersion
@@ -1926,6 +1961,7 @@ spec:
                   faults:
                     description: The number of faulty canary runs.
                     format: int64
+                    maximum: 4294967295.0
                     minimum: 0.0
                     type: integer
                   percent:
@@ -1937,6 +1973,7 @@ spec:
                   runs:
                     description: The number of finished canary runs.
                     format: int64
+                    maximum: 4294967295.0
                     minimum: 0.0
                     type: integer
                   since:
@@ -2052,6 +2089,7 @@ spec:
                     refusals:
                       description: The number of consecutive refusals.
                       format: int64
+                      maximum: 4294967295.0
                       minimum: 0.0
                       type: integer
                     request:
@@ -2082,6 +2120,7 @@ spec:
                     attempts:
                       description: The number of failed attempts.
                       format: int64
+                      maximum: 4294967295.0
                       minimum: 0.0
                       type: integer
                     kind:
@@ -2128,6 +2167,7 @@ spec:
                             The number of the canary's objects on this host that have not finished a canary
                             run yet.
                           format: int64
+                          maximum: 4294967295.0
                           minimum: 0.0
                           type: integer
                         digest:
@@ -2136,6 +2176,7 @@ spec:
                         faults:
                           description: The number of faulty canary runs on this host.
                           format: int64
+                          maximum: 4294967295.0
                           minimum: 0.0
                           type: integer
                         objects:
@@ -2143,12 +2184,14 @@ spec:
                             The number of objects that the canary handles on this host. Absent until the
                             host knows all its objects.
                           format: int64
+                          maximum: 4294967295.0
                           minimum: 0.0
                           nullable: true
                           type: integer
                         runs:
                           description: The number of finished canary runs on this host.
                           format: int64
+                          maximum: 4294967295.0
                           minimum: 0.0
                           type: integer
                       required:
@@ -2220,6 +2263,7 @@ spec:
                           refusals:
                             description: The number of consecutive refusals.
                             format: int64
+                            maximum: 4294967295.0
                             minimum: 0.0
                             type: integer
                           request:
@@ -2250,6 +2294,7 @@ spec:
                           attempts:
                             description: The number of failed attempts.
                             format: int64
+                            maximum: 4294967295.0
                             minimum: 0.0
                             type: integer
                           kind:
@@ -2313,6 +2358,7 @@ spec:
                           attempts:
                             description: The number of failed attempts.
                             format: int64
+                            maximum: 4294967295.0
                             minimum: 0.0
                             type: integer
                           kind:
@@ -2413,6 +2459,7 @@ spec:
                     attempts:
                       description: The number of failed attempts.
                       format: int64
+                      maximum: 4294967295.0
                       minimum: 0.0
                       type: integer
                     kind:
@@ -2721,6 +2768,7 @@ spec:
                       maxDelay:
                         default: 200ms
                         description: The maximum time that an object waits for other objects to join its batch.
+                        pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                         type: string
                       maxSize:
                         default: 100
@@ -2880,6 +2928,7 @@ spec:
                     description: |-
                       The maximum time that a finalizer delays the deletion of an object. Without it, the host keeps trying and never gives up. It does not
                       apply to a Configurator with sets.
+                    pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                     type: string
                 type: object
               instancePolicy:
@@ -2904,12 +2953,13 @@ spec:
                     description: >-
                       The maximum CPU time of a call. A call may take ten times as long in wall-clock
                       time.
+                    pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                     type: string
                   inputSize:
                     default: 4Mi
                     description: The maximum size of the input of a call.
-                    pattern: ^[0-9]+(Ki|Mi|Gi)?$
-                    type: string
+                    pattern: ^\+?([0-9]+\.?[0-9]*|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][-+]?[0-9]+)?$
+                    x-kubernetes-int-or-string: true
                   instanceCalls:
                     default: 100
                     description: "The number of calls that an instance serves before the host replaces it. Applies only with `instancePolicy: Reuse`."
@@ -2920,13 +2970,13 @@ spec:
                   memory:
                     default: 64Mi
                     description: The maximum linear memory of an instance, such as `64Mi`.
-                    pattern: ^[0-9]+(Ki|Mi|Gi)?$
-                    type: string
+                    pattern: ^\+?([0-9]+\.?[0-9]*|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][-+]?[0-9]+)?$
+                    x-kubernetes-int-or-string: true
                   outputSize:
                     default: 1Mi
                     description: The maximum size of the output of a call.
-                    pattern: ^[0-9]+(Ki|Mi|Gi)?$
-                    type: string
+                    pattern: ^\+?([0-9]+\.?[0-9]*|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][-+]?[0-9]+)?$
+                    x-kubernetes-int-or-string: true
                   requests:
                     default: 1000
                     description: The maximum number of requests in the output of a call.
@@ -2946,6 +2996,7 @@ spec:
                       The maximum time that the host may delay storing the state while handlers run one after another. After a crash, the host repeats the
                       handler invocations whose results it had not stored. Defaults to 0s.
                     nullable: true
+                    pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                     type: string
                   errorCodes:
                     additionalProperties:
@@ -3082,12 +3133,14 @@ spec:
                                       The delay before the next attempt. Defaults to the value of the parent node,
                                       and then to `spec.machine.requeueAfter`.
                                     nullable: true
+                                    pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                                     type: string
                                   threshold:
                                     description: |-
                                       The number of consecutive failures after which the failure is fatal. Defaults to the value of the parent node. If no node sets a
                                       threshold, retries are unlimited.
                                     format: int64
+                                    maximum: 4294967295.0
                                     minimum: 1.0
                                     nullable: true
                                     type: integer
@@ -3102,6 +3155,7 @@ spec:
                               timeout:
                                 description: The maximum duration of the node, including waits and retries.
                                 nullable: true
+                                pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                                 type: string
                               view:
                                 description: The display style of the node. Defaults to None.
@@ -3198,12 +3252,14 @@ spec:
                                       The delay before the next attempt. Defaults to the value of the parent node,
                                       and then to `spec.machine.requeueAfter`.
                                     nullable: true
+                                    pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                                     type: string
                                   threshold:
                                     description: |-
                                       The number of consecutive failures after which the failure is fatal. Defaults to the value of the parent node. If no node sets a
                                       threshold, retries are unlimited.
                                     format: int64
+                                    maximum: 4294967295.0
                                     minimum: 1.0
                                     nullable: true
                                     type: integer
@@ -3222,6 +3278,7 @@ spec:
                               timeout:
                                 description: The maximum duration of the node, including waits and retries.
                                 nullable: true
+                                pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                                 type: string
                               view:
                                 description: The display style of the node. Defaults to None.
@@ -3403,12 +3460,14 @@ spec:
                                       The delay before the next attempt. Defaults to the value of the parent node,
                                       and then to `spec.machine.requeueAfter`.
                                     nullable: true
+                                    pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                                     type: string
                                   threshold:
                                     description: |-
                                       The number of consecutive failures after which the failure is fatal. Defaults to the value of the parent node. If no node sets a
                                       threshold, retries are unlimited.
                                     format: int64
+                                    maximum: 4294967295.0
                                     minimum: 1.0
                                     nullable: true
                                     type: integer
@@ -3423,6 +3482,7 @@ spec:
                               timeout:
                                 description: The maximum duration of the node, including waits and retries.
                                 nullable: true
+                                pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                                 type: string
                               view:
                                 description: The display style of the node. Defaults to None.
@@ -3477,12 +3537,14 @@ spec:
                                 The delay before the next attempt. Defaults to the value of the parent node,
                                 and then to `spec.machine.requeueAfter`.
                               nullable: true
+                              pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                               type: string
                             threshold:
                               description: |-
                                 The number of consecutive failures after which the failure is fatal. Defaults to the value of the parent node. If no node sets a
                                 threshold, retries are unlimited.
                               format: int64
+                              maximum: 4294967295.0
                               minimum: 1.0
                               nullable: true
                               type: integer
@@ -3566,12 +3628,14 @@ spec:
                                       The delay before the next attempt. Defaults to the value of the parent node,
                                       and then to `spec.machine.requeueAfter`.
                                     nullable: true
+                                    pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                                     type: string
                                   threshold:
                                     description: |-
                                       The number of consecutive failures after which the failure is fatal. Defaults to the value of the parent node. If no node sets a
                                       threshold, retries are unlimited.
                                     format: int64
+                                    maximum: 4294967295.0
                                     minimum: 1.0
                                     nullable: true
                                     type: integer
@@ -3586,6 +3650,7 @@ spec:
                               timeout:
                                 description: The maximum duration of the node, including waits and retries.
                                 nullable: true
+                                pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                                 type: string
                               view:
                                 description: The display style of the node. Defaults to None.
@@ -3606,6 +3671,7 @@ spec:
                         timeout:
                           description: The maximum duration of the phase, including waits and retries.
                           nullable: true
+                          pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                           type: string
                         upkeep:
                           description: |-
@@ -3659,6 +3725,7 @@ spec:
                   requeueAfter:
                     description: The delay before the host retries a non-fatal failure. Defaults to 1m.
                     nullable: true
+                    pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                     type: string
                   state:
                     description: >-
@@ -3740,6 +3807,7 @@ spec:
                         description: |-
                           The interval at which the host checks whether the tag has moved. The minimum is `1s`. The host does not check a module that you pin
                           by digest.
+                        pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                         type: string
                       pullSecret:
                         description: >-
@@ -3778,6 +3846,7 @@ spec:
                           duration:
                             default: 600s
                             description: The minimum time before the host promotes the canary.
+                            pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                             type: string
                           maxFaults:
                             default: 5
@@ -3794,6 +3863,7 @@ spec:
                               The minimum number of finished runs before the host promotes the canary. In a machine, the host counts entries (invocations of
                               handlers) instead. If the canary handles fewer objects than this, one run per object is enough.
                             format: int64
+                            maximum: 4294967295.0
                             minimum: 0.0
                             type: integer
                           percent:
@@ -3856,6 +3926,7 @@ spec:
                           description: |-
                             The interval at which the host checks whether the tag has moved. The minimum is `1s`. The host does not check a module that you pin
                             by digest.
+                          pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                           type: string
                         pullSecret:
                           description: >-
@@ -3894,6 +3965,7 @@ spec:
                             duration:
                               default: 600s
                               description: The minimum time before the host promotes the canary.
+                              pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                               type: string
                             maxFaults:
                               default: 5
@@ -3910,6 +3982,7 @@ spec:
                                 The minimum number of finished runs before the host promotes the canary. In a machine, the host counts entries (invocations of
                                 handlers) instead. If the canary handles fewer objects than this, one run per object is enough.
                               format: int64
+                              maximum: 4294967295.0
                               minimum: 0.0
                               type: integer
                             percent:
@@ -4028,6 +4101,7 @@ spec:
                   initialDelay:
                     default: 1s
                     description: The delay after the first failure. It doubles after each further failure.
+                    pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                     type: string
                   maxAttempts:
                     default: 10
@@ -4039,12 +4113,14 @@ spec:
                   maxDelay:
                     default: 60s
                     description: The maximum delay between two attempts.
+                    pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                     type: string
                   maxResyncDelay:
                     description: |-
                       The longest wait for the early resync of an object that has failed on a request or used up its attempts. `0s` disables early resyncs.
                       Defaults to `5m`, or to `0s` if `watch.resyncPeriod` is `0s`.
                     nullable: true
+                    pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                     type: string
                 type: object
               serviceAccountName:
@@ -4085,6 +4161,7 @@ spec:
                       The idle timeout of a complete set, which has only ready entries and no members left to delete. After this time without events, the
                       host keeps only a summary of the set in memory. A later change to a member costs one extra read of the set's ObjectSet. The minimum
                       is `1s`.
+                    pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                     type: string
                   maxEntries:
                     default: 1000
@@ -4109,6 +4186,7 @@ spec:
                       8 or more namespaces uses one watch for all namespaces, if RBAC allows it. Every `pollInterval`, the host lists the kinds and
                       namespaces that exceed this limit or that RBAC does not let it watch.
                     format: int64
+                    maximum: 4294967295.0
                     minimum: 1.0
                     type: integer
                   pollInterval:
@@ -4116,6 +4194,7 @@ spec:
                     description: |-
                       The poll interval for members that no watch covers: members in the config store or the secret store, and objects that the host does
                       not watch. The minimum is `1s`. While a member in a store is not ready, the host polls it every 5 seconds.
+                    pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                     type: string
                   pruneEarly:
                     description: |-
@@ -4128,6 +4207,7 @@ spec:
                       The minimum number of members that a change must delete before `maxPrunePercent` applies. The host allows a change that deletes
                       fewer members, regardless of the percentage.
                     format: int64
+                    maximum: 4294967295.0
                     minimum: 0.0
                     type: integer
                   rerunOnMemberChange:
@@ -4332,6 +4412,7 @@ spec:
                           description: |-
                             The debounce interval. The first change starts runs at once. The host then collects further changes for this long. The minimum is
                             `10ms`.
+                          pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                           type: string
                         kind:
                           description: The kind, such as `Pod`.
@@ -4355,6 +4436,7 @@ spec:
                   resyncPeriod:
                     default: 36000s
                     description: "The resync interval: the maximum time between two runs of an unchanged object. `0s` disables resyncs."
+                    pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                     type: string
                 required:
                 - apiVersion
@@ -4399,6 +4481,7 @@ spec:
                   faults:
                     description: The number of faulty canary runs.
                     format: int64
+                    maximum: 4294967295.0
                     minimum: 0.0
                     type: integer
                   percent:
@@ -4410,6 +4493,7 @@ spec:
                   runs:
                     description: The number of finished canary runs.
                     format: int64
+                    maximum: 4294967295.0
                     minimum: 0.0
                     type: integer
                   since:
@@ -4525,6 +4609,7 @@ spec:
                     refusals:
                       description: The number of consecutive refusals.
                       format: int64
+                      maximum: 4294967295.0
                       minimum: 0.0
                       type: integer
                     request:
@@ -4555,6 +4640,7 @@ spec:
                     attempts:
                       description: The number of failed attempts.
                       format: int64
+                      maximum: 4294967295.0
                       minimum: 0.0
                       type: integer
                     kind:
@@ -4601,6 +4687,7 @@ spec:
                             The number of the canary's objects on this host that have not finished a canary
                             run yet.
                           format: int64
+                          maximum: 4294967295.0
                           minimum: 0.0
                           type: integer
                         digest:
@@ -4609,6 +4696,7 @@ spec:
                         faults:
                           description: The number of faulty canary runs on this host.
                           format: int64
+                          maximum: 4294967295.0
                           minimum: 0.0
                           type: integer
                         objects:
@@ -4616,12 +4704,14 @@ spec:
                             The number of objects that the canary handles on this host. Absent until the
                             host knows all its objects.
                           format: int64
+                          maximum: 4294967295.0
                           minimum: 0.0
                           nullable: true
                           type: integer
                         runs:
                           description: The number of finished canary runs on this host.
                           format: int64
+                          maximum: 4294967295.0
                           minimum: 0.0
                           type: integer
                       required:
@@ -4693,6 +4783,7 @@ spec:
                           refusals:
                             description: The number of consecutive refusals.
                             format: int64
+                            maximum: 4294967295.0
                             minimum: 0.0
                             type: integer
                           request:
@@ -4723,6 +4814,7 @@ spec:
                           attempts:
                             description: The number of failed attempts.
                             format: int64
+                            maximum: 4294967295.0
                             minimum: 0.0
                             type: integer
                           kind:
@@ -4786,6 +4878,7 @@ spec:
                           attempts:
                             description: The number of failed attempts.
                             format: int64
+                            maximum: 4294967295.0
                             minimum: 0.0
                             type: integer
                           kind:
@@ -4886,6 +4979,7 @@ spec:
                     attempts:
                       description: The number of failed attempts.
                       format: int64
+                      maximum: 4294967295.0
                       minimum: 0.0
                       type: integer
                     kind:
@@ -5073,12 +5167,14 @@ spec:
                             The delay before the next attempt. Defaults to the value of the parent node,
                             and then to `spec.machine.requeueAfter`.
                           nullable: true
+                          pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                           type: string
                         threshold:
                           description: |-
                             The number of consecutive failures after which the failure is fatal. Defaults to the value of the parent node. If no node sets a
                             threshold, retries are unlimited.
                           format: int64
+                          maximum: 4294967295.0
                           minimum: 1.0
                           nullable: true
                           type: integer
@@ -5093,6 +5189,7 @@ spec:
                     timeout:
                       description: The maximum duration of the node, including waits and retries.
                       nullable: true
+                      pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                       type: string
                     view:
                       description: The display style of the node. Defaults to None.
@@ -5189,12 +5286,14 @@ spec:
                             The delay before the next attempt. Defaults to the value of the parent node,
                             and then to `spec.machine.requeueAfter`.
                           nullable: true
+                          pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                           type: string
                         threshold:
                           description: |-
                             The number of consecutive failures after which the failure is fatal. Defaults to the value of the parent node. If no node sets a
                             threshold, retries are unlimited.
                           format: int64
+                          maximum: 4294967295.0
                           minimum: 1.0
                           nullable: true
                           type: integer
@@ -5213,6 +5312,7 @@ spec:
                     timeout:
                       description: The maximum duration of the node, including waits and retries.
                       nullable: true
+                      pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                       type: string
                     view:
                       description: The display style of the node. Defaults to None.
@@ -5370,12 +5470,14 @@ spec:
                             The delay before the next attempt. Defaults to the value of the parent node,
                             and then to `spec.machine.requeueAfter`.
                           nullable: true
+                          pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                           type: string
                         threshold:
                           description: |-
                             The number of consecutive failures after which the failure is fatal. Defaults to the value of the parent node. If no node sets a
                             threshold, retries are unlimited.
                           format: int64
+                          maximum: 4294967295.0
                           minimum: 1.0
                           nullable: true
                           type: integer
@@ -5390,6 +5492,7 @@ spec:
                     timeout:
                       description: The maximum duration of the node, including waits and retries.
                       nullable: true
+                      pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                       type: string
                     view:
                       description: The display style of the node. Defaults to None.
@@ -5486,12 +5589,14 @@ spec:
                             The delay before the next attempt. Defaults to the value of the parent node,
                             and then to `spec.machine.requeueAfter`.
                           nullable: true
+                          pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                           type: string
                         threshold:
                           description: |-
                             The number of consecutive failures after which the failure is fatal. Defaults to the value of the parent node. If no node sets a
                             threshold, retries are unlimited.
                           format: int64
+                          maximum: 4294967295.0
                           minimum: 1.0
                           nullable: true
                           type: integer
@@ -5510,6 +5615,7 @@ spec:
                     timeout:
                       description: The maximum duration of the node, including waits and retries.
                       nullable: true
+                      pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                       type: string
                     view:
                       description: The display style of the node. Defaults to None.
@@ -5688,6 +5794,7 @@ spec:
                   The number of seconds after which the host deletes the finished Command. Defaults to the host setting `command_ttl_seconds`, which
                   is also the maximum.
                 format: int64
+                maximum: 4294967295.0
                 minimum: 0.0
                 nullable: true
                 type: integer
@@ -5985,12 +6092,13 @@ spec:
                   deadline:
                     description: The maximum for `spec.limits.deadline`.
                     nullable: true
+                    pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                     type: string
                   memory:
                     description: The maximum for `spec.limits.memory`, such as `64Mi`.
                     nullable: true
-                    pattern: ^[0-9]+(Ki|Mi|Gi)?$
-                    type: string
+                    pattern: ^\+?([0-9]+\.?[0-9]*|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][-+]?[0-9]+)?$
+                    x-kubernetes-int-or-string: true
                 type: object
               modules:
                 default:
@@ -6069,6 +6177,7 @@ spec:
                       The maximum number of running Configurators. The oldest Configurators run, and
                       the others are Stalled.
                     format: int64
+                    maximum: 4294967295.0
                     minimum: 0.0
                     nullable: true
                     type: integer
@@ -6251,6 +6360,7 @@ spec:
                         The member's deletion wave. The host deletes one wave at a time, starting at 0.
                         It deletes members without a wave last.
                       format: int64
+                      maximum: 4294967295.0
                       minimum: 0.0
                       nullable: true
                       type: integer
@@ -6291,6 +6401,7 @@ spec:
                   The number of pages in the inventory. The host splits a large inventory across several ObjectSets, called pages. Their names are
                   `<name>`, `<name>-1`, and so on. Only the first page records the number. On the other pages, this field is 0.
                 format: int64
+                maximum: 4294967295.0
                 minimum: 0.0
                 type: integer
               preTerminate:
@@ -6423,6 +6534,7 @@ spec:
                 default: 0
                 description: The number of members.
                 format: int64
+                maximum: 4294967295.0
                 minimum: 0.0
                 type: integer
               owner:
@@ -6438,6 +6550,7 @@ spec:
                 default: 0
                 description: The number of entries that are ready.
                 format: int64
+                maximum: 4294967295.0
                 minimum: 0.0
                 type: integer
               revision:

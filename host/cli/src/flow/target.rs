@@ -9,8 +9,8 @@ use configurator_core::machine::state::State;
 use configurator_core::request::{ObjectRef, api_version};
 use configurator_host::controller::{config_map_name, read_unverified};
 use configurator_host::declaration::{self, FlowSet};
-use configurator_host::resource::ClusterConfigurator;
 use configurator_host::resource::flow::{ClusterFlow, Flow};
+use configurator_host::resource::{ClusterConfigurator, Stored};
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::api::{Api, ApiResource, DynamicObject, ListParams};
 use kube::core::{GroupVersionKind, NamespaceResourceScope};
@@ -186,18 +186,18 @@ where
     C: Resource<DynamicType = ()> + Clone + Debug + DeserializeOwned + Into<K>,
 {
     let params = ListParams::default();
-    let mut objects = match Api::<C>::all(client.clone()).list(&params).await {
-        Ok(list) => list.into_iter().map(Into::into).collect(),
+    let mut objects = match Api::<Stored<C>>::all(client.clone()).list(&params).await {
+        Ok(list) => list.into_iter().map(|stored| stored.0.into()).collect(),
         Err(error) if is_forbidden(&error) => {
             anstream::eprintln!("{WAITING}warning:{WAITING:#} {}", explain(&error));
             Vec::new()
         }
         Err(error) => return Err(error),
     };
-    let api: Api<K> = match namespace {
+    let api: Api<Stored<K>> = match namespace {
         "" => Api::all(client.clone()),
         namespace => Api::namespaced(client.clone(), namespace),
     };
-    objects.extend(api.list(&params).await?);
+    objects.extend(api.list(&params).await?.into_iter().map(|stored| stored.0));
     Ok(objects)
 }

@@ -22,7 +22,7 @@ fn the_embedded_definitions_match_the_types() {
         ConfiguratorPolicy::crd(),
         object_set(),
     ]);
-    normalize_integer_formats(&mut definitions);
+    normalize_integers(&mut definitions);
     expect_file!["generated.json"].assert_eq(&format!("{definitions:#}\n"));
 }
 
@@ -46,19 +46,28 @@ fn object_set() -> CustomResourceDefinition {
     definition
 }
 
-/// Replaces unsigned integer formats with `int64`, because Kubernetes warns about formats that it does not know. The schema's minimum still
-/// excludes negative values.
-fn normalize_integer_formats(schema: &mut Value) {
+/// Replaces unsigned integer formats with `int64`, because Kubernetes warns about formats that it does not know. The schema's minimum and
+/// maximum exclude the values that do not fit the type.
+fn normalize_integers(schema: &mut Value) {
     match schema {
         Value::Object(fields) => {
+            // kube makes every optional size nullable, but a null must give way to the default.
+            if fields.contains_key("x-kubernetes-int-or-string") && fields.contains_key("default") {
+                fields.remove("nullable");
+            }
+            if fields.get("format") == Some(&json!("uint32")) {
+                fields
+                    .entry("maximum")
+                    .or_insert(json!(f64::from(u32::MAX)));
+            }
             if let Some(Value::String(format)) = fields.get_mut("format")
                 && format.starts_with("uint")
             {
                 "int64".clone_into(format);
             }
-            fields.values_mut().for_each(normalize_integer_formats);
+            fields.values_mut().for_each(normalize_integers);
         }
-        Value::Array(items) => items.iter_mut().for_each(normalize_integer_formats),
+        Value::Array(items) => items.iter_mut().for_each(normalize_integers),
         _ => {}
     }
 }

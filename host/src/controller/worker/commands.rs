@@ -13,7 +13,7 @@ use crate::controller::inbox::InboxEvent;
 use crate::controller::pending::{EnqueueOutcome, ExpiredCommand};
 use crate::objects;
 use crate::resource::command::{Command, CommandTarget};
-use crate::resource::key_of;
+use crate::resource::{key_of, spec_error};
 
 /// Lists and then watches the Commands, if the Configurator has a machine.
 pub(super) fn command_stream(parts: &WorkerParts) -> CommandStream {
@@ -38,7 +38,7 @@ impl Worker {
             Ok(Event::InitApply(command) | Event::Apply(command)) => {
                 self.pending
                     .record_listed(&scope, &command.uid().unwrap_or_default());
-                self.on_command(&command).await;
+                self.on_command(&command.0).await;
             }
             Err(error) => {
                 let error = objects::describe_error(&error);
@@ -71,6 +71,9 @@ impl Worker {
             is_verified: self.parts.requesters.is_verified(command).await,
             uid,
         };
+        if let Some(error) = spec_error(command) {
+            return self.refuse(command_ref, error.to_owned());
+        }
         if let Err(reason) = self.check_target(&command.spec.target) {
             return self.refuse(command_ref, reason);
         }

@@ -116,7 +116,7 @@ fn a_node_that_does_nothing_is_refused() {
     check(
         |machine| machine["phases"][0]["serial"][0] = json!({"handlr": "x"}),
         expect![
-            "spec.machine.phases[0].serial[0]: unknown field `handlr`, expected one of `name`, `stepName`, `className`, `handler`, `pipeline`, `serial`, `parallel`, `flow`, `once`, `description`, `view`, `parameters`, `retry`, `timeout`"
+            "spec.machine.phases[0].serial[0]: handlr: unknown field `handlr`, expected one of `name`, `stepName`, `className`, `handler`, `pipeline`, `serial`, `parallel`, `flow`, `once`, `description`, `view`, `parameters`, `retry`, `timeout`"
         ],
     );
 }

@@ -9,9 +9,9 @@ use configurator_core::machine::tree::{
 };
 use serde_json::Value;
 
-use super::{Flows, positive_duration};
+use super::{SharedFlows, positive_duration};
 use crate::declaration::handler::{handler_ref, parameters};
-use crate::declaration::{DeclarationError, check_duration, invalid_field};
+use crate::declaration::{DeclarationError, MISSING_FLOW, check_duration, invalid_field};
 use crate::resource::machine::{
     FlowSpec, NodeRetrySpec, NodeSpec, RecoverFromSpec, ViewSpec, WhenUnfinishedSpec,
 };
@@ -33,16 +33,16 @@ struct TreeWalk {
 /// The flows that trees may use.
 pub(super) struct Trees<'a> {
     inline: &'a BTreeMap<String, FlowSpec>,
-    shared: &'a Flows,
+    shared: &'a SharedFlows,
 }
 
 impl<'a> Trees<'a> {
     /// Creates a validator for trees that may use the Configurator's own flows and the shared flow resources.
-    pub(super) fn new(inline: &'a BTreeMap<String, FlowSpec>, shared: &'a Flows) -> Self {
+    pub(super) fn new(inline: &'a BTreeMap<String, FlowSpec>, shared: &'a SharedFlows) -> Self {
         Self { inline, shared }
     }
 
-    /// Checks a flow of the Configurator.
+    /// Checks the flow with this name.
     pub(super) fn check_flow(&self, name: &str) -> Result<(), DeclarationError> {
         let path = format!("spec.machine.flows[{name:?}]");
         self.flow(&path, name, &mut TreeWalk::default())?;
@@ -177,7 +177,7 @@ impl<'a> Trees<'a> {
         for (index, spec) in specs.iter().enumerate() {
             let path = format!("{path}[{index}]");
             // The API schema does not describe nested nodes.
-            let spec: NodeSpec = serde_json::from_value(spec.clone())
+            let spec: NodeSpec = crate::resource::parse(spec)
                 .map_err(|error| invalid_field(&path, &error.to_string()))?;
             let node = self.node(&path, &spec, walk)?;
             if nodes.iter().any(|other| other.name == node.name) {
@@ -200,10 +200,19 @@ impl<'a> Trees<'a> {
         walk: &mut TreeWalk,
     ) -> Result<Arc<Flow>, DeclarationError> {
         let inline = self.inline.get_key_value(name);
-        let Some((key, spec)) = inline.or_else(|| self.shared.get_key_value(name)) else {
-            let message = format!(
-                "there is no flow {name:?} in spec.machine.flows, and no Flow has that name"
-            );
+        let found = match (inline, self.shared.get_key_value(name)) {
+            (None, Some((key, Ok(spec)))) => Some((key, spec)),
+            (None, Some((_, Err(error)))) => {
+                return Err(invalid_field(
+                    &format!("Flow {name:?}: {}", error.path),
+                    &error.message,
+                ));
+            }
+            _ => inline,
+        };
+        let Some((key, spec)) = found else {
+            let message =
+                format!("{MISSING_FLOW} {name:?} in spec.machine.flows, and no Flow has that name");
             return Err(invalid_field(path, &message));
         };
         if walk.enclosing_flows.contains(key) {

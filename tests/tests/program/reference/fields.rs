@@ -84,8 +84,8 @@ fn type_of(field: &Value) -> String {
         return values.join(", ");
     }
     let bounds = match (field["minimum"].as_f64(), field["maximum"].as_f64()) {
-        (Some(from), Some(to)) => format!(", {from} to {to}"),
-        (Some(from), None) if from > 0.0 => format!(", at least {from}"),
+        (Some(from), Some(to)) if to < f64::from(u32::MAX) => format!(", {from} to {to}"),
+        (Some(from), _) if from > 0.0 => format!(", at least {from}"),
         _ => String::new(),
     };
     match field["type"].as_str() {
@@ -93,6 +93,7 @@ fn type_of(field: &Value) -> String {
         Some("object") if field.get("additionalProperties").is_some() => "map".to_owned(),
         Some("boolean") => "true or false".to_owned(),
         Some(name) => format!("{name}{bounds}"),
+        None if field["x-kubernetes-int-or-string"] == true => "integer or string".to_owned(),
         None => "any".to_owned(),
     }
 }

@@ -1,0 +1,33 @@
+//! The verdict of `--until-settled` on the Configurators in the files.
+
+use anyhow::{Result, bail};
+use configurator_core::request::ObjectRef;
+use configurator_host::resource;
+use kube::Client;
+
+/// The reasons for which `validate` also refuses a Configurator.
+const REASONS: [&str; 8] = [
+    "CapabilityMissing",
+    "DigestMismatch",
+    "HandlerMismatch",
+    "HandlerMissing",
+    "Invalid",
+    "MemoryLimitTooHigh",
+    "ModuleInvalid",
+    "ModuleNotFound",
+];
+
+/// Fails if a host that has stopped left one of these reasons in the status of a Configurator.
+pub(super) async fn check(client: &Client, configurators: &[ObjectRef]) -> Result<()> {
+    for key in configurators {
+        // The host needs no permission to get a Configurator, and has already logged each refusal.
+        let stored = resource::get(client, key).await.ok().flatten();
+        let status = stored.and_then(|stored| stored.status).unwrap_or_default();
+        for condition in status.conditions {
+            if condition.type_ == "ModuleLoaded" && REASONS.contains(&condition.reason.as_str()) {
+                bail!("the Configurator {key} did not run: {}", condition.message);
+            }
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,156 @@
+//! The rules for the host's resources that need no server and no module. `validate` and `run` share them.
+
+use std::collections::HashMap;
+
+use anyhow::{Result, ensure};
+use configurator_host::declaration::policy::{Policy, selector};
+use configurator_host::declaration::{self, FlowSet};
+use configurator_host::objects::text;
+use configurator_host::resource::command::Command;
+use configurator_host::resource::policy::ConfiguratorPolicy;
+use configurator_host::resource::{self, duration, flow, size};
+use configurator_schema::Schema;
+use serde_json::Value;
+
+use crate::manifests::{self, Manifest};
+
+const API_VERSION: &str = "configurator.dev/v1alpha1";
+
+/// Checks the host's resources among these manifests.
+///
+/// # Errors
+/// Fails at the first invalid resource, with its file and its invalid fields.
+pub fn check(manifests: &[Manifest]) -> Result<()> {
+    let rules = Rules::new(manifests)?;
+    for manifest in manifests {
+        let errors = rules.errors(manifest);
+        ensure!(
+            errors.is_empty(),
+            "{} {:?} of {} is invalid: {}",
+            manifest.kind(),
+            manifest.name(),
+            manifest.file.display(),
+            errors.join("; ")
+        );
+    }
+    Ok(())
+}
+
+/// The rules for one list of manifests.
+pub struct Rules {
+    /// The definition and the schema of each kind that occurs.
+    kinds: HashMap<String, (Value, Schema)>,
+    /// The readable flows among the manifests.
+    pub flows: FlowSet,
+}
+
+impl Rules {
+    pub fn new(manifests: &[Manifest]) -> Result<Self> {
+        let own = || manifests.iter().filter(|manifest| is_own(manifest));
+        let mut kinds = HashMap::new();
+        for definition in resource::definitions() {
+            let kind = text(&definition, "/spec/names/kind").to_owned();
+            if own().any(|manifest| manifest.kind() == kind) {
+                let schema = manifests::schema_of(&definition)?;
+                kinds.insert(kind, (definition, schema));
+            }
+        }
+        let flows = own().filter(|manifest| matches!(manifest.kind(), "Flow" | "ClusterFlow"));
+        let flows = flows
+            .filter_map(|manifest| flow::read(manifest.object.clone()).ok())
+            .collect();
+        Ok(Self { kinds, flows })
+    }
+
+    /// Returns the CustomResourceDefinition of one of the host's kinds.
+    pub fn definition(&self, kind: &str) -> Option<&Value> {
+        self.kinds.get(kind).map(|(definition, _)| definition)
+    }
+
+    /// Returns the errors that the CRD finds, or else the first that the host finds. An object of another kind has no errors.
+    pub fn errors(&self, manifest: &Manifest) -> Vec<String> {
+        let Some((_, schema)) = self.kinds.get(manifest.kind()).filter(|_| is_own(manifest)) else {
+            return Vec::new();
+        };
+        let mut object = manifest.object.clone();
+        // The API ignores the status of a manifest.
+        if let Value::Object(fields) = &mut object {
+            fields.remove("status");
+        }
+        let mut errors = schema_errors(schema, &mut object);
+        if errors.is_empty()
+            && let Err(error) = self.check_spec(manifest, object)
+        {
+            errors.push(error.to_string());
+        }
+        errors
+    }
+
+    fn check_spec(&self, manifest: &Manifest, object: Value) -> Result<()> {
+        // People create Commands with `generateName`.
+        ensure!(
+            !manifest.name().is_empty()
+                || manifest.kind() == "Command"
+                    && !text(&object, "/metadata/generateName").is_empty(),
+            "metadata.name: Required value"
+        );
+        let checked = match manifest.kind() {
+            "Configurator" | "ClusterConfigurator" => {
+                declaration::check(&resource::read(object)?, &self.flows).map(drop)
+            }
+            "Flow" | "ClusterFlow" => declaration::check_flow(flow::read(object)?, &self.flows),
+            "ConfiguratorPolicy" => {
+                let policy: ConfiguratorPolicy = resource::parse(&object)?;
+                selector(&policy.spec.namespace_selector)?;
+                Policy::check(manifest.name(), &policy.spec).map(drop)
+            }
+            "Command" => {
+                resource::parse::<Command>(&object)?;
+                Ok(())
+            }
+            _ => Ok(()),
+        };
+        match checked {
+            // The cluster may have the flow.
+            Err(error) if error.is_missing_flow() => Ok(()),
+            checked => Ok(checked?),
+        }
+    }
+}
+
+fn is_own(manifest: &Manifest) -> bool {
+    text(&manifest.object, "/apiVersion") == API_VERSION
+}
+
+/// Removes unknown fields, fills in the defaults, and returns the unknown and invalid fields.
+pub fn schema_errors(schema: &Schema, object: &mut Value) -> Vec<String> {
+    let mut errors: Vec<String> = schema
+        .prune(object)
+        .into_iter()
+        .map(|path| format!("{path}: unknown field"))
+        .collect();
+    schema.default(object);
+    errors.extend(
+        schema
+            .validate(object, None)
+            .iter()
+            .map(|error| in_words(&error.path, error.to_string())),
+    );
+    errors
+}
+
+/// Replaces the pattern of a duration or a size with its description.
+fn in_words(path: &str, message: String) -> String {
+    let patterns = [
+        (duration::PATTERN, duration::DESCRIPTION),
+        (size::PATTERN, size::DESCRIPTION),
+    ];
+    patterns
+        .into_iter()
+        .fold(message, |message, (pattern, words)| {
+            message.replace(
+                &format!("{path} in body should match '{pattern}'"),
+                &format!("must be {words}"),
+            )
+        })
+}
