@@ -1,5 +1,7 @@
 //! `cargo xtask controlplane`: real servers, for tests and for trying things out.
 
+pub mod versions;
+
 use std::io::{BufRead as _, BufReader};
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
@@ -70,7 +72,7 @@ pub struct Servers {
     controller_manager: PathBuf,
     kwok: PathBuf,
     vault: PathBuf,
-    /// False if Kubernetes and Vault are built from source.
+    /// False if Vault is built from source.
     is_packaged: bool,
 }
 

@@ -11,6 +11,7 @@ use anyhow::{Result, ensure};
 
 use self::catalog::{Catalog, Selection};
 use self::need::{Need, Tier};
+use crate::controlplane::versions;
 use crate::prerequisites::{
     CC, CURL, CXX, GIT, GO, JAVA, MAVEN, NODE, PYTHON, SHELLCHECK, SKOPEO, UMOCI, require,
 };
@@ -20,13 +21,14 @@ use crate::{cargo, compat, cross, fuzz, languages, lint, packages};
 
 type Check = fn() -> Result<()>;
 
-/// The areas of the full tier that do not consist of Rust tests.
-const CHECKS: [(&str, Check); 6] = [
+/// The areas of the full tier that are not a single run of Rust tests.
+const CHECKS: [(&str, Check); 7] = [
     ("sdks", test_sdks),
     ("features", check_features),
     ("fuzz", fuzz::run),
     ("packaging", rehearse_release),
     ("platforms", cross::check),
+    ("versions", test_versions),
     ("api", compat::check_api),
 ];
 
@@ -56,7 +58,7 @@ impl Test {
             false => &[CC],
         })?;
         let tier = if self.full { Tier::Full } else { Tier::Quick };
-        run_tests(Tier::Quick..=tier, area, &mut stages)?;
+        run_tests(Tier::Quick..=tier, area, None, &mut stages)?;
         if is_everything {
             for (name, check) in CHECKS {
                 stages.run(name, check)?;
@@ -96,12 +98,17 @@ impl Ci {
         } else {
             Tier::Quick
         };
-        run_tests(first..=Tier::Ci, self.area.as_deref(), &mut stages)
+        run_tests(first..=Tier::Ci, self.area.as_deref(), None, &mut stages)
     }
 }
 
 /// Runs the Rust tests whose first tier is one of `tiers`.
-fn run_tests(tiers: RangeInclusive<Tier>, area: Option<&str>, stages: &mut Stages) -> Result<()> {
+fn run_tests(
+    tiers: RangeInclusive<Tier>,
+    area: Option<&str>,
+    servers: Option<setup::InstallServers>,
+    stages: &mut Stages,
+) -> Result<()> {
     let mut variables = setup::variables(*tiers.end())?;
     let catalog = Catalog::read()?;
     let tests = stages.run("build", runner::build)?;
@@ -118,7 +125,7 @@ fn run_tests(tiers: RangeInclusive<Tier>, area: Option<&str>, stages: &mut Stage
     );
     let tools = selection.needs.iter().flat_map(|need| need.tools());
     require(&Vec::from_iter(tools.copied()))?;
-    let servers = setup::prepare(&selection.needs, &mut variables, stages)?;
+    let servers = setup::prepare(&selection.needs, servers, &mut variables, stages)?;
     if area.is_none() && tiers.contains(&Tier::Quick) {
         stages.run("documentation tests", || {
             cargo::run(&["test", "--quiet", "--workspace", "--doc"])
@@ -157,6 +164,20 @@ fn describe_left_out(selection: &Selection, tier: Tier) -> String {
         );
     }
     text
+}
+
+/// Runs the area `portable` on the oldest and on the newest supported servers.
+fn test_versions() -> Result<()> {
+    let run = |name: &str, servers: setup::InstallServers| {
+        eprintln!("xtask: testing on the {name} supported servers");
+        run_tests(
+            Tier::Quick..=Tier::Full,
+            Some("portable"),
+            Some(servers),
+            &mut Stages::default(),
+        )
+    };
+    run("oldest", versions::oldest).and(run("newest", versions::newest))
 }
 
 fn test_sdks() -> Result<()> {

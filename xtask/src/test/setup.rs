@@ -52,9 +52,13 @@ pub fn variables(tier: Tier) -> Result<Vec<(String, String)>> {
     Ok(variables)
 }
 
-/// Builds the modules and meets the needs. Returns the server programs, if a test needs them.
+/// A function that installs a set of servers.
+pub type InstallServers = fn() -> Result<Servers>;
+
+/// Builds the modules and meets the needs. Returns the server programs, if a test needs them. `servers` overrides their usual versions.
 pub fn prepare(
     needs: &BTreeSet<Need>,
+    servers: Option<InstallServers>,
     variables: &mut Vec<(String, String)>,
     stages: &mut Stages,
 ) -> Result<Option<Servers>> {
@@ -82,9 +86,10 @@ pub fn prepare(
     }
     stages.run("servers", || {
         controlplane::build_registry()?;
-        Ok(Some(match needs.contains(&Need::Upstream) {
-            true => controlplane::build(Optimize::HotPackages)?,
-            false => controlplane::packaged()?,
+        Ok(Some(match servers {
+            Some(install) => install()?,
+            None if needs.contains(&Need::Upstream) => controlplane::build(Optimize::HotPackages)?,
+            None => controlplane::packaged()?,
         }))
     })
 }
