@@ -8,6 +8,8 @@ use configurator_yaml::limits::MAX_BYTES;
 
 /// The extensions that kubectl reads in a folder.
 const EXTENSIONS: [&str; 3] = ["yaml", "yml", "json"];
+/// The subfolders that belong to the usual layout of a module, next to its `configurator.yaml`.
+const MODULE_FOLDERS: [&str; 3] = ["tests", "testdata", "example"];
 /// The number of entries of a subfolder in which [`skip_warnings`] looks for a manifest.
 const MAX_SEARCHED_ENTRIES: usize = 1_000;
 
@@ -34,6 +36,9 @@ pub fn skip_warnings(folder: &Path, named: &[PathBuf]) -> Vec<String> {
             .any(|path| path.strip_prefix(".").unwrap_or(path).starts_with(relative))
     };
     let mut skipped = entries(folder).unwrap_or_default();
+    if folder.join("configurator.yaml").is_file() {
+        skipped.retain(|entry| !MODULE_FOLDERS.iter().any(|name| entry.ends_with(name)));
+    }
     skipped
         .retain(|entry| !is_manifest(entry) && !is_named(entry) && seems_to_hold_manifests(entry));
     let reason =
@@ -89,9 +94,20 @@ fn seems_to_hold_manifests(path: &Path) -> bool {
         } else if EXTENSIONS
             .iter()
             .any(|known| extension.eq_ignore_ascii_case(known))
+            && mentions_api_version(&path)
         {
             return true;
         }
     }
     false
+}
+
+/// Tells a manifest from a file such as `package.json`.
+fn mentions_api_version(file: &Path) -> bool {
+    file.is_file()
+        && load(file).is_ok_and(|bytes| {
+            let text = configurator_yaml::decode(&bytes)
+                .unwrap_or_else(|_| String::from_utf8_lossy(&bytes));
+            text.contains("apiVersion")
+        })
 }

@@ -107,7 +107,7 @@ cases:
   left_out: both servers refuse the request, but word the error differently
   steps: [{APPLY: "{cms}/a?fieldManager=m", raw: "a: [b"}]
 - name: A duplicate key in an apply causes a refusal or a warning
-  left_out: the embedded API always refuses YAML with a duplicate key, as YAML requires. It treats JSON with a duplicate field as a real server does
+  left_out: both servers refuse or warn alike, but word the warning differently
   steps:
   - {APPLY: "{cms}/a?fieldManager=m", raw: "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\ndata:\n  k: v\n  k: w\n"}
   - {APPLY: "{cms}/a?fieldManager=m&fieldValidation=Strict", raw: "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\ndata:\n  k: v\n  k: w\n"}

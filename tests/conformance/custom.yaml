@@ -45,7 +45,7 @@ setup:
                   high: {type: integer}
                   limit: {type: integer}
                   fixed: {type: string}
-                  on: {type: boolean}
+                  "on": {type: boolean}
                   nullish: {type: string, nullable: true, default: there}
                   port: {x-kubernetes-int-or-string: true}
                   nested: {type: object, properties: {deep: {type: object, default: {level: 3}, properties: {level: {type: integer, default: 7}, label: {type: string, default: none}}}}}
@@ -108,7 +108,7 @@ cases:
   steps:
   - {POST: "{ws}", body: "{w}", with: {spec: {size: big}}}
   - {POST: "{ws}", body: "{w}", with: {spec: {size: 1.5}}}
-  - {POST: "{ws}", body: "{w}", with: {spec: {name: 3, on: "yes", tags: {}, steps: text, map: []}}}
+  - {POST: "{ws}", body: "{w}", with: {spec: {name: 3, "on": "yes", tags: {}, steps: text, map: []}}}
   - {POST: "{ws}", body: "{w}", with: {spec: text}}
 - name: Numbers outside their limits are refused
   steps:

@@ -109,6 +109,13 @@ fn the_objects_of_all_files_form_one_set() {
 }
 
 #[test]
+fn values_have_the_meaning_of_kubectl() {
+    let yaml = "{apiVersion: shop.example/v1, kind: Key, metadata: {name: a}, mode: 1, mode: 0400}";
+    let output = apply(json!({}), &[config_map_with(yaml)]).unwrap();
+    assert!(output.to_string().contains(r#""mode":256"#), "{output}");
+}
+
+#[test]
 fn an_object_that_is_not_a_list_keeps_its_items() {
     let yaml = r"
 {apiVersion: shop.example/v1, kind: Cart, items: [apple], metadata: {name: a}}
@@ -372,12 +379,9 @@ fn errors_include_their_location() {
     check("", expect!["the manifests have no objects"]);
     check(
         "a: [",
-        expect![[r#"
-        ConfigMap apps/one, all.yaml: invalid YAML: error: line 1 column 4: unclosed bracket '['
-         --> <input>:1:4
-          |
-        1 | a: [
-          |    ^ unclosed bracket '['"#]],
+        expect![
+            "ConfigMap apps/one, all.yaml: line 1, column 4: invalid YAML: unclosed bracket '['"
+        ],
     );
     check(
         "just a text",

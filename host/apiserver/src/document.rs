@@ -23,7 +23,7 @@ pub(crate) fn media_type(headers: &HeaderMap) -> &str {
 }
 
 /// Parses an API document of at most `max_depth` levels, and returns it with the paths of its duplicate fields. Strict validation rejects
-/// YAML with a duplicate key. Otherwise the last value wins.
+/// YAML with a duplicate key. Otherwise the last value wins, and the name of the first such key stands for the paths.
 pub(crate) fn parse(
     media_type: &str,
     body: &[u8],
@@ -38,14 +38,14 @@ pub(crate) fn parse(
         | "application/strategic-merge-patch+json" => {
             return json_body::parse(body, max_depth, purpose);
         }
-        "application/yaml" => parse_yaml(body, max_depth, validation)?,
+        "application/yaml" => return parse_yaml(body, max_depth, validation),
         // Server-side apply sends YAML. Nearly all JSON is valid YAML and parses faster, so try JSON first. YAML in braces may also have
         // comments and a trailing comma.
         "application/apply-patch+yaml" => {
             let is_braced = body.iter().find(|byte| !byte.is_ascii_whitespace()) == Some(&b'{');
             match is_braced.then(|| json_body::parse(body, max_depth, purpose)) {
                 Some(Ok(parsed)) => return Ok(parsed),
-                Some(Err(_)) | None => parse_yaml(body, max_depth, validation)?,
+                Some(Err(_)) | None => return parse_yaml(body, max_depth, validation),
             }
         }
         PROTOBUF => wire::decode(body, max_depth).map_err(|reason| {
@@ -62,7 +62,11 @@ pub(crate) fn parse(
     Ok((value, Vec::new()))
 }
 
-fn parse_yaml(body: &[u8], max_depth: usize, validation: FieldValidation) -> Result<Value> {
+fn parse_yaml(
+    body: &[u8],
+    max_depth: usize,
+    validation: FieldValidation,
+) -> Result<(Value, Vec<String>)> {
     let invalid = |error: configurator_yaml::Error| {
         Status::bad_request(format!("error decoding YAML: {error}"))
     };
@@ -78,7 +82,8 @@ fn parse_yaml(body: &[u8], max_depth: usize, validation: FieldValidation) -> Res
         )));
     }
     if is_within_depth(&value, max_depth) {
-        Ok(value)
+        let duplicate = warnings.first_repeated_key().map(|(_, key)| key.to_owned());
+        Ok((value, Vec::from_iter(duplicate)))
     } else {
         Err(too_deep(max_depth))
     }
@@ -156,6 +161,15 @@ mod tests {
         )
         .unwrap();
         assert_eq!(braced, json);
+    }
+
+    #[test]
+    fn yaml_has_octal_numbers_and_reports_a_duplicate_key() {
+        let parsed = parse_yaml(b"mode: 1\nmode: 0400", 100, FieldValidation::Warn).unwrap();
+        assert_eq!(
+            parsed,
+            (serde_json::json!({"mode": 256}), vec!["mode".to_owned()])
+        );
     }
 
     #[test]

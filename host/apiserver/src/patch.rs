@@ -272,7 +272,7 @@ async fn apply(server: &Arc<Inner>, call: &Call, name: &str, part: Part) -> Resu
             &[error],
         ));
     }
-    let (document, _) = call.document()?;
+    let (document, duplicates) = call.document()?;
     let object_key = format!(
         "{}/{}",
         object::meta(&document, "namespace"),
@@ -340,7 +340,11 @@ async fn apply(server: &Arc<Inner>, call: &Call, name: &str, part: Part) -> Resu
     let outcome = server
         .commit(&call.target(name), call.query.dry_run, compute)
         .await?;
-    update::response(call, &outcome, Vec::new())
+    let warnings = match call.query.field_validation {
+        crate::query::FieldValidation::Warn => crate::strict::messages(call, &duplicates, &[]),
+        _ => Vec::new(),
+    };
+    update::response(call, &outcome, warnings)
 }
 
 /// Restricts an applied configuration to the requested part. The main resource ignores the status, and the `status` subresource ignores

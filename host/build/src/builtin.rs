@@ -27,6 +27,15 @@ use crate::tool;
 #[prefix = "configurators/"]
 struct Crates;
 
+/// The crate with which the module `stages` reads YAML.
+#[derive(Embed)]
+#[folder = "../yaml"]
+#[include = "src/*.rs"]
+#[include = "Cargo.toml"]
+#[exclude = "src/tests.rs"]
+#[prefix = "host/yaml/"]
+struct Yaml;
+
 const LOCK: &str = include_str!("../../../Cargo.lock");
 
 /// The profile of the build. It omits link-time optimization, because a user is waiting.
@@ -90,13 +99,15 @@ fn package_of(file: &str) -> String {
     file.trim_end_matches(".wasm").replace('_', "-")
 }
 
-/// Returns the paths and contents of a workspace with only the modules and the SDK.
+/// Returns the paths and contents of a workspace with only the modules and their libraries.
 fn sources() -> Result<Vec<(String, Vec<u8>)>, BuildError> {
     let crates = Crates::iter()
         .filter_map(|name| Some((name.to_string(), Crates::get(&name)?.data.into_owned())));
+    let yaml = Yaml::iter()
+        .filter_map(|name| Some((name.to_string(), Yaml::get(&name)?.data.into_owned())));
     let sdk = embedded::<Sdks>("rust").into_iter();
     let sdk = sdk.map(|(name, content)| (format!("guest-sdk/rust/{name}"), content));
-    let mut files = Vec::from_iter(crates.chain(sdk));
+    let mut files = Vec::from_iter(crates.chain(yaml).chain(sdk));
     let members = files
         .iter()
         .filter_map(|(name, _)| name.strip_suffix("/Cargo.toml"));
@@ -137,7 +148,7 @@ mod tests {
         names.sort_unstable();
         assert_eq!(
             names.join(" "),
-            "configurator-sdk integration-test load-test stages testplane workloads"
+            "configurator-sdk configurator-yaml integration-test load-test stages testplane workloads"
         );
         assert!(folder.path().join("guest-sdk/rust/wit/world.wit").is_file());
     }

@@ -39,8 +39,8 @@ pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, Bu
     let folder = context.folder.to_owned();
     let path = folder.join("package.json");
     let text = fs::read_to_string(&path).map_err(BuildError::file("read", &path))?;
-    let manifest: Manifest =
-        serde_json::from_str(&text).map_err(|error| BuildError::manifest(&path, error))?;
+    let manifest: Manifest = serde_json::from_str(text.trim_start_matches('\u{feff}'))
+        .map_err(|error| BuildError::manifest(&path, error))?;
     let main = main_of(&folder, manifest.main)?;
     let node = tool::require(
         Language::JavaScript,

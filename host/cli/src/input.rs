@@ -47,17 +47,6 @@ pub fn documents_with_lines(file: &Path) -> anyhow::Result<Vec<(usize, Value)>> 
     Ok(objects.collect())
 }
 
-/// Returns the text of a file in UTF-8 or UTF-16, without its byte order mark.
-///
-/// # Errors
-/// Fails if the file is unreadable or has another encoding.
-pub fn text(file: &Path) -> anyhow::Result<String> {
-    let bytes = load(file)?;
-    let text =
-        configurator_yaml::decode(&bytes).with_context(|| name(file).display().to_string())?;
-    Ok(text.into_owned())
-}
-
 /// Returns the name of a file for messages. The folder of the standard input is the working directory.
 pub fn name(file: &Path) -> &Path {
     if is_stdin(file) {

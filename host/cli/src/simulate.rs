@@ -73,6 +73,17 @@ pub fn simulate(args: &SimulateArgs) -> anyhow::Result<ExitCode> {
             files.push(path.clone());
         }
     }
+    for folder in args.paths.iter().filter(|path| path.is_dir()) {
+        for file in Scenario::skipped_files(folder)?
+            .iter()
+            .filter(|file| !files.contains(file))
+        {
+            crate::input::warn(format_args!(
+                "skipped {}: scenarios are the .yaml and .yml files directly in a folder `scenarios`; name the file to run it",
+                file.display()
+            ));
+        }
+    }
     anyhow::ensure!(
         !files.is_empty(),
         "there are no scenarios here; they are YAML files in folders named `scenarios`"

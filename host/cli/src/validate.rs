@@ -34,7 +34,7 @@ const GROUPS: [&str; 2] = ["configurator.dev", "infra.testplane.io"];
 /// Check Configurators, tests and settings without running anything.
 #[derive(Args)]
 pub struct ValidateArgs {
-    /// Files or folders with manifests.
+    /// Files or folders with manifests, or `-` for the standard input.
     #[arg(required_unless_present = "config")]
     files: Vec<PathBuf>,
     /// Folders with modules. Default: the folder of each manifest.

@@ -17,6 +17,7 @@
 //! ```
 
 pub mod api;
+mod discovery;
 pub mod explore;
 mod extensions;
 mod faults;

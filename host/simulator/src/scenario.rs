@@ -285,6 +285,14 @@ impl Scenario {
         })?;
         let (mut scenario, _) =
             configurator_yaml::read_one::<Self>(&bytes).map_err(|error| malformed(file, error))?;
+        if file.extension().is_some_and(|extension| extension == "yml")
+            && file.with_extension("yaml").exists()
+        {
+            return Err(malformed(
+                file,
+                "the .yaml file of this name has the same golden file; rename one of them",
+            ));
+        }
         scenario.file = file.to_owned();
         for fault in &scenario.faults {
             if fault.kind.is_some() == fault.answer.is_some() {
@@ -328,59 +336,6 @@ impl Scenario {
     pub fn golden_file(&self) -> PathBuf {
         self.file.with_extension("golden.yaml")
     }
-
-    /// Returns all scenario files under a folder, sorted by path, without reading them. These are the `*.yaml` and `*.yml` files in folders
-    /// named `scenarios`, or else in the folder itself.
-    ///
-    /// # Errors
-    /// Fails if the simulator cannot read a folder.
-    pub fn files(folder: &Path) -> Result<Vec<PathBuf>, SimulatorError> {
-        let mut files = Vec::new();
-        collect(folder, folder.ends_with("scenarios"), 0, &mut files)?;
-        if files.is_empty() && !folder.ends_with("scenarios") {
-            collect(folder, true, 0, &mut files)?;
-            files.retain(|file| Self::name_of(file) != "configurator");
-        }
-        files.sort();
-        Ok(files)
-    }
-}
-
-/// The maximum folder depth to search.
-const MAX_DEPTH: usize = 6;
-
-fn collect(
-    folder: &Path,
-    has_scenarios: bool,
-    depth: usize,
-    files: &mut Vec<PathBuf>,
-) -> Result<(), SimulatorError> {
-    let io = |source| SimulatorError::File {
-        path: folder.display().to_string(),
-        source,
-    };
-    for entry in std::fs::read_dir(folder).map_err(io)? {
-        let path = entry.map_err(io)?.path();
-        let name = path
-            .file_name()
-            .map(|name| name.to_string_lossy().into_owned())
-            .unwrap_or_default();
-        if path.is_dir() {
-            if depth < MAX_DEPTH
-                && !name.starts_with('.')
-                && name != "target"
-                && name != "node_modules"
-            {
-                collect(&path, name == "scenarios", depth + 1, files)?;
-            }
-        } else if has_scenarios
-            && (name.ends_with(".yaml") || name.ends_with(".yml"))
-            && !name.ends_with(".golden.yaml")
-        {
-            files.push(path);
-        }
-    }
-    Ok(())
 }
 
 fn fault_kind<'de, D: serde::Deserializer<'de>>(

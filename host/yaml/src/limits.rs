@@ -41,6 +41,7 @@ pub(crate) struct Usage {
     documents: usize,
     values: usize,
     aliased: Size,
+    merged: Size,
 }
 
 impl Usage {
@@ -56,15 +57,25 @@ impl Usage {
 
     pub fn add_alias(&mut self, size: Size) -> Result<(), Error> {
         self.aliased.add_child(size);
-        let (limit, unit) = match self.aliased {
-            Size { values, .. } if values > MAX_ALIASED_VALUES => (MAX_ALIASED_VALUES, "values"),
-            Size { bytes, .. } if bytes > MAX_BYTES => (MAX_BYTES >> 20, "MiB"),
-            _ => return Ok(()),
-        };
-        Err(Error::new(format!(
-            "the aliases repeat more than {limit} {unit}; use fewer aliases, or split the file"
-        )))
+        check_repeated(self.aliased, "aliases")
     }
+
+    /// Counts the value of a `<<`. Nested merges copy their entries at each level, even without aliases.
+    pub fn add_merge(&mut self, size: Size) -> Result<(), Error> {
+        self.merged.add_child(size);
+        check_repeated(self.merged, "merge keys")
+    }
+}
+
+fn check_repeated(size: Size, cause: &str) -> Result<(), Error> {
+    let (limit, unit) = match size {
+        Size { values, .. } if values > MAX_ALIASED_VALUES => (MAX_ALIASED_VALUES, "values"),
+        Size { bytes, .. } if bytes > MAX_BYTES => (MAX_BYTES >> 20, "MiB"),
+        _ => return Ok(()),
+    };
+    Err(Error::new(format!(
+        "the {cause} repeat more than {limit} {unit}; use fewer {cause}, or split the file"
+    )))
 }
 
 pub(crate) fn check_size(bytes: &[u8]) -> Result<(), Error> {

@@ -1,5 +1,7 @@
 //! Rewrites syntax that kubectl accepts and YAML 1.2 forbids. The parser finds each place, and a repair keeps all line numbers.
 
+use std::borrow::Cow;
+
 use serde_saphyr::granit_parser::{ErrorKind, ScanError};
 
 use crate::tree;
@@ -40,6 +42,20 @@ impl Repairer {
             ErrorKind::InvalidQuotedScalarIndent | ErrorKind::TabInIndentation => {
                 self.indent_string(text, before)
             }
+            // `"it\'s"`
+            ErrorKind::UnknownQuotedScalarEscape => {
+                let (string, after) = after.split_at_checked(quoted_length(after)?)?;
+                let parts = string.split(r"\\").map(|part| part.replace(r"\'", "'"));
+                let repaired = Vec::from_iter(parts).join(r"\\");
+                (repaired != string).then(|| format!("{before}{repaired}{after}"))
+            }
+            // A `|` directly below its key, as Helm's `toYaml` and `nindent` can produce.
+            ErrorKind::SimpleKeyExpected
+                if after.starts_with(['|', '>']) && before.trim_end().ends_with([':', '-']) =>
+            {
+                Some(format!("{before} {after}"))
+            }
+            ErrorKind::TabInBlockIndentation => self.indent_tabs(text, before),
             _ => None,
         }
     }
@@ -55,10 +71,45 @@ impl Repairer {
         (indented != string).then(|| format!("{before}{indented}{after}"))
     }
 
+    /// Puts spaces before the tabs that indent the lines in brackets, as in pasted JSON. Starts at the line in which `prefix` ends.
+    fn indent_tabs(&mut self, text: &str, prefix: &str) -> Option<String> {
+        let (before, rest) = text.split_at_checked(prefix.rfind('\n')? + 1)?;
+        let unclosed = tree::parser(before).find_map(Result::err)?;
+        let ErrorKind::UnclosedFlowCollection { .. } = unclosed.kind() else {
+            return None;
+        };
+        let indent = " ".repeat(unclosed.marker().col() + 1);
+        let (mut repaired, mut lines) = (before.to_owned(), rest.split_inclusive('\n').peekable());
+        while let Some(line) = lines.next_if(|line| line.trim_start_matches(' ').starts_with('\t'))
+        {
+            self.spend(indent.len())?;
+            repaired.extend([indent.as_str(), line]);
+        }
+        repaired.extend(lines);
+        (repaired != text).then_some(repaired)
+    }
+
     fn spend(&mut self, bytes: usize) -> Option<()> {
         self.bytes_left = self.bytes_left.checked_sub(bytes)?;
         Some(())
     }
+}
+
+/// Escapes the characters that a JSON string can contain and YAML cannot.
+pub(crate) fn escape_json(json: &str) -> Cow<'_, str> {
+    let is_forbidden =
+        |character: char| matches!(character, '\u{7f}'..='\u{9f}' | '\u{fffe}' | '\u{ffff}');
+    if !json.contains(is_forbidden) {
+        return json.into();
+    }
+    let mut escaped = String::new();
+    for character in json.chars() {
+        match is_forbidden(character) {
+            true => escaped += &format!("\\u{:04x}", u32::from(character)),
+            false => escaped.push(character),
+        }
+    }
+    escaped.into()
 }
 
 /// Returns the length of the quoted string at the start of a text, if it is closed.

@@ -6,7 +6,7 @@ use serde::de::IgnoredAny;
 use serde_saphyr::granit_parser::ErrorKind;
 
 use crate::error::{Error, Position};
-use crate::repair::Repairer;
+use crate::repair::{Repairer, escape_json};
 use crate::tree::{self, Failure, FileState, Node};
 use crate::warning::Warnings;
 use crate::{encoding, limits};
@@ -27,13 +27,20 @@ pub(crate) fn read(bytes: &[u8], visit: Visit<'_>) -> Result<Warnings, Error> {
     let (mut rest, mut position) = (&*text, Position::START);
     while !rest.is_empty() {
         rest = rest.trim_start_matches(BOM);
-        let (length, separator) = match json_length(rest) {
+        let json_length = json_length(rest);
+        let (length, separator) = match json_length {
             Some(length) => (length, ""),
             None => find_separator(rest),
         };
         let (part, after) = rest.split_at(length);
         if !part.trim_ascii().is_empty() {
-            read_part(part, position, &mut file, &mut repairer, visit)?;
+            let yaml = match json_length {
+                Some(_) => escape_json(part),
+                None if part.ends_with('\n') => part.into(),
+                // kubectl ends the last line, which matters in a block of text.
+                None => format!("{part}\n").into(),
+            };
+            read_part(&yaml, position, &mut file, &mut repairer, visit)?;
         }
         position = position.after(part).after(separator);
         rest = after.strip_prefix(separator).unwrap_or_default();
@@ -88,9 +95,22 @@ fn read_part(
             let position = start.of(error.marker());
             return Err(match error.kind() {
                 ErrorKind::RecursionLimitExceeded => limits::too_deep().at(position),
-                _ => position.error(format!("invalid YAML: {}", error.info())),
+                _ => position.error(format!(
+                    "invalid YAML: {}{}",
+                    error.info(),
+                    hint(&text, error.marker().line())
+                )),
             });
         };
         (text, *file) = (repaired.into(), before);
+    }
+}
+
+/// Names an invisible cause of a syntax error. The parser often notices it one line later.
+fn hint(text: &str, line: usize) -> &'static str {
+    let mut nearby = text.lines().take(line).skip(line.saturating_sub(2));
+    match nearby.any(|line| line.contains('\u{a0}')) {
+        true => "; replace the no-break space (U+00A0) in or above this line with a space",
+        false => "",
     }
 }

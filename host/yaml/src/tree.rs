@@ -11,6 +11,9 @@ use crate::limits::{self, MAX_DEPTH, Size, Usage};
 use crate::scalar::{Meaning, Scalar};
 use crate::warning::{Warnings, shortened};
 
+/// The maximum length of a key. YAML allows 1,024 characters, but JSON allows more.
+const MAX_KEY_CHARS: usize = 16_384;
+
 /// A value and its position.
 #[derive(Debug, Clone)]
 pub(crate) struct Node<'a> {
@@ -101,7 +104,10 @@ pub(crate) fn build<'a>(
 }
 
 pub(crate) fn parser(text: &str) -> Parser<'_, StrInput<'_>> {
-    Parser::new_from_str_with_options(text, granit_parser::options! { emit_comments: false })
+    Parser::new_from_str_with_options(
+        text,
+        granit_parser::options! { emit_comments: false, simple_key_max_lookahead: MAX_KEY_CHARS },
+    )
 }
 
 struct Builder<'a, 'f> {
@@ -193,7 +199,11 @@ impl<'a> Builder<'a, '_> {
             let (position, warnings) = (key.position, &mut self.file.warnings);
             match key.untagged() {
                 Content::Scalar(key) if key.meaning == Meaning::Merge => {
-                    map.merge(&value, warnings)?
+                    self.file
+                        .usage
+                        .add_merge(value_size)
+                        .map_err(|error| error.at(position))?;
+                    map.merge(&value, warnings)?;
                 }
                 Content::Scalar(key) if key.meaning != Meaning::Null => {
                     map.insert(

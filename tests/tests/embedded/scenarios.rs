@@ -169,14 +169,9 @@ fn an_unmet_expectation_is_reported() {
 fn an_unplayable_scenario_reports_the_reason() {
     check(
         |text| text + "surprise: 1\n",
-        expect![[r#"
-            FOLDER/small.yaml: error: line 17 column 1: unknown field `surprise`, expected one of description, configurator, modules, workloads, recovery, maxCallsPerInstant, seed, start, limit, manifests, objects, config, secrets, http, extensions, faults, steps, expect
-              --> <input>:17:1
-               |
-            15 | objects:
-            16 |   - {apiVersion: v1, kind: ConfigMap, metadata: {name: web, names…
-            17 | surprise: 1
-               | ^ unknown field `surprise`, expected one of description, configurator, modules, workloads, recovery, maxCallsPerInstant, seed, start, limit, manifests, objects, config, secrets, http, extensions, faults, steps, expect"#]],
+        expect![
+            "FOLDER/small.yaml: line 17, column 1: unknown field `surprise`, expected one of `description`, `configurator`, `modules`, `workloads`, `recovery`, `maxCallsPerInstant`, `seed`, `start`, `limit`, `manifests`, `objects`, `config`, `secrets`, `http`, `extensions`, `faults`, `steps`, `expect`"
+        ],
     );
     check(
         |text| text.replace("kind: ConfigMap, metadata", "kind: ConfigMop, metadata"),
@@ -235,14 +230,9 @@ fn an_unplayable_scenario_reports_the_reason() {
     );
     check(
         |text| text + "faults: [{request: made, kind: Strange}]\n",
-        expect![[r#"
-            FOLDER/small.yaml: error: line 17 column 32: "Strange" is not a fault kind; the kinds are: RetryExceedLimit, ResourceGeneric, ResourceNotFound, ResourceConflict, ResourceMutation, ResourcePermission, UnsupportedResourceOperation, ApiServerUnavailable, ConfigstoreUnavailable, SecretstoreUnavailable, HttpUnavailable, ExtensionUnavailable, OutcomeUnknown, NotSent
-              --> <input>:17:32
-               |
-            15 | objects:
-            16 |   - {apiVersion: v1, kind: ConfigMap, metadata: {name: web, namespace: default}}
-            17 | faults: [{request: made, kind: Strange}]
-               |                                ^ "Strange" is not a fault kind; the kinds are: RetryExceedLimit, ResourceGeneric, ResourceNotFound, ResourceConflict, ResourceMutation, ResourcePermission, UnsupportedResourceOperation, ApiServerUnavailable, ConfigstoreUnavailable, SecretstoreUnavailable, HttpUnavailable, ExtensionUnavailable, OutcomeUnknown, NotSent"#]],
+        expect![[
+            r#"FOLDER/small.yaml: line 17, column 32: "Strange" is not a fault kind; the kinds are: RetryExceedLimit, ResourceGeneric, ResourceNotFound, ResourceConflict, ResourceMutation, ResourcePermission, UnsupportedResourceOperation, ApiServerUnavailable, ConfigstoreUnavailable, SecretstoreUnavailable, HttpUnavailable, ExtensionUnavailable, OutcomeUnknown, NotSent"#
+        ]],
     );
     check(
         |text| text + "limit: 5s\nsteps: [{wait: 10s}]\n",

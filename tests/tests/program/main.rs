@@ -19,6 +19,7 @@ mod flows;
 mod installed;
 mod kubectl;
 mod logs;
+mod manifest_files;
 mod memory;
 mod modules;
 mod offline;

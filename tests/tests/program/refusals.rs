@@ -282,19 +282,15 @@ fn a_manifest_that_is_refused_is_named_with_its_file() -> Result<()> {
             "broken.yaml",
             Some("kind: [\n"),
             expect![[r#"
-            error: broken.yaml is not valid YAML: error: line 1 column 7: unclosed bracket '['
-             --> <input>:1:7
-              |
-            1 | kind: [
-              |       ^ unclosed bracket '['
-        "#]],
+                error: broken.yaml: line 1, column 7: invalid YAML: unclosed bracket '['
+            "#]],
         ),
         (
             "text.yaml",
             Some("hello\n"),
             expect![[r#"
-            error: text.yaml contains a document without apiVersion and kind
-        "#]],
+                error: text.yaml: line 1: the document is not a Kubernetes object; give each object an apiVersion and a kind
+            "#]],
         ),
         (
             "typo.yaml",

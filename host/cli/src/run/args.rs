@@ -17,7 +17,7 @@ use crate::{load_spinner, manifests};
 /// Run the host.
 #[derive(Args, Serialize)]
 pub struct RunArgs {
-    /// Manifests to apply at start: files or folders. Repeatable.
+    /// Manifests to apply at start: files, folders, or `-` for the standard input. Repeatable.
     #[arg(short = 'f', long = "filename", value_name = "FILE")]
     #[serde(skip)]
     pub(super) files: Vec<PathBuf>,

@@ -14,6 +14,11 @@ impl Format for Toml {
     type Error = toml::de::Error;
     const NAME: &'static str = "TOML";
 
+    fn from_path<T: serde::de::DeserializeOwned>(path: &std::path::Path) -> Result<T, Self::Error> {
+        let bytes = std::fs::read(path).map_err(Self::Error::custom)?;
+        Self::from_str(&configurator_yaml::decode(&bytes).map_err(Self::Error::custom)?)
+    }
+
     fn from_str<T: serde::de::DeserializeOwned>(text: &str) -> Result<T, Self::Error> {
         toml::from_str(text).map_err(|error: Self::Error| {
             let start = error.span().unwrap_or_default().start;

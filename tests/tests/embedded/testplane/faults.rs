@@ -123,7 +123,7 @@ fn each_effect_hits_each_server_and_the_configurator_recovers() {
 /// Returns the spec of a test in which the subject reads a deleted ConfigMap: first from a stale response, then from the server.
 /// `operator` compares the number of reads in each step with 1.
 pub fn stale_read(operator: &str) -> String {
-    let touch = |n: u32| format!("{{$Widget, metadata: {{name: w}}, spec: {{n: {n}}}}}");
+    let touch = |n: u32| format!("{{$Widget, metadata: {{name: w}}, spec: {{'n': {n}}}}}");
     let read = |status| {
         format!(
             "{{allOf: [{{function: RequestsMade, params: {{configurator: subject, verb: get, status: {status}, operator: '{operator}', value: 1}}}}]}}"

@@ -293,7 +293,7 @@ fn a_webhook_that_hangs_or_returns_html_or_ten_megabytes_is_an_error() {
 fn a_test_can_have_a_thousand_steps_and_a_matrix_has_a_limit() {
     let step = |number: usize| match number % 2 {
         0 => format!(
-            "{{name: s{number}, resource: {{manifest: {{$Map, metadata: {{name: a}}, data: {{n: '{number}'}}}}}}}}"
+            "{{name: s{number}, resource: {{manifest: {{$Map, metadata: {{name: a}}, data: {{'n': '{number}'}}}}}}}}"
         ),
         remainder => format!(
             "{{name: s{number}, expectations: {{allOf: [{{function: FieldEquals, params: {{path: data.n, value: '{}'}}, resource: {{$Map, name: a}}}}]}}}}",

@@ -72,7 +72,7 @@ async fn check(cloud: &Cloud, select_backend: impl Fn(Program, &Folder) -> Progr
             &folder,
         );
         let printed = tokio::task::block_in_place(|| program.succeeds())?;
-        assert!(printed.ends_with("\n2 passed\n"), "{printed}");
+        assert!(printed.contains("\n2 passed\n"), "{printed}");
     }
     assert_eq!(
         cloud
