@@ -4,10 +4,9 @@ use std::env;
 use std::path::PathBuf;
 use std::process::Command;
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Context as _, Result};
 use clap::Args;
-use configurator_host::cluster;
-use kube::config::{KubeConfigOptions, Kubeconfig};
+use configurator_host::cluster::{self, ConfigSource};
 use kube::{Client, Config};
 
 /// The cluster that a command connects to.
@@ -57,34 +56,14 @@ impl ConnectionArgs {
     ///
     /// # Errors
     /// Fails if a kubeconfig is invalid, if the context is missing, or if there is neither a kubeconfig nor a service account.
-    pub async fn config(&self) -> Result<Config> {
+    pub fn source(&self) -> Result<ConfigSource> {
         let files = self.files();
         if files.is_empty() && self.context.is_none() {
-            return Config::incluster().ok().context(
+            return Config::incluster().ok().map(ConfigSource::from).context(
                 "no kubeconfig found, and this process does not run in a Pod; pass --kubeconfig or set KUBECONFIG",
             );
         }
-        let mut merged = Kubeconfig::default();
-        for file in files {
-            merged = Kubeconfig::read_from(&file)
-                .and_then(|next| merged.merge(next))
-                .with_context(|| format!("cannot read {}", file.display()))?;
-        }
-        let context = self.context.as_ref().or(merged.current_context.as_ref());
-        let context = context
-            .filter(|name| !name.is_empty())
-            .context("the kubeconfig has no current context; pass --context")?
-            .clone();
-        ensure!(
-            merged.contexts.iter().any(|known| known.name == context),
-            "the kubeconfig has no context {context:?}; `kubectl config get-contexts` lists the contexts"
-        );
-        let options = KubeConfigOptions {
-            context: Some(context.clone()),
-            ..KubeConfigOptions::default()
-        };
-        let config = Config::from_custom_kubeconfig(merged, &options).await;
-        config.with_context(|| format!("cannot use the context {context:?}"))
+        Ok(ConfigSource::kubeconfig(files, self.context.as_deref())?)
     }
 
     /// Returns a kubectl command that selects the same cluster.
@@ -103,9 +82,9 @@ impl ConnectionArgs {
     /// Returns a client for the cluster.
     ///
     /// # Errors
-    /// Fails like [`config`](Self::config), or if a certificate is unusable.
+    /// Fails like [`source`](Self::source), or if a certificate is unusable.
     pub async fn client(&self) -> Result<Client> {
-        Ok(cluster::connect(&self.config().await?)?.client)
+        Ok(cluster::connect_to(self.source()?)?.client)
     }
 }
 
@@ -115,11 +94,11 @@ impl NamespaceArgs {
     /// # Errors
     /// Fails like [`ConnectionArgs::client`].
     pub async fn client(&self) -> Result<Client> {
-        let mut config = self.connection.config().await?;
+        let mut source = self.connection.source()?;
         if let Some(namespace) = self.namespace.clone().filter(|name| !name.is_empty()) {
-            config.default_namespace = namespace;
+            source.set_namespace(namespace);
         }
-        Ok(cluster::connect(&config)?.client)
+        Ok(cluster::connect_to(source)?.client)
     }
 
     /// Connects to the cluster and runs a command on the current thread.

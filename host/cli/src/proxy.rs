@@ -49,7 +49,8 @@ pub fn proxy(args: &ProxyArgs) -> anyhow::Result<ExitCode> {
 }
 
 async fn serve(args: &ProxyArgs) -> anyhow::Result<()> {
-    let config = args.connection.config().await?;
+    let source = args.connection.source()?;
+    let config = source.config();
     ensure!(
         config.cluster_url.scheme_str() == Some("https") && !config.accept_invalid_certs,
         "the proxy sends credentials only to a verified server: use an https address, and remove insecure-skip-tls-verify"
@@ -60,7 +61,7 @@ async fn serve(args: &ProxyArgs) -> anyhow::Result<()> {
         !(args.output.canonicalize()).is_ok_and(|output| inputs.any(|input| input == output)),
         "--output would replace the kubeconfig of the cluster: name another file"
     );
-    let api = with_faults(cluster::connect(&config)?.client);
+    let api = with_faults(cluster::connect_to(source)?.client);
     let forward = tower::service_fn(move |request| forward(api.clone(), request));
     let mut signals = StopSignals::listen()?;
     let options = ServeOptions {

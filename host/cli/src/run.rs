@@ -84,10 +84,10 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
     let mut awaited_url = None;
     let background = embedded::background(settings);
     let (cluster, listener) = if is_cluster {
-        let config = servers::cluster_config(settings).await?;
+        let source = servers::cluster_source(settings)?;
         // With `--until-settled`, fail at once instead of waiting for the cluster.
-        awaited_url = (!args.until_settled).then(|| config.cluster_url.to_string());
-        (cluster::connect(&config)?, None)
+        awaited_url = (!args.until_settled).then(|| source.config().cluster_url.to_string());
+        (cluster::connect_to(source)?, None)
     } else {
         let server = embedded::open_api(settings, background.clone()).await?;
         let cluster = Cluster::from(embedded::client(&server));

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use configurator_etcd::{EtcdConfigStore, EtcdOptions};
+use configurator_host::cluster::ConfigSource;
 use configurator_host::network::InternalHost;
 use configurator_host::scope::HostScope;
 use configurator_host::shards::Sharding;
@@ -185,16 +186,16 @@ fn default_host_name() -> String {
 ///
 /// # Errors
 /// Fails if the host cannot read the kubeconfig or the service account.
-pub async fn cluster_config(settings: &Settings) -> anyhow::Result<kube::Config> {
+pub fn cluster_source(settings: &Settings) -> anyhow::Result<ConfigSource> {
     if settings.kubeconfig.is_none() {
-        return kube::Config::incluster()
+        return kube::Config::incluster().map(ConfigSource::from)
             .context("not running in a Pod with a service account; pass --kubeconfig");
     }
     let connection = ConnectionArgs {
         kubeconfig: settings.kubeconfig.clone(),
         context: settings.context.clone(),
     };
-    connection.config().await
+    connection.source()
 }
 
 /// Returns the etcd config store, if the settings list any members.

@@ -211,10 +211,10 @@ pub fn classify(
 pub fn classify_error(subject: &str, error: &kube::Error) -> Fault {
     let kind = match error {
         kube::Error::Api(_)
+        | kube::Error::Auth(_)
         | kube::Error::HyperError(_)
         | kube::Error::Service(_)
         | kube::Error::ReadEvents(_) => FaultKind::ApiServerUnavailable,
-        kube::Error::Auth(_) => FaultKind::ResourcePermission,
         _ => FaultKind::ResourceGeneric,
     };
     Fault::new(

@@ -17,7 +17,7 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 /// The maximum time to wait until the API serves a new kind.
-const DISCOVERY_TIMEOUT: Duration = Duration::from_secs(10);
+const DISCOVERY_TIMEOUT: Duration = Duration::from_secs(60);
 /// The interval for polling whether the API serves a new kind.
 const DISCOVERY_POLL_INTERVAL: Duration = Duration::from_millis(50);
 
@@ -263,7 +263,7 @@ async fn send_json<T: DeserializeOwned>(
 /// Applies an object of any kind with server-side apply. For a CustomResourceDefinition, waits until the API serves its kind.
 ///
 /// # Errors
-/// Fails if the API has no such kind, refuses the object, or does not serve a new kind within 10 s.
+/// Fails if the API has no such kind, refuses the object, or does not serve a new kind within 60 s.
 pub async fn apply(
     client: &Client,
     object: &Value,
@@ -310,10 +310,13 @@ async fn wait_until_served(client: &Client, definition: &Value) -> Result<(), Ob
         match tokio::time::timeout(DISCOVERY_TIMEOUT, polling).await {
             Ok(result) => result?,
             Err(_) => {
-                return Err(ObjectError::NoKind {
-                    api_version: kind.api_version(),
-                    kind: kind.kind,
-                });
+                let message = format!(
+                    "timed out after {DISCOVERY_TIMEOUT:?} waiting for the API to serve {} in {}; check the conditions of its CustomResourceDefinition",
+                    kind.kind,
+                    kind.api_version()
+                );
+                let status = Status::failure(&message, "Timeout").with_code(504);
+                return Err(ObjectError::Refused(status.boxed()));
             }
         }
     }

@@ -3,6 +3,9 @@
 //! Handlers and authors of Configurators choose URLs, and the owner of a DNS zone chooses addresses. Every connection that they can trigger
 //! goes through `Clients`, which checks the address that it connects to.
 
+pub mod proxy_rules;
+pub mod tls;
+
 mod address;
 mod clients;
 mod internal_host;

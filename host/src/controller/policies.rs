@@ -381,10 +381,10 @@ pub(crate) async fn run(host: Arc<HostContext>) {
     }
 }
 
-/// Returns whether the API server denied access to the policies, in which case the host would miss changes. A connection error does not
-/// count.
+/// Returns whether the API server denied access to the policies, in which case the host would miss changes. A connection error or an
+/// expired credential does not count, because the watch resumes where it stopped.
 fn is_access_denied(error: &watcher::Error) -> bool {
-    matches!(watch_status(error), Some(401 | 403 | 404))
+    matches!(watch_status(error), Some(403 | 404))
 }
 
 fn read_policy(Stored(policy): Stored<ConfiguratorPolicy>) -> (String, ParsedPolicy) {

@@ -273,7 +273,7 @@ impl MemberWatches {
     /// Handles a watch error. A refused cluster-wide watch falls back to one watch per namespace. Any other refused watch falls back to
     /// periodic listings.
     fn on_error(&mut self, watched: WatchedKind, error: &watcher::Error) {
-        let is_refusal = matches!(watch_status(error), Some(401 | 403 | 405));
+        let is_refusal = matches!(watch_status(error), Some(403 | 405));
         let source = self.watches.get(&watched).map(|watch| watch.source);
         let message = objects::describe_error(error);
         if is_refusal && source == Some(EventSource::Watch) {

@@ -4,17 +4,20 @@
 //! first shutdown stage, the host cancels the *drain token* and starts nothing new. In the second stage, it drops the remaining tasks.
 
 pub mod clock;
+pub mod liveness;
 pub mod mutex;
 pub mod repoll;
 
 use std::future::Future;
 
-use futures::future::{self, Either, Pending};
+use futures::future::{self, BoxFuture, Either, Pending};
 use tokio::runtime::{Handle, RuntimeFlavor};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
-use tokio_util::task::TaskTracker;
+use tokio_util::task::{AbortOnDropHandle, TaskTracker};
+use tracing::Instrument as _;
 
+use crate::liveness::Liveness;
 use crate::repoll::repoll;
 
 /// The purpose of a task.
@@ -42,6 +45,7 @@ pub struct Tasks {
     tracker: TaskTracker,
     drain: CancellationToken,
     abort: CancellationToken,
+    liveness: Liveness,
 }
 
 impl Tasks {
@@ -74,6 +78,12 @@ impl Tasks {
         })
     }
 
+    /// Returns the progress of the host's loops.
+    #[must_use]
+    pub fn liveness(&self) -> &Liveness {
+        &self.liveness
+    }
+
     /// Returns the token that the host cancels in the first stage, after which nothing new starts.
     #[must_use]
     pub fn drain_token(&self) -> &CancellationToken {
@@ -98,10 +108,48 @@ impl Tasks {
     }
 }
 
+/// Runs a future in a task of its own, from the first poll of the result until the result is dropped.
+///
+/// Use it for work that a loop polls only between its events. Such work may hold a lock or a permit, and must not pause with the loop.
+pub fn in_background<T: Send + 'static>(future: BoxFuture<'static, T>) -> BoxFuture<'static, T> {
+    Box::pin(async move {
+        let ended = AbortOnDropHandle::new(tokio::spawn(future.in_current_span())).await;
+        match ended.map_err(tokio::task::JoinError::try_into_panic) {
+            Ok(output) => output,
+            Err(Ok(panic)) => std::panic::resume_unwind(panic),
+            // The runtime is shutting down.
+            Err(Err(_)) => future::pending().await,
+        }
+    })
+}
+
 /// Awaits the future. Never completes if it is `None`.
 pub fn if_some<F: Future>(future: Option<F>) -> Either<F, Pending<F::Output>> {
     match future {
         Some(future) => Either::Left(future),
         None => Either::Right(future::pending()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures::channel::oneshot;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn background_work_continues_without_polls_until_it_is_dropped() {
+        let (progress, progressed) = oneshot::channel();
+        let (alive, ended) = oneshot::channel::<()>();
+        let mut work = in_background(Box::pin(async move {
+            let _alive = alive;
+            tokio::task::yield_now().await;
+            progress.send(()).unwrap();
+            future::pending::<()>().await;
+        }));
+        assert!(futures::poll!(&mut work).is_pending());
+        progressed.await.unwrap();
+        drop(work);
+        ended.await.unwrap_err();
     }
 }

@@ -76,7 +76,7 @@ fn the_core_has_no_io_clock_or_global_state() {
 
 #[test]
 fn the_host_spawns_its_tasks_in_one_place() {
-    // A task of the cluster client ends with its request. An executor's task ends with its client.
+    // A task of the cluster client ends with its request. The tasks of an executor and of the renewal end with their client.
     // A watch of a load test outlives its host on purpose.
     check(
         &HOST,
@@ -84,6 +84,7 @@ fn the_host_spawns_its_tasks_in_one_place() {
         expect![[r#"
             host/cluster/src/executor.rs
             host/cluster/src/lib.rs
+            host/cluster/src/renewal.rs
             host/src/testplane/support/ready_watch.rs
             host/tasks/src/lib.rs"#]],
     );
@@ -409,7 +410,7 @@ fn crates_depend_on_each_other_as_the_diagram_shows() {
         host/background:
         host/build: files wasmtime
         host/cli: apiserver background build core etcd files guest host schema simulator store vault yaml
-        host/cluster: core tasks
+        host/cluster: core network tasks yaml
         host/core:
         host/etcd: core sinks store tasks
         host/files:

@@ -16,8 +16,6 @@ use tokio::net::TcpStream;
 use crate::bad_servers::cluster::Cluster;
 use crate::bad_servers::tls_proxy::{Authority, TlsProxy, closed_port, open};
 
-/// The maximum time that a token may remain in use after it is replaced in its file.
-const TOKEN_RELOAD_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The program, with a kubeconfig in a folder of its own.
 struct Host {
@@ -179,7 +177,7 @@ async fn a_rejected_token_is_read_again_from_its_file() -> Result<()> {
     expect!["not ready: waiting for the cluster: URL/: Unauthorized: the server rejected the request as unauthenticated; check the credentials of this host"].assert_eq(&message);
     host.assert_stderr_contains("Unauthorized")?;
     std::fs::write(&file, &kubernetes.token)?;
-    host.assert_recovers(TOKEN_RELOAD_TIMEOUT).await
+    host.assert_recovers(default_timeout()).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -208,5 +206,5 @@ async fn a_host_without_permissions_reports_it_until_they_are_granted() -> Resul
         {"apiGroups": ["configurator.dev"], "resources": ["clusterconfigurators", "configurators"], "verbs": ["list", "watch"]},
     ]);
     cluster.grant("newcomer", "newcomer-lists", rules).await?;
-    host.assert_recovers(TOKEN_RELOAD_TIMEOUT).await
+    host.assert_recovers(default_timeout()).await
 }

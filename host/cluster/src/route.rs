@@ -1,0 +1,131 @@
+//! Opens a socket to a server: TCP, the proxy and TLS.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use configurator_network::{proxy_rules, tls};
+use futures::FutureExt as _;
+use futures::future::BoxFuture;
+use http::Uri;
+use hyper_rustls::{FixedServerNameResolver, HttpsConnector, HttpsConnectorBuilder, MaybeHttpsStream};
+use hyper_util::client::legacy::connect::HttpConnector;
+use kube::Config;
+use kube::client::ConfigExt as _;
+use rustls::client::WebPkiServerVerifier;
+use rustls::pki_types::pem::PemObject as _;
+use rustls::pki_types::{CertificateDer, ServerName};
+use rustls::{ClientConfig, RootCertStore};
+use tower::util::BoxCloneSyncService;
+use tower::{BoxError, ServiceExt as _};
+
+use crate::credential::{Identity, read_file};
+use crate::error::AccessError;
+use crate::proxy::{Proxy, Stream};
+
+/// The idle time before the first TCP keepalive. Keepalives detect a lost connection with HTTP/1.1, which has no pings.
+const KEEPALIVE: Duration = Duration::from_secs(30);
+const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(10);
+const KEEPALIVE_RETRIES: u32 = 3;
+
+pub(crate) type Connector = BoxCloneSyncService<Uri, MaybeHttpsStream<Stream>, BoxError>;
+
+/// The settings that a connection keeps from its start to its end.
+#[derive(PartialEq, Eq)]
+pub(crate) struct Route {
+    pub proxy: Option<Proxy>,
+    /// The trusted certificates in DER, or `None` for those of the system.
+    pub authorities: Option<Vec<Vec<u8>>>,
+    pub is_insecure: bool,
+    pub server_name: Option<String>,
+    pub identity: Option<Identity>,
+    pub timeout: Option<Duration>,
+}
+
+impl Route {
+    /// Returns the route to the server of `config`, without a client certificate.
+    pub fn to(config: &Config, proxy_url: Option<&str>) -> Result<Self, AccessError> {
+        if !matches!(config.cluster_url.scheme_str(), Some("https" | "http")) {
+            return Err(AccessError::new("the server's URL must start with https:// or http://"));
+        }
+        Ok(Self {
+            proxy: Proxy::select(&config.cluster_url, proxy_url, proxy_rules::variable)?,
+            authorities: match &config.root_cert_file {
+                Some(file) => Some(parse_authorities(&read_file(file)?)),
+                None => config.root_cert.clone(),
+            },
+            is_insecure: config.accept_invalid_certs,
+            server_name: config.tls_server_name.clone().filter(|name| !name.is_empty()),
+            identity: None,
+            timeout: config.connect_timeout,
+        })
+    }
+
+    pub fn connector(&self) -> Result<Connector, AccessError> {
+        let mut tcp = HttpConnector::new();
+        tcp.enforce_http(false);
+        tcp.set_nodelay(true);
+        tcp.set_connect_timeout(self.timeout);
+        tcp.set_keepalive(Some(KEEPALIVE));
+        tcp.set_keepalive_interval(Some(KEEPALIVE_INTERVAL));
+        tcp.set_keepalive_retries(Some(KEEPALIVE_RETRIES));
+        let tls = self.tls()?;
+        let (proxy, to_proxy) = (self.proxy.clone(), HttpsConnector::from((tcp.clone(), tls.clone())));
+        let dial = tower::service_fn(move |server: Uri| match &proxy {
+            Some(proxy) => Stream::through(proxy, to_proxy.clone(), server),
+            None => Stream::direct(tcp.clone(), server),
+        });
+        let mut builder = HttpsConnectorBuilder::new().with_tls_config(tls).https_or_http();
+        if let Some(name) = &self.server_name {
+            let name = ServerName::try_from(name.clone())
+                .map_err(|_| AccessError::new(format!("{name:?} is not a valid server name")))?;
+            builder = builder.with_server_name_resolver(FixedServerNameResolver::new(name));
+        }
+        let https = builder.enable_http1().enable_http2().wrap_connector(dial);
+        // The timeout includes the handshakes with the proxy and the server.
+        let limit = self.timeout.unwrap_or(Duration::MAX);
+        Ok(Connector::new(tower::service_fn(move |server: Uri| {
+            within(limit, https.clone().oneshot(server).boxed())
+        })))
+    }
+
+    fn tls(&self) -> Result<ClientConfig, AccessError> {
+        const UNUSABLE: &str = "cannot use the certificate authority, which must be a certificate in PEM";
+        let mut config = Config::new(Uri::default());
+        config.accept_invalid_certs = self.is_insecure;
+        // An empty list keeps kube from loading the authorities of the system.
+        config.root_cert = (self.is_insecure || self.authorities.is_some()).then(Vec::new);
+        let mut client = config
+            .rustls_client_config()
+            .map_err(|error| AccessError::caused("cannot load the system's certificate authorities", &error))?;
+        if let Some(roots) = self.authorities.clone().filter(|_| !self.is_insecure) {
+            let roots = Vec::from_iter(roots.into_iter().map(CertificateDer::from));
+            let mut store = RootCertStore::empty();
+            store.add_parsable_certificates(roots.clone());
+            let verifier = WebPkiServerVerifier::builder(Arc::new(store))
+                .build()
+                .map_err(|error| AccessError::caused(UNUSABLE, &error))?;
+            client.dangerous().set_certificate_verifier(tls::trusting(roots, verifier));
+        }
+        if let Some(identity) = &self.identity {
+            client.client_auth_cert_resolver = tls::identity(&identity.certificate, &identity.key)
+                .map_err(|error| AccessError::new(format!("cannot use the client certificate: {error}")))?;
+        }
+        Ok(client)
+    }
+}
+
+/// Returns the certificates of a PEM file, in DER.
+pub(crate) fn parse_authorities(pem: &[u8]) -> Vec<Vec<u8>> {
+    let certificates = CertificateDer::pem_slice_iter(pem).map_while(Result::ok);
+    certificates.map(|certificate| certificate.to_vec()).collect()
+}
+
+/// Makes an exchange with a server fail after `limit`.
+pub(crate) fn within<T: 'static>(
+    limit: Duration,
+    exchange: BoxFuture<'static, Result<T, BoxError>>,
+) -> BoxFuture<'static, Result<T, BoxError>> {
+    tokio::time::timeout(limit, exchange)
+        .map(move |result| result.unwrap_or_else(|_| Err(format!("no response within {limit:?}").into())))
+        .boxed()
+}

@@ -1,0 +1,6 @@
+//! Tests of the client against servers on loopback.
+
+mod credentials;
+mod fixture;
+mod lists;
+mod proxies;
