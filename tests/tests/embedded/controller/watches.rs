@@ -66,10 +66,8 @@ impl FaultyApi {
             let uri = request.uri().to_string();
             let is_selection = uri.contains("labelSelector=handled");
             let is_watch = is_selection && uri.contains("watch=true");
-            let is_refused = match is_watch {
-                true => *faults.refuses.borrow() && uri.contains("/two/"),
-                false => *faults.refuses_lists.borrow() && is_selection,
-            };
+            let is_refused = is_selection
+                && (*faults.refuses.borrow() && uri.contains("/two/") || *faults.refuses_lists.borrow() && !is_watch);
             if is_watch && *faults.lags.borrow() {
                 *request.uri_mut() = uri.replace("=handled", "=absent").parse().unwrap();
             }
