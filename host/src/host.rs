@@ -6,6 +6,7 @@ use std::future::Future;
 use std::sync::Arc;
 use std::time::Duration;
 
+use configurator_core::request::SinkName;
 use tokio::sync::{mpsc, watch};
 
 pub use self::builder::{
@@ -65,6 +66,19 @@ impl Host {
         Previewer::new(&self.context)
     }
 
+    /// Returns a check for a liveness probe. It names the loops that make no progress. A loop that waits for a server does not count.
+    pub fn liveness_check(&self) -> impl Fn() -> Vec<String> + Clone + Send + Sync + use<> {
+        let liveness = self.tasks.liveness().clone();
+        let unavailable = self.context.availability.unavailable();
+        move || {
+            // Only runs wait for HTTP endpoints.
+            if unavailable.borrow().keys().any(|server| server.sink != SinkName::Http) {
+                liveness.record_outage();
+            }
+            liveness.stalled()
+        }
+    }
+
     /// Returns the host's metrics.
     #[must_use]
     pub fn metrics(&self) -> Arc<Metrics> {
@@ -106,11 +120,12 @@ impl Host {
             event_delay,
             grace: _,
         } = self;
+        let liveness = tasks.liveness();
         tasks.spawn(
             TaskKind::Publisher,
             events::publish(context.client.clone(), events, event_delay),
         );
-        tasks.spawn(TaskKind::Worker, prober.run(tasks.clone()));
+        tasks.spawn(TaskKind::Worker, liveness.essential("the probes of servers", prober.run(tasks.clone())));
         if let Some(shards) = &context.shards {
             let election = Election::new(
                 shards.clone(),
@@ -119,20 +134,20 @@ impl Host {
                 context.metrics.clone(),
                 context.publisher.clone(),
             );
-            tasks.spawn(TaskKind::Election, election.run(tasks.clone()));
+            tasks.spawn(TaskKind::Election, liveness.essential("the election", election.run(tasks.clone())));
         }
         if let Some(recorder) = context.recorder.clone() {
             let expiry = recorder.expire_periodically(context.clock.clone());
             tasks.spawn_until_drained(TaskKind::Worker, expiry);
         }
         let watch = TaskKind::Watch;
-        tasks.spawn_until_drained(watch, rbac_changes::run(context.clone()));
-        tasks.spawn_until_drained(watch, policies::run(context.clone()));
-        tasks.spawn_until_drained(watch, namespaces::run(context.clone()));
+        tasks.spawn_until_drained(watch, liveness.essential("the watch of roles", rbac_changes::run(context.clone())));
+        tasks.spawn_until_drained(watch, liveness.essential("the watch of policies", policies::run(context.clone())));
+        tasks.spawn_until_drained(watch, liveness.essential("the watch of namespaces", namespaces::run(context.clone())));
         tasks.spawn_until_drained(watch, partitions::run(context.clone()));
         tasks.spawn(
             TaskKind::Worker,
-            Supervisor::new(context, tasks.clone(), reports).run(),
+            liveness.essential("the supervisor", Supervisor::new(context, tasks.clone(), reports).run()),
         );
     }
 }

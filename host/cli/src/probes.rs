@@ -21,6 +21,7 @@ pub async fn serve(
     address: SocketAddr,
     metrics: Arc<Metrics>,
     (report, startup_error): (watch::Receiver<HostReport>, watch::Receiver<Option<String>>),
+    stalled_loops: impl Fn() -> Vec<String> + Clone + Send + Sync + 'static,
     stop: CancellationToken,
 ) -> anyhow::Result<SocketAddr> {
     let listener = tokio::net::TcpListener::bind(address)
@@ -70,7 +71,7 @@ pub async fn serve(
     };
     let router = Router::new()
         .route("/metrics", get(text))
-        .route("/livez", get(|| async { "ok\n" }))
+        .route("/livez", get(move || std::future::ready(liveness(&stalled_loops()))))
         .route("/readyz", get(ready));
     tokio::spawn(async move {
         if let Err(error) = axum::serve(listener, router)
@@ -81,4 +82,11 @@ pub async fn serve(
         }
     });
     Ok(bound)
+}
+
+fn liveness(stalled_loops: &[String]) -> (StatusCode, String) {
+    match stalled_loops {
+        [] => (StatusCode::OK, "ok\n".to_owned()),
+        names => (StatusCode::SERVICE_UNAVAILABLE, format!("no progress in {}; restart the host\n", names.join(", "))),
+    }
 }

@@ -26,6 +26,7 @@ use crate::clock::{SharedClock, sleep_until};
 use crate::cluster::impersonation::acting_as;
 use crate::objects;
 use crate::permissions::{Permission, Permissions, WatchedResource};
+use crate::tasks::in_background;
 use crate::resource::FailureStatus;
 
 /// The maximum number of concurrent access checks in one review.
@@ -313,7 +314,7 @@ impl PermissionReview {
         .boxed()
     }
 
-    /// Waits until a review ends. If this future is dropped, the next call resumes the review in progress.
+    /// Waits until a review ends. If this future is dropped, the review continues, and the next call waits for it.
     pub async fn next(&mut self) -> ReviewOutcome {
         let verdict = loop {
             match (&mut self.in_flight, &self.subject) {
@@ -330,7 +331,7 @@ impl PermissionReview {
                         let _permit = permits.acquire().await;
                         review(client, subject).await
                     };
-                    self.in_flight = Some(Mutex::new(review.boxed()));
+                    self.in_flight = Some(Mutex::new(in_background(review.boxed())));
                 }
                 (None, None) => std::future::pending().await,
             }

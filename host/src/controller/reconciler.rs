@@ -214,7 +214,9 @@ impl Reconciler {
     ///
     /// The future that handles each event is boxed, so that an idle reconciler stays small.
     pub(crate) async fn run(mut self: Box<Self>) {
-        Box::pin(self.initialize()).await;
+        let name = format!("the reconciler of {}", self.desired.borrow().key());
+        let heartbeat = self.tasks.liveness().heartbeat(name);
+        heartbeat.step(self.initialize()).await;
         let shards = self.host.shards.as_ref();
         let mut changes = shards.map(|shards| shards.changes());
         let reason = loop {
@@ -223,7 +225,7 @@ impl Reconciler {
                 Err(reason) => break reason,
             };
             if let Some(event) = event {
-                Box::pin(self.handle(event)).await;
+                heartbeat.step(self.handle(event)).await;
             }
         };
         match reason {

@@ -282,12 +282,14 @@ type ScopedEvent = (String, ObjectEvent);
 impl Worker {
     /// Runs the worker's loop. The future that handles each event is boxed, so that an idle worker stays small.
     async fn run(mut self: Box<Self>) {
-        Box::pin(self.initialize()).await;
+        let name = format!("the worker of {}", self.parts.configurator.key);
+        let heartbeat = self.parts.tasks.liveness().heartbeat(name);
+        heartbeat.step(self.initialize()).await;
         loop {
             let now = self.now();
             if self.queue.next_deadline().is_some_and(|at| at <= now) {
                 let actions = self.queue.tick(now);
-                Box::pin(self.execute(actions)).await;
+                heartbeat.step(self.execute(actions)).await;
             }
             if self.pending.next_deadline().is_some_and(|at| at <= now) {
                 self.expire(now);
@@ -299,7 +301,7 @@ impl Worker {
             {
                 self.watch_states.expire(now);
                 if self.watch_states.is_relist_due(now) {
-                    Box::pin(self.list()).await;
+                    heartbeat.step(self.list()).await;
                 }
                 self.is_unreported = true;
             }
@@ -323,7 +325,7 @@ impl Worker {
                 }
             }
             if let Some(event) = self.next(is_draining).await {
-                Box::pin(self.handle(event)).await;
+                heartbeat.step(self.handle(event)).await;
                 self.is_unreported = true;
             }
         }

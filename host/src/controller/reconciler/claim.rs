@@ -6,6 +6,7 @@ use futures::FutureExt as _;
 use kube::ResourceExt as _;
 
 use super::Reconciler;
+use crate::tasks::in_background;
 use crate::observer::Notice;
 use crate::shards::{ClaimFault, ConfiguratorClaim};
 
@@ -33,7 +34,7 @@ impl Reconciler {
             let uid = resource.uid().unwrap_or_default();
             claims.claim(&claim, &resource.key(), &uid).await
         };
-        self.claiming = Some(claiming.boxed());
+        self.claiming = Some(in_background(claiming.boxed()));
     }
 
     /// Handles the end of an attempt. After a failure, schedules the next one.

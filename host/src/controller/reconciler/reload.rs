@@ -13,6 +13,7 @@ use super::{Reconciler, source};
 use crate::controller::report::ReconcilerReport;
 use crate::controller::status::Refusal;
 use crate::modules::SourceError;
+use crate::tasks::in_background;
 use crate::observer::Notice;
 use crate::resource::{self, ModeStatus};
 
@@ -62,7 +63,7 @@ impl Reconciler {
                 loaded,
             }
         };
-        self.loading = Some(loading.boxed());
+        self.loading = Some(in_background(loading.boxed()));
         self.status_reporter.schedule_write();
     }
 

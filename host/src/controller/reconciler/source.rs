@@ -4,6 +4,7 @@ use futures::FutureExt as _;
 
 use super::Reconciler;
 use crate::modules::{ModulePolicies, ModuleSource, SourceError};
+use crate::tasks::in_background;
 use crate::resource::ConfiguratorSpec;
 
 /// Returns a string that changes whenever any module of a Configurator changes, or `None` if no source reports versions.
@@ -32,7 +33,7 @@ impl Reconciler {
         let modules = self.host.modules.clone();
         let policy = self.policy.clone();
         let polling = async move { version(&*modules, &resource.spec, &policy.modules).await };
-        self.source_poll = Some(polling.boxed());
+        self.source_poll = Some(in_background(polling.boxed()));
     }
 
     pub(super) fn on_version(&mut self, result: Result<Option<String>, SourceError>) {

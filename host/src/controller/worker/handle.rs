@@ -14,6 +14,7 @@ use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
 use super::report::WorkerReport;
+use crate::tasks::liveness::unbounded;
 use crate::controller::mailbox::Mailbox;
 use crate::controller::rollout::Rollout;
 
@@ -111,7 +112,7 @@ impl WorkerHandle {
     pub async fn stop(self) {
         self.stop.cancel();
         // An error means that the task was dropped, so it has also stopped.
-        let _ = self.task.await;
+        let _ = unbounded(self.task).await;
     }
 
     /// Switches new runs to this module, and queues a run for every object that used another module. Runs in progress keep their module. In

@@ -26,6 +26,7 @@ use crate::controller::machine_run::{TurnParts, take_turn};
 use crate::controller::slots::{Slot, SlotEvent};
 use crate::observer::Notice;
 use crate::shards::{ConfiguratorClaim, Permit, ShardNotHeld};
+use crate::tasks::liveness::unbounded;
 use crate::tasks::TaskKind;
 
 impl Worker {
@@ -405,7 +406,7 @@ impl Worker {
             permit,
         });
         // The send cannot fail, because the cleanup queue outlives this worker.
-        let _ = self.cleanups().send(cleanup).await;
+        let _ = unbounded(self.cleanups().send(cleanup)).await;
     }
 
     /// Returns the cleanup queue. Most workers never need it, so it starts on first use.
