@@ -72,7 +72,11 @@ impl Host {
         let unavailable = self.context.availability.unavailable();
         move || {
             // Only runs wait for HTTP endpoints.
-            if unavailable.borrow().keys().any(|server| server.sink != SinkName::Http) {
+            if unavailable
+                .borrow()
+                .keys()
+                .any(|server| server.sink != SinkName::Http)
+            {
                 liveness.record_outage();
             }
             liveness.stalled()
@@ -125,7 +129,10 @@ impl Host {
             TaskKind::Publisher,
             events::publish(context.client.clone(), events, event_delay),
         );
-        tasks.spawn(TaskKind::Worker, liveness.essential("the probes of servers", prober.run(tasks.clone())));
+        tasks.spawn(
+            TaskKind::Worker,
+            liveness.essential("the probes of servers", prober.run(tasks.clone())),
+        );
         if let Some(shards) = &context.shards {
             let election = Election::new(
                 shards.clone(),
@@ -134,20 +141,35 @@ impl Host {
                 context.metrics.clone(),
                 context.publisher.clone(),
             );
-            tasks.spawn(TaskKind::Election, liveness.essential("the election", election.run(tasks.clone())));
+            tasks.spawn(
+                TaskKind::Election,
+                liveness.essential("the election", election.run(tasks.clone())),
+            );
         }
         if let Some(recorder) = context.recorder.clone() {
             let expiry = recorder.expire_periodically(context.clock.clone());
             tasks.spawn_until_drained(TaskKind::Worker, expiry);
         }
         let watch = TaskKind::Watch;
-        tasks.spawn_until_drained(watch, liveness.essential("the watch of roles", rbac_changes::run(context.clone())));
-        tasks.spawn_until_drained(watch, liveness.essential("the watch of policies", policies::run(context.clone())));
-        tasks.spawn_until_drained(watch, liveness.essential("the watch of namespaces", namespaces::run(context.clone())));
+        tasks.spawn_until_drained(
+            watch,
+            liveness.essential("the watch of roles", rbac_changes::run(context.clone())),
+        );
+        tasks.spawn_until_drained(
+            watch,
+            liveness.essential("the watch of policies", policies::run(context.clone())),
+        );
+        tasks.spawn_until_drained(
+            watch,
+            liveness.essential("the watch of namespaces", namespaces::run(context.clone())),
+        );
         tasks.spawn_until_drained(watch, partitions::run(context.clone()));
         tasks.spawn(
             TaskKind::Worker,
-            liveness.essential("the supervisor", Supervisor::new(context, tasks.clone(), reports).run()),
+            liveness.essential(
+                "the supervisor",
+                Supervisor::new(context, tasks.clone(), reports).run(),
+            ),
         );
     }
 }

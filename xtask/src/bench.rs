@@ -8,7 +8,7 @@ use clap::Subcommand;
 use crate::go::{Optimize, Program};
 use crate::{cargo, chainsaw, controlplane, guests, languages};
 
-const GRAPH_PARTS: [&str; 4] = ["plan", "embedded", "real", "memory"];
+const GRAPH_PARTS: [&str; 5] = ["plan", "embedded", "real", "operator", "memory"];
 
 /// Runs a benchmark. Each one prints a table, followed by a line `name: value` for each figure.
 #[derive(clap::Args)]
@@ -116,8 +116,13 @@ impl Bench {
                     .collect()
             }
             Benchmark::Graph { parts } => {
-                if parts.iter().any(|part| part == "real" || part == "memory") {
+                if parts
+                    .iter()
+                    .any(|part| part != "plan" && part != "embedded")
+                {
                     variables = controlplane::build(Optimize::Everything)?.variables();
+                }
+                if parts.iter().any(|part| part == "operator") {
                     controlplane::CLIENTS.build(Optimize::Everything)?;
                 }
                 parts.iter().map(|part| format!("graph-{part}")).collect()

@@ -71,7 +71,10 @@ pub async fn serve(
     };
     let router = Router::new()
         .route("/metrics", get(text))
-        .route("/livez", get(move || std::future::ready(liveness(&stalled_loops()))))
+        .route(
+            "/livez",
+            get(move || std::future::ready(liveness(&stalled_loops()))),
+        )
         .route("/readyz", get(ready));
     tokio::spawn(async move {
         if let Err(error) = axum::serve(listener, router)
@@ -87,6 +90,9 @@ pub async fn serve(
 fn liveness(stalled_loops: &[String]) -> (StatusCode, String) {
     match stalled_loops {
         [] => (StatusCode::OK, "ok\n".to_owned()),
-        names => (StatusCode::SERVICE_UNAVAILABLE, format!("no progress in {}; restart the host\n", names.join(", "))),
+        names => (
+            StatusCode::SERVICE_UNAVAILABLE,
+            format!("no progress in {}; restart the host\n", names.join(", ")),
+        ),
     }
 }

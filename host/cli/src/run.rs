@@ -169,7 +169,14 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
     let (startup_error, error_receiver) = watch::channel(None);
     if let Some(address) = settings.metrics_listen {
         let reports = (host.report(), error_receiver);
-        let bound = probes::serve(address, host.metrics(), reports, host.liveness_check(), stop.clone()).await?;
+        let bound = probes::serve(
+            address,
+            host.metrics(),
+            reports,
+            host.liveness_check(),
+            stop.clone(),
+        )
+        .await?;
         if is_interactive {
             anstream::println!(
                 "{FAINT}metrics and health at http://{bound}/metrics, /livez, /readyz{FAINT:#}"

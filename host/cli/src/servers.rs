@@ -188,7 +188,8 @@ fn default_host_name() -> String {
 /// Fails if the host cannot read the kubeconfig or the service account.
 pub fn cluster_source(settings: &Settings) -> anyhow::Result<ConfigSource> {
     if settings.kubeconfig.is_none() {
-        return kube::Config::incluster().map(ConfigSource::from)
+        return kube::Config::incluster()
+            .map(ConfigSource::from)
             .context("not running in a Pod with a service account; pass --kubeconfig");
     }
     let connection = ConnectionArgs {

@@ -58,7 +58,10 @@ impl Connections {
     pub fn new(route: &Route) -> Result<Self, AccessError> {
         let connector = route.connector()?;
         Ok(Self {
-            proxy_authorization: route.proxy.as_ref().and_then(|proxy| proxy.request_authorization()),
+            proxy_authorization: route
+                .proxy
+                .as_ref()
+                .and_then(|proxy| proxy.request_authorization()),
             short: connection(&connector),
             member_applies: connection(&connector),
             watches: Arc::default(),
@@ -67,18 +70,25 @@ impl Connections {
     }
 
     /// Sends a request once.
-    pub fn send(&self, mut request: Request<Body>) -> BoxFuture<'static, Result<Response<ResponseBody>, BoxError>> {
+    pub fn send(
+        &self,
+        mut request: Request<Body>,
+    ) -> BoxFuture<'static, Result<Response<ResponseBody>, BoxError>> {
         let headers = request.headers_mut();
         headers.entry(header::USER_AGENT).or_insert(USER_AGENT);
         if let Some(value) = &self.proxy_authorization {
             headers.insert(header::PROXY_AUTHORIZATION, value.clone());
         }
         let is_own = request.extensions().get::<OwnRequest>().is_some();
-        let is_watch = has_parameter(request.uri(), "watch", |value| matches!(value, "true" | "1"));
+        let is_watch = has_parameter(request.uri(), "watch", |value| {
+            matches!(value, "true" | "1")
+        });
         let watch = is_watch.then(|| self.for_watch());
         let connection = match watch.as_deref() {
             Some(connection) => connection,
-            None if has_parameter(request.uri(), "fieldManager", is_set_manager) => &self.member_applies,
+            None if has_parameter(request.uri(), "fieldManager", is_set_manager) => {
+                &self.member_applies
+            }
             None => &self.short,
         };
         let response = connection.request(request);
@@ -92,10 +102,15 @@ impl Connections {
     /// Returns a connection that has capacity for another watch.
     fn for_watch(&self) -> Arc<Connection> {
         let mut watches = lock(&self.watches);
-        if let Some(free) = watches.iter().find(|connection| Arc::strong_count(connection) <= MAX_WATCHES) {
+        if let Some(free) = watches
+            .iter()
+            .find(|connection| Arc::strong_count(connection) <= MAX_WATCHES)
+        {
             return free.clone();
         }
-        watches.push_mut(Arc::new(connection(&self.connector))).clone()
+        watches
+            .push_mut(Arc::new(connection(&self.connector)))
+            .clone()
     }
 }
 
@@ -110,7 +125,8 @@ fn connection(connector: &Connector) -> Connection {
 }
 
 fn has_parameter(uri: &Uri, name: &str, matches: impl Fn(&str) -> bool) -> bool {
-    form_urlencoded::parse(uri.query().unwrap_or_default().as_bytes()).any(|(key, value)| key == name && matches(&value))
+    form_urlencoded::parse(uri.query().unwrap_or_default().as_bytes())
+        .any(|(key, value)| key == name && matches(&value))
 }
 
 async fn buffered(response: ResponseFuture) -> Result<Response<ResponseBody>, BoxError> {
@@ -120,7 +136,10 @@ async fn buffered(response: ResponseFuture) -> Result<Response<ResponseBody>, Bo
 }
 
 /// Returns a response whose body holds `watch` until the body is dropped.
-async fn streamed(response: ResponseFuture, watch: Option<Arc<Connection>>) -> Result<Response<ResponseBody>, BoxError> {
+async fn streamed(
+    response: ResponseFuture,
+    watch: Option<Arc<Connection>>,
+) -> Result<Response<ResponseBody>, BoxError> {
     let response = response.await?;
     let convert = move |error: hyper::Error| {
         let _held = &watch;

@@ -57,30 +57,38 @@ impl Credential {
 }
 
 impl Identity {
-    pub fn new(certificate: Option<Vec<u8>>, key: Option<Vec<u8>>) -> Result<Option<Self>, AccessError> {
+    pub fn new(
+        certificate: Option<Vec<u8>>,
+        key: Option<Vec<u8>>,
+    ) -> Result<Option<Self>, AccessError> {
         match (certificate, key) {
             (Some(certificate), Some(key)) => Ok(Some(Self { certificate, key })),
-            (Some(_), None) => Err(AccessError::new("the client certificate has no key; provide both")),
+            (Some(_), None) => Err(AccessError::new(
+                "the client certificate has no key; provide both",
+            )),
             (None, _) => Ok(None),
         }
     }
 }
 
 /// Returns the content of the field `NAME-data`, or else of the file that the field `NAME` names.
-pub(crate) fn data_or_file(name: &str, field: impl Fn(&str) -> String) -> Result<Option<Vec<u8>>, AccessError> {
+pub(crate) fn data_or_file(
+    name: &str,
+    field: impl Fn(&str) -> String,
+) -> Result<Option<Vec<u8>>, AccessError> {
     let data = field(&format!("{name}-data")).replace(['\r', '\n'], "");
     match (&*data, &*field(name)) {
         ("", "") => Ok(None),
         ("", file) => read_file(Path::new(file)).map(Some),
-        (data, _) => BASE64_STANDARD
-            .decode(data)
-            .map(Some)
-            .map_err(|_| AccessError::new(format!("{name}-data in the kubeconfig is invalid Base64"))),
+        (data, _) => BASE64_STANDARD.decode(data).map(Some).map_err(|_| {
+            AccessError::new(format!("{name}-data in the kubeconfig is invalid Base64"))
+        }),
     }
 }
 
 pub(crate) fn read_file(file: &Path) -> Result<Vec<u8>, AccessError> {
-    std::fs::read(file).map_err(|error| AccessError::caused(format!("cannot read {}", file.display()), &error))
+    std::fs::read(file)
+        .map_err(|error| AccessError::caused(format!("cannot read {}", file.display()), &error))
 }
 
 fn read_token(file: &str) -> Result<HeaderValue, AccessError> {
@@ -90,9 +98,13 @@ fn read_token(file: &str) -> Result<HeaderValue, AccessError> {
 /// Returns the header value for a token. `origin` names the token's source in an error.
 pub(crate) fn bearer(token: &str, origin: &str) -> Result<HeaderValue, AccessError> {
     match token.trim() {
-        "" => Err(AccessError::new(format!("the token from {origin} is empty"))),
+        "" => Err(AccessError::new(format!(
+            "the token from {origin} is empty"
+        ))),
         token => sensitive(&format!("Bearer {token}")).ok_or_else(|| {
-            AccessError::new(format!("the token from {origin} contains a line break or a control character"))
+            AccessError::new(format!(
+                "the token from {origin} contains a line break or a control character"
+            ))
         }),
     }
 }
@@ -100,7 +112,8 @@ pub(crate) fn bearer(token: &str, origin: &str) -> Result<HeaderValue, AccessErr
 /// Returns the header value for a name and a password.
 pub(crate) fn basic(name: &str, password: &str) -> Result<HeaderValue, AccessError> {
     let encoded = BASE64_STANDARD.encode(format!("{name}:{password}"));
-    sensitive(&format!("Basic {encoded}")).ok_or_else(|| AccessError::new("cannot encode the password"))
+    sensitive(&format!("Basic {encoded}"))
+        .ok_or_else(|| AccessError::new("cannot encode the password"))
 }
 
 fn sensitive(text: &str) -> Option<HeaderValue> {

@@ -85,7 +85,9 @@ pub fn connect_to(source: ConfigSource) -> Result<Cluster, AccessError> {
     let service = ServiceBuilder::new()
         .layer(config.base_uri_layer())
         .layer(headers)
-        .service_fn(move |request: Request<Body>| transport::send(sessions.clone(), request).boxed());
+        .service_fn(move |request: Request<Body>| {
+            transport::send(sessions.clone(), request).boxed()
+        });
     Ok(Cluster {
         client: Client::new(service.clone(), config.default_namespace),
         requests: RequestSender(BoxCloneSyncService::new(service)),
@@ -135,4 +137,3 @@ impl RequestSender {
         })
     }
 }
-

@@ -108,7 +108,11 @@ impl Sessions {
     }
 
     /// Returns the successor of `session`, or `session` itself if there is no newer credential.
-    pub async fn renew(&self, session: &Arc<Session>, cause: Cause) -> Result<Arc<Session>, AccessError> {
+    pub async fn renew(
+        &self,
+        session: &Arc<Session>,
+        cause: Cause,
+    ) -> Result<Arc<Session>, AccessError> {
         let is_current = Arc::ptr_eq(&self.state.borrow().session, session);
         if is_current {
             let _ = self.demand(session, cause).await;
@@ -161,7 +165,9 @@ impl Renewer {
                     continue;
                 }
             }
-            let is_refused = demand.as_ref().is_some_and(|demand| demand.cause == Cause::Refused);
+            let is_refused = demand
+                .as_ref()
+                .is_some_and(|demand| demand.cause == Cause::Refused);
             let renewed = self.renew(is_refused).await;
             let now = Instant::now();
             reload_after = Some(now + MIN_RELOAD_INTERVAL);
@@ -218,7 +224,9 @@ impl Renewer {
     /// Reads the kubeconfig and its files again. An unusable kubeconfig does not stop the renewal of the credentials that it last named.
     async fn reload(&mut self) -> Result<(Credential, Route), AccessError> {
         let mut source = self.source.clone();
-        let reading = tokio::task::spawn_blocking(move || (source.reload().err(), read_files(&source), source));
+        let reading = tokio::task::spawn_blocking(move || {
+            (source.reload().err(), read_files(&source), source)
+        });
         let (source_error, files, source) = reading
             .await
             .map_err(|error| AccessError::caused("cannot read the credentials", &error))?;

@@ -68,4 +68,3 @@ impl<B> Policy<Request<Body>, Response<B>, BoxError> for RetryAfterPolicy {
         Policy::<Request<Body>, Response<B>, BoxError>::clone_request(&mut self.0, request)
     }
 }
-

@@ -7,7 +7,9 @@ use configurator_network::{proxy_rules, tls};
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use http::Uri;
-use hyper_rustls::{FixedServerNameResolver, HttpsConnector, HttpsConnectorBuilder, MaybeHttpsStream};
+use hyper_rustls::{
+    FixedServerNameResolver, HttpsConnector, HttpsConnectorBuilder, MaybeHttpsStream,
+};
 use hyper_util::client::legacy::connect::HttpConnector;
 use kube::Config;
 use kube::client::ConfigExt as _;
@@ -45,7 +47,9 @@ impl Route {
     /// Returns the route to the server of `config`, without a client certificate.
     pub fn to(config: &Config, proxy_url: Option<&str>) -> Result<Self, AccessError> {
         if !matches!(config.cluster_url.scheme_str(), Some("https" | "http")) {
-            return Err(AccessError::new("the server's URL must start with https:// or http://"));
+            return Err(AccessError::new(
+                "the server's URL must start with https:// or http://",
+            ));
         }
         Ok(Self {
             proxy: Proxy::select(&config.cluster_url, proxy_url, proxy_rules::variable)?,
@@ -54,7 +58,10 @@ impl Route {
                 None => config.root_cert.clone(),
             },
             is_insecure: config.accept_invalid_certs,
-            server_name: config.tls_server_name.clone().filter(|name| !name.is_empty()),
+            server_name: config
+                .tls_server_name
+                .clone()
+                .filter(|name| !name.is_empty()),
             identity: None,
             timeout: config.connect_timeout,
         })
@@ -69,12 +76,17 @@ impl Route {
         tcp.set_keepalive_interval(Some(KEEPALIVE_INTERVAL));
         tcp.set_keepalive_retries(Some(KEEPALIVE_RETRIES));
         let tls = self.tls()?;
-        let (proxy, to_proxy) = (self.proxy.clone(), HttpsConnector::from((tcp.clone(), tls.clone())));
+        let (proxy, to_proxy) = (
+            self.proxy.clone(),
+            HttpsConnector::from((tcp.clone(), tls.clone())),
+        );
         let dial = tower::service_fn(move |server: Uri| match &proxy {
             Some(proxy) => Stream::through(proxy, to_proxy.clone(), server),
             None => Stream::direct(tcp.clone(), server),
         });
-        let mut builder = HttpsConnectorBuilder::new().with_tls_config(tls).https_or_http();
+        let mut builder = HttpsConnectorBuilder::new()
+            .with_tls_config(tls)
+            .https_or_http();
         if let Some(name) = &self.server_name {
             let name = ServerName::try_from(name.clone())
                 .map_err(|_| AccessError::new(format!("{name:?} is not a valid server name")))?;
@@ -89,14 +101,15 @@ impl Route {
     }
 
     fn tls(&self) -> Result<ClientConfig, AccessError> {
-        const UNUSABLE: &str = "cannot use the certificate authority, which must be a certificate in PEM";
+        const UNUSABLE: &str =
+            "cannot use the certificate authority, which must be a certificate in PEM";
         let mut config = Config::new(Uri::default());
         config.accept_invalid_certs = self.is_insecure;
         // An empty list keeps kube from loading the authorities of the system.
         config.root_cert = (self.is_insecure || self.authorities.is_some()).then(Vec::new);
-        let mut client = config
-            .rustls_client_config()
-            .map_err(|error| AccessError::caused("cannot load the system's certificate authorities", &error))?;
+        let mut client = config.rustls_client_config().map_err(|error| {
+            AccessError::caused("cannot load the system's certificate authorities", &error)
+        })?;
         if let Some(roots) = self.authorities.clone().filter(|_| !self.is_insecure) {
             let roots = Vec::from_iter(roots.into_iter().map(CertificateDer::from));
             let mut store = RootCertStore::empty();
@@ -104,11 +117,15 @@ impl Route {
             let verifier = WebPkiServerVerifier::builder(Arc::new(store))
                 .build()
                 .map_err(|error| AccessError::caused(UNUSABLE, &error))?;
-            client.dangerous().set_certificate_verifier(tls::trusting(roots, verifier));
+            client
+                .dangerous()
+                .set_certificate_verifier(tls::trusting(roots, verifier));
         }
         if let Some(identity) = &self.identity {
             client.client_auth_cert_resolver = tls::identity(&identity.certificate, &identity.key)
-                .map_err(|error| AccessError::new(format!("cannot use the client certificate: {error}")))?;
+                .map_err(|error| {
+                    AccessError::new(format!("cannot use the client certificate: {error}"))
+                })?;
         }
         Ok(client)
     }
@@ -117,7 +134,9 @@ impl Route {
 /// Returns the certificates of a PEM file, in DER.
 pub(crate) fn parse_authorities(pem: &[u8]) -> Vec<Vec<u8>> {
     let certificates = CertificateDer::pem_slice_iter(pem).map_while(Result::ok);
-    certificates.map(|certificate| certificate.to_vec()).collect()
+    certificates
+        .map(|certificate| certificate.to_vec())
+        .collect()
 }
 
 /// Makes an exchange with a server fail after `limit`.
@@ -126,6 +145,8 @@ pub(crate) fn within<T: 'static>(
     exchange: BoxFuture<'static, Result<T, BoxError>>,
 ) -> BoxFuture<'static, Result<T, BoxError>> {
     tokio::time::timeout(limit, exchange)
-        .map(move |result| result.unwrap_or_else(|_| Err(format!("no response within {limit:?}").into())))
+        .map(move |result| {
+            result.unwrap_or_else(|_| Err(format!("no response within {limit:?}").into()))
+        })
         .boxed()
 }

@@ -37,7 +37,9 @@ impl ConfigSource {
         let context = context
             .filter(|name| !name.is_empty())
             .or(merged.current_context.as_deref())
-            .ok_or_else(|| AccessError::new("the kubeconfig has no current context; pass --context"))?
+            .ok_or_else(|| {
+                AccessError::new("the kubeconfig has no current context; pass --context")
+            })?
             .to_owned();
         let Some(selected) = merged.contexts.iter().find(|known| known.name == context) else {
             return Err(AccessError::new(format!(
@@ -45,26 +47,44 @@ impl ConfigSource {
             )));
         };
         let selected = selected.context.clone().unwrap_or_default();
-        let cluster = merged.clusters.iter_mut().find(|known| known.name == selected.cluster);
+        let cluster = merged
+            .clusters
+            .iter_mut()
+            .find(|known| known.name == selected.cluster);
         let mut proxy_url = None;
         if let Some(cluster) = cluster.and_then(|named| named.cluster.as_mut()) {
             // Without a proxy here, kube parses HTTPS_PROXY, and fails on values that kubectl accepts.
-            proxy_url = cluster.proxy_url.replace("unused".to_owned()).filter(|url| !url.is_empty());
-            let data = cluster.certificate_authority_data.take().filter(|data| !data.is_empty());
+            proxy_url = cluster
+                .proxy_url
+                .replace("unused".to_owned())
+                .filter(|url| !url.is_empty());
+            let data = cluster
+                .certificate_authority_data
+                .take()
+                .filter(|data| !data.is_empty());
             cluster.certificate_authority_data = data.map(|data| data.replace(['\r', '\n'], ""));
         }
         merged.current_context = Some(context.clone());
-        let mut config = Config::try_from(merged)
-            .map_err(|error| AccessError::caused(format!("cannot use the context {context:?}"), &error))?;
+        let mut config = Config::try_from(merged).map_err(|error| {
+            AccessError::caused(format!("cannot use the context {context:?}"), &error)
+        })?;
         config.proxy_url = proxy_url.as_ref().and_then(|url| url.parse().ok());
-        if let Some(cluster) = config.auth_info.exec.as_mut().and_then(|exec| exec.cluster.as_mut()) {
+        if let Some(cluster) = config
+            .auth_info
+            .exec
+            .as_mut()
+            .and_then(|exec| exec.cluster.as_mut())
+        {
             cluster.proxy_url.clone_from(&proxy_url);
         }
         Ok(Self {
             config,
             proxy_url,
             // A pipe delivers its content only once.
-            files: match files.iter().all(|file| file.is_file() || file == Path::new("/dev/null")) {
+            files: match files
+                .iter()
+                .all(|file| file.is_file() || file == Path::new("/dev/null"))
+            {
                 true => files,
                 false => Vec::new(),
             },
@@ -102,7 +122,13 @@ impl ConfigSource {
         let fixed = |config: &Config| {
             let user = config.auth_info.clone();
             let server = (config.cluster_url.clone(), config.accept_invalid_certs);
-            (server, user.impersonate, user.impersonate_groups, user.impersonate_uid, user.impersonate_user_extra)
+            (
+                server,
+                user.impersonate,
+                user.impersonate_groups,
+                user.impersonate_uid,
+                user.impersonate_user_extra,
+            )
         };
         if fixed(&new.config) != fixed(&self.config) {
             return Err(AccessError::new(format!(
@@ -118,8 +144,12 @@ impl ConfigSource {
 impl From<Config> for ConfigSource {
     fn from(config: Config) -> Self {
         // kube copies HTTPS_PROXY into the configuration, without regard to NO_PROXY.
-        let inherited = proxy_rules::variable("HTTPS_PROXY").and_then(|url| url.parse::<Uri>().ok());
-        let configured = config.proxy_url.as_ref().filter(|url| Some(*url) != inherited.as_ref());
+        let inherited =
+            proxy_rules::variable("HTTPS_PROXY").and_then(|url| url.parse::<Uri>().ok());
+        let configured = config
+            .proxy_url
+            .as_ref()
+            .filter(|url| Some(*url) != inherited.as_ref());
         Self {
             proxy_url: configured.map(Uri::to_string),
             config,
@@ -136,6 +166,11 @@ fn unreadable(file: &Path, error: &KubeconfigError) -> AccessError {
         return AccessError::caused(what, error);
     };
     // The parser's message quotes the file, which contains secrets.
-    let line = error.location().map(|at| format!(" at line {}", at.line())).unwrap_or_default();
-    AccessError::new(format!("{what}: the kubeconfig is invalid{line}; check it with `kubectl config view`"))
+    let line = error
+        .location()
+        .map(|at| format!(" at line {}", at.line()))
+        .unwrap_or_default();
+    AccessError::new(format!(
+        "{what}: the kubeconfig is invalid{line}; check it with `kubectl config view`"
+    ))
 }

@@ -11,10 +11,10 @@ use futures::StreamExt as _;
 use futures::stream::{self, BoxStream};
 use http::uri::InvalidUri;
 use http::{Request, Uri};
-use kube::{Api, Client, Resource};
-use kube::runtime::watcher::{self, Event, InitialListStrategy};
-use serde::de::DeserializeOwned;
 use kube::client::Body;
+use kube::runtime::watcher::{self, Event, InitialListStrategy};
+use kube::{Api, Client, Resource};
+use serde::de::DeserializeOwned;
 use tower::BoxError;
 
 /// The longest silence within a streamed list. A server or gateway that ignores the request to stream never marks the end of the list.
@@ -33,7 +33,9 @@ where
         ..config
     };
     let paged = futures::future::lazy(move |_| watcher::watcher(api, config).boxed());
-    until_a_list_fails(streamed).chain(stream::once(paged).flatten()).boxed()
+    until_a_list_fails(streamed)
+        .chain(stream::once(paged).flatten())
+        .boxed()
 }
 
 #[derive(Clone, Copy)]
@@ -44,27 +46,34 @@ enum Phase {
 }
 
 fn until_a_list_fails<K: Send + 'static>(events: Events<K>) -> Events<K> {
-    stream::unfold((events, Phase::Starting), |(mut events, phase)| async move {
-        let event = match phase {
-            Phase::Listing => tokio::time::timeout(MAX_SILENCE, events.next()).await.ok()??,
-            Phase::Starting | Phase::Watching => events.next().await?,
-        };
-        let phase = match (phase, &event) {
-            (Phase::Starting | Phase::Listing, Err(error)) => {
-                tracing::debug!(%error, "a streamed list failed; the host lists in pages");
-                return None;
-            }
-            // kube starts over without an error if the stream ends early.
-            (Phase::Listing, Ok(Event::Init)) => return None,
-            (_, Ok(Event::Init)) => Phase::Listing,
-            (_, Ok(Event::InitDone)) => Phase::Watching,
-            // kube lists again after these two errors.
-            (_, Err(watcher::Error::WatchError(status))) if status.code == 410 => Phase::Starting,
-            (_, Err(watcher::Error::NoResourceVersion)) => Phase::Starting,
-            _ => phase,
-        };
-        Some((event, (events, phase)))
-    })
+    stream::unfold(
+        (events, Phase::Starting),
+        |(mut events, phase)| async move {
+            let event = match phase {
+                Phase::Listing => tokio::time::timeout(MAX_SILENCE, events.next())
+                    .await
+                    .ok()??,
+                Phase::Starting | Phase::Watching => events.next().await?,
+            };
+            let phase = match (phase, &event) {
+                (Phase::Starting | Phase::Listing, Err(error)) => {
+                    tracing::debug!(%error, "a streamed list failed; the host lists in pages");
+                    return None;
+                }
+                // kube starts over without an error if the stream ends early.
+                (Phase::Listing, Ok(Event::Init)) => return None,
+                (_, Ok(Event::Init)) => Phase::Listing,
+                (_, Ok(Event::InitDone)) => Phase::Watching,
+                // kube lists again after these two errors.
+                (_, Err(watcher::Error::WatchError(status))) if status.code == 410 => {
+                    Phase::Starting
+                }
+                (_, Err(watcher::Error::NoResourceVersion)) => Phase::Starting,
+                _ => phase,
+            };
+            Some((event, (events, phase)))
+        },
+    )
     .boxed()
 }
 

@@ -16,7 +16,9 @@ pub(crate) async fn send(
 ) -> Result<Response<ResponseBody>, BoxError> {
     let session = sessions.current().await?;
     let (head, body) = request.into_parts();
-    let copy = body.try_clone().map(|body| Request::from_parts(head.clone(), body));
+    let copy = body
+        .try_clone()
+        .map(|body| Request::from_parts(head.clone(), body));
     let response = send_once(&sessions, &session, Request::from_parts(head, body)).await?;
     if response.status() != StatusCode::UNAUTHORIZED {
         return Ok(response);
@@ -24,7 +26,9 @@ pub(crate) async fn send(
     // A server authenticates a request before it acts on it, so the first attempt had no effect.
     let renewed = sessions.renew(&session, Cause::Refused).await?;
     match copy {
-        Some(copy) if !Arc::ptr_eq(&renewed, &session) => send_once(&sessions, &renewed, copy).await,
+        Some(copy) if !Arc::ptr_eq(&renewed, &session) => {
+            send_once(&sessions, &renewed, copy).await
+        }
         _ => Ok(response),
     }
 }
@@ -35,7 +39,9 @@ async fn send_once(
     mut request: Request<Body>,
 ) -> Result<Response<ResponseBody>, BoxError> {
     if let Some(value) = &session.authorization {
-        request.headers_mut().insert(header::AUTHORIZATION, value.clone());
+        request
+            .headers_mut()
+            .insert(header::AUTHORIZATION, value.clone());
     }
     let response = session.connections.send(request).await;
     if let Err(error) = &response {

@@ -8,13 +8,23 @@ use ipnet::IpNet;
 #[must_use]
 pub fn variable(name: &str) -> Option<String> {
     let names = [name.to_owned(), name.to_lowercase()];
-    names.iter().flat_map(std::env::var).find(|value| !value.is_empty())
+    names
+        .iter()
+        .flat_map(std::env::var)
+        .find(|value| !value.is_empty())
 }
 
 /// Returns whether the server is on loopback, or matches an entry of `NO_PROXY`. An invalid entry matches nothing.
 #[must_use]
 pub fn is_exempt(host: &str, port: u16, no_proxy: &str) -> bool {
-    let parse = |host: &str| Some(host.trim_matches(['[', ']']).parse::<IpAddr>().ok()?.to_canonical());
+    let parse = |host: &str| {
+        Some(
+            host.trim_matches(['[', ']'])
+                .parse::<IpAddr>()
+                .ok()?
+                .to_canonical(),
+        )
+    };
     let host = host.to_lowercase();
     let address = parse(&host);
     let matches = |entry: &str| {
@@ -33,7 +43,10 @@ pub fn is_exempt(host: &str, port: u16, no_proxy: &str) -> bool {
         }
     };
     let no_proxy = no_proxy.to_lowercase();
-    let mut entries = no_proxy.split(',').map(str::trim).filter(|entry| !entry.is_empty());
+    let mut entries = no_proxy
+        .split(',')
+        .map(str::trim)
+        .filter(|entry| !entry.is_empty());
     host == "localhost"
         || address.is_some_and(|address| address.is_loopback())
         || entries.any(|entry| entry == "*" || matches(entry))
@@ -66,8 +79,15 @@ mod tests {
             ("[2001:db8::1]", "2001:db8::/32", true),
         ] {
             let server: reqwest::Url = format!("https://{server}").parse().unwrap();
-            assert_eq!(is_exempt(server.host_str().unwrap(), server.port().unwrap_or(443), no_proxy), expected, "{server} {no_proxy}");
+            assert_eq!(
+                is_exempt(
+                    server.host_str().unwrap(),
+                    server.port().unwrap_or(443),
+                    no_proxy
+                ),
+                expected,
+                "{server} {no_proxy}"
+            );
         }
     }
-
 }

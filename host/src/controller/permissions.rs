@@ -26,8 +26,8 @@ use crate::clock::{SharedClock, sleep_until};
 use crate::cluster::impersonation::acting_as;
 use crate::objects;
 use crate::permissions::{Permission, Permissions, WatchedResource};
-use crate::tasks::in_background;
 use crate::resource::FailureStatus;
+use crate::tasks::in_background;
 
 /// The maximum number of concurrent access checks in one review.
 const CONCURRENCY: usize = 8;

@@ -58,13 +58,18 @@ impl Liveness {
     #[must_use]
     pub fn stalled(&self) -> Vec<String> {
         let registry = lock(&self.0);
-        let has_outage = registry.outage_at.is_some_and(|at| at.elapsed() <= MAX_WAIT);
+        let has_outage = registry
+            .outage_at
+            .is_some_and(|at| at.elapsed() <= MAX_WAIT);
         let is_stalled = |activity: Arc<Mutex<Activity>>| match *lock(&activity) {
             Activity::Idle => false,
             Activity::Polled(since) => since.elapsed() > MAX_POLL,
             Activity::Waiting(since) => since.elapsed() > MAX_WAIT && !has_outage,
         };
-        let stalled = registry.loops.iter().filter(|(_, activity)| activity.upgrade().is_some_and(is_stalled));
+        let stalled = registry
+            .loops
+            .iter()
+            .filter(|(_, activity)| activity.upgrade().is_some_and(is_stalled));
         stalled.map(|(name, _)| name.clone()).collect()
     }
 
@@ -78,13 +83,22 @@ impl Liveness {
     pub fn heartbeat(&self, name: String) -> Heartbeat {
         let activity = Arc::new(Mutex::new(Activity::Idle));
         let mut registry = lock(&self.0);
-        registry.loops.retain(|(_, activity)| activity.strong_count() > 0);
+        registry
+            .loops
+            .retain(|(_, activity)| activity.strong_count() > 0);
         registry.loops.push((name, Arc::downgrade(&activity)));
-        Heartbeat { activity, liveness: self.clone() }
+        Heartbeat {
+            activity,
+            liveness: self.clone(),
+        }
     }
 
     /// Runs a loop that the whole host depends on. It counts as stalled if it blocks its thread or has panicked.
-    pub fn essential<F: Future>(&self, name: &str, future: F) -> impl Future<Output = F::Output> + use<F> {
+    pub fn essential<F: Future>(
+        &self,
+        name: &str,
+        future: F,
+    ) -> impl Future<Output = F::Output> + use<F> {
         let activity = self.heartbeat(name.to_owned()).activity;
         lock(&self.0).essential.push(activity.clone());
         let mut future = Box::pin(future);

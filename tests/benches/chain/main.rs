@@ -174,6 +174,9 @@ fn main() -> Result<()> {
     if is_named("graph-real") {
         runtime.block_on(sets::real::cpu(&mut figures))?;
     }
+    if is_named("graph-operator") {
+        runtime.block_on(sets::real::operator(&mut figures))?;
+    }
     if is_named("graph-memory") {
         runtime.block_on(sets::real::memory(&mut figures))?;
     }

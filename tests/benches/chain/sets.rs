@@ -93,30 +93,22 @@ impl Runs {
 #[derive(Debug, Clone, Copy)]
 enum Side {
     Host,
-    /// Sends the objects directly through the host's client, which uses HTTP/2.
+    /// Sends the objects directly. On a real API, this side uses the default client of kube-rs.
     Bare,
     Replay,
     /// Creates only an owner that no host watches. This is the user's work, so the benchmark subtracts its cost from the costs of the host
     /// and the replay.
     Owner,
-    /// Applies the objects through the default client of kube-rs, which uses HTTP/1.1. This side runs only on a real API.
-    DefaultClient,
 }
 
 /// The cost of each round, by side.
-type Costs = [Vec<f64>; 5];
+type Costs = [Vec<f64>; 4];
 
 /// Returns each side once per round, in a rotating order, with a unique name.
 fn schedule(rounds: usize, members: usize) -> impl Iterator<Item = (Side, String)> {
     (0..rounds).flat_map(move |round| {
-        let mut sides = [
-            Side::Host,
-            Side::Bare,
-            Side::Replay,
-            Side::Owner,
-            Side::DefaultClient,
-        ];
-        sides.rotate_left(round % 5);
+        let mut sides = [Side::Host, Side::Bare, Side::Replay, Side::Owner];
+        sides.rotate_left(round % 4);
         sides.map(|side| (side, format!("{side:?}-{members}-{round}").to_lowercase()))
     })
 }
@@ -132,16 +124,10 @@ impl Side {
 }
 
 /// Subtracts the creation of the owner from the costs of the host and the replay.
-fn without_owner([host, bare, replay, owners, default_client]: Costs) -> Costs {
+fn without_owner([host, bare, replay, owners]: Costs) -> Costs {
     let owner = median(owners.clone());
     let subtract = |costs: Vec<f64>| costs.iter().map(|cost| cost - owner).collect();
-    [
-        subtract(host),
-        bare,
-        subtract(replay),
-        owners,
-        default_client,
-    ]
+    [subtract(host), bare, subtract(replay), owners]
 }
 
 fn median_ratio(dividends: &[f64], divisors: &[f64]) -> f64 {
@@ -296,7 +282,6 @@ pub async fn embedded(figures: &mut Vec<(String, f64)>) -> Result<()> {
             Side::Bare => send(&name, MEMBERS, async |object| create(&maps, &object).await).await?,
             Side::Replay => replay.play(&name, &owner).await?,
             Side::Owner => create(&maps, &owner).await?,
-            Side::DefaultClient => continue,
         }
         times[side as usize].push(started_at.elapsed().as_secs_f64());
     }

@@ -49,7 +49,11 @@ impl Login {
     }
 
     /// Returns the credential. Logs in if it was refused, if its renewal is due, or if the user's entry has changed.
-    pub async fn credential(&mut self, source: &ConfigSource, is_refused: bool) -> Result<Credential, AccessError> {
+    pub async fn credential(
+        &mut self,
+        source: &ConfigSource,
+        is_refused: bool,
+    ) -> Result<Credential, AccessError> {
         let user = &source.config().auth_info;
         let entry = serde_json::to_value(user).unwrap_or_default();
         let is_stale = is_refused || self.due_in() == Some(Duration::ZERO);
@@ -74,7 +78,9 @@ impl Login {
         // If a new credential seems expired, the clocks may differ. The server decides.
         self.renew_at = match credential.expires_at.take_if(|at| *at <= now) {
             Some(_) => Some(now.after(EXPIRED_RENEWAL_DELAY)),
-            None => credential.expires_at.map(|at| now.after(at.since(now) / 4 * 3)),
+            None => credential
+                .expires_at
+                .map(|at| now.after(at.since(now) / 4 * 3)),
         };
         (self.user, self.credential) = (entry, credential.clone());
         Ok(credential)
@@ -84,14 +90,19 @@ impl Login {
 /// Returns the token that kube's layer adds to a request. Drops kube's error, which can quote the output of a command.
 async fn other_provider(config: Config) -> Option<Credential> {
     fn echo(request: Request<Body>) -> Ready<Result<Response<Option<HeaderValue>>, BoxError>> {
-        ready(Ok(Response::new(request.headers().get(header::AUTHORIZATION).cloned())))
+        ready(Ok(Response::new(
+            request.headers().get(header::AUTHORIZATION).cloned(),
+        )))
     }
     let asking = tokio::task::spawn_blocking(move || {
         let service = config.auth_layer().ok()??.layer(tower::service_fn(echo));
         let response = Handle::current().block_on(service.oneshot(Request::new(Body::empty())));
         response.ok()?.into_body()
     });
-    let authorization = tokio::time::timeout(exec::TIMEOUT, asking).await.ok()?.ok()??;
+    let authorization = tokio::time::timeout(exec::TIMEOUT, asking)
+        .await
+        .ok()?
+        .ok()??;
     Some(Credential {
         authorization: Some(authorization),
         ..Credential::default()

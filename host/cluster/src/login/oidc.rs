@@ -50,28 +50,41 @@ impl Oidc {
             (self.stored, self.current) = (stored.clone(), stored.clone());
         }
         if self.get("refresh-token").is_empty() {
-            return Ok(Credential { expires_at: None, ..self.id_token()? });
+            return Ok(Credential {
+                expires_at: None,
+                ..self.id_token()?
+            });
         }
         if let Ok(token) = self.id_token()
             && token.authorization.as_ref() != stale
-            && token.expires_at.is_none_or(|at| at.since(SystemClock.now()) > MIN_LIFETIME)
+            && token
+                .expires_at
+                .is_none_or(|at| at.since(SystemClock.now()) > MIN_LIFETIME)
         {
             return Ok(token);
         }
         let tokens = tokio::time::timeout(TIMEOUT, self.refresh())
             .await
             .unwrap_or_else(|_| Err(AccessError::new(format!("no response within {TIMEOUT:?}"))))
-            .map_err(|error| AccessError::caused("cannot refresh the OIDC token at idp-issuer-url", &error))?;
-        for (setting, field) in [("id-token", "/id_token"), ("refresh-token", "/refresh_token")] {
+            .map_err(|error| {
+                AccessError::caused("cannot refresh the OIDC token at idp-issuer-url", &error)
+            })?;
+        for (setting, field) in [
+            ("id-token", "/id_token"),
+            ("refresh-token", "/refresh_token"),
+        ] {
             if !text(&tokens, field).is_empty() {
-                self.current.insert(setting.to_owned(), text(&tokens, field).to_owned());
+                self.current
+                    .insert(setting.to_owned(), text(&tokens, field).to_owned());
             }
         }
         if let Err(error) = saved_tokens::save(source, &self.stored, &self.current) {
             tracing::warn!(%error, "the new OIDC tokens are only in memory; other clients may have to log in again");
         }
         match text(&tokens, "/id_token") {
-            "" => Err(AccessError::new("the OIDC issuer returned no ID token; log in again with the scope `openid`")),
+            "" => Err(AccessError::new(
+                "the OIDC issuer returned no ID token; log in again with the scope `openid`",
+            )),
             _ => self.id_token(),
         }
     }
@@ -96,15 +109,25 @@ impl Oidc {
         let (status, metadata) = self.send(discovery.body(Body::empty())).await?;
         let endpoint = text(&metadata, "/token_endpoint");
         if endpoint.is_empty() {
-            return Err(AccessError::new(format!("the discovery returned {status} without a token_endpoint")));
+            return Err(AccessError::new(format!(
+                "the discovery returned {status} without a token_endpoint"
+            )));
         }
-        let post = || Request::post(endpoint).header(header::CONTENT_TYPE, "application/x-www-form-urlencoded");
-        let [token, id, secret] = ["refresh-token", "client-id", "client-secret"]
-            .map(|setting| String::from_iter(form_urlencoded::byte_serialize(self.get(setting).as_bytes())));
+        let post = || {
+            Request::post(endpoint)
+                .header(header::CONTENT_TYPE, "application/x-www-form-urlencoded")
+        };
+        let [token, id, secret] = ["refresh-token", "client-id", "client-secret"].map(|setting| {
+            String::from_iter(form_urlencoded::byte_serialize(
+                self.get(setting).as_bytes(),
+            ))
+        });
         let mut form = format!("grant_type=refresh_token&refresh_token={token}");
         // Issuers expect the client's login either in a header or in the form.
         let request = post().header(header::AUTHORIZATION, basic(&id, &secret)?);
-        let (mut status, mut tokens) = self.send(request.body(form.clone().into_bytes().into())).await?;
+        let (mut status, mut tokens) = self
+            .send(request.body(form.clone().into_bytes().into()))
+            .await?;
         if !status.is_success() {
             form = match secret.is_empty() {
                 true => format!("{form}&client_id={id}"),
@@ -120,29 +143,47 @@ impl Oidc {
         }
     }
 
-    async fn send(&self, request: http::Result<Request<Body>>) -> Result<(StatusCode, Value), AccessError> {
+    async fn send(
+        &self,
+        request: http::Result<Request<Body>>,
+    ) -> Result<(StatusCode, Value), AccessError> {
         let request = request.map_err(|error| AccessError::caused("invalid URL", &error))?;
-        let authorities = data_or_file("idp-certificate-authority", |name| self.get(name).to_owned())?;
+        let authorities = data_or_file("idp-certificate-authority", |name| {
+            self.get(name).to_owned()
+        })?;
         let mut config = Config::new(request.uri().clone());
         config.root_cert = authorities.as_deref().map(parse_authorities);
         let connections = Connections::new(&Route::to(&config, None)?)?;
-        let response = connections.send(request).await.map_err(|error| AccessError::new(describe_error(&*error)))?;
+        let response = connections
+            .send(request)
+            .await
+            .map_err(|error| AccessError::new(describe_error(&*error)))?;
         let (head, mut body) = response.into_parts();
         let mut bytes = Vec::new();
         while let Some(frame) = body.frame().await {
-            let frame = frame.map_err(|error| AccessError::caused("the response was interrupted", &error))?;
+            let frame = frame
+                .map_err(|error| AccessError::caused("the response was interrupted", &error))?;
             bytes.extend_from_slice(&frame.into_data().unwrap_or_default());
             if bytes.len() > MAX_RESPONSE {
-                return Err(AccessError::new(format!("the response has more than {MAX_RESPONSE} bytes")));
+                return Err(AccessError::new(format!(
+                    "the response has more than {MAX_RESPONSE} bytes"
+                )));
             }
         }
-        Ok((head.status, serde_json::from_slice(&bytes).unwrap_or_default()))
+        Ok((
+            head.status,
+            serde_json::from_slice(&bytes).unwrap_or_default(),
+        ))
     }
 }
 
 /// Returns the expiry that a JSON Web Token claims.
 fn expiry(token: &str) -> Option<Timestamp> {
-    let claims = BASE64_URL_SAFE_NO_PAD.decode(token.split('.').nth(1)?).ok()?;
+    let claims = BASE64_URL_SAFE_NO_PAD
+        .decode(token.split('.').nth(1)?)
+        .ok()?;
     let claims: Value = serde_json::from_slice(&claims).ok()?;
-    Some(Timestamp::from_millis((claims.get("exp")?.as_f64()? * 1e3) as i64))
+    Some(Timestamp::from_millis(
+        (claims.get("exp")?.as_f64()? * 1e3) as i64,
+    ))
 }

@@ -23,7 +23,9 @@ pub(super) fn save(
     let edited = |file: &Path| {
         let mut kubeconfig: Value = configurator_yaml::from_slice(&fs::read(file).ok()?).ok()?;
         let users = kubeconfig.get_mut("users")?.as_array_mut()?;
-        let entry = users.iter_mut().find(|entry| text(entry, "/name") == user)?;
+        let entry = users
+            .iter_mut()
+            .find(|entry| text(entry, "/name") == user)?;
         let settings = entry.pointer_mut("/user/auth-provider/config")?;
         if text(settings, "/refresh-token") != old.get("refresh-token")?.as_str() {
             return None;
@@ -32,8 +34,9 @@ pub(super) fn save(
         configurator_yaml::to_string(&kubeconfig).ok()
     };
     match files.iter().find(|file| edited(file.as_path()).is_some()) {
-        Some(file) => replace(file, edited)
-            .map_err(|error| AccessError::caused(format!("cannot write {}", file.display()), &error)),
+        Some(file) => replace(file, edited).map_err(|error| {
+            AccessError::caused(format!("cannot write {}", file.display()), &error)
+        }),
         None => Ok(()),
     }
 }
@@ -46,9 +49,14 @@ fn replace(file: &Path, edited: impl Fn(&Path) -> Option<String>) -> io::Result<
         return Err(io::ErrorKind::PermissionDenied.into());
     }
     let lock = file.with_added_extension("lock");
-    let mut new = OpenOptions::new().write(true).create_new(true).mode(0o600).open(&lock)?;
+    let mut new = OpenOptions::new()
+        .write(true)
+        .create_new(true)
+        .mode(0o600)
+        .open(&lock)?;
     let mut write = || {
-        let text = edited(&file).ok_or_else(|| io::Error::other("another program has changed it"))?;
+        let text =
+            edited(&file).ok_or_else(|| io::Error::other("another program has changed it"))?;
         new.write_all(text.as_bytes())?;
         fchown(&new, Some(metadata.uid()), Some(metadata.gid()))?;
         new.set_permissions(metadata.permissions())?;

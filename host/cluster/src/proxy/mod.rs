@@ -74,14 +74,17 @@ impl Proxy {
         };
         Some(Self {
             protocol,
-            address: format!("{scheme}://{}:{port}", authority.host()).parse().ok()?,
+            address: format!("{scheme}://{}:{port}", authority.host())
+                .parse()
+                .ok()?,
             login: (!login.is_empty()).then(|| (decode(name), decode(password))),
         })
     }
 
     /// Returns the header `Proxy-Authorization`, if each request needs it.
     pub fn request_authorization(&self) -> Option<HeaderValue> {
-        self.authorization().filter(|_| self.protocol == Protocol::Forward)
+        self.authorization()
+            .filter(|_| self.protocol == Protocol::Forward)
     }
 
     fn authorization(&self) -> Option<HeaderValue> {
@@ -108,7 +111,11 @@ mod tests {
             "HTTP_PROXY" => Some("https://plain".to_owned()),
             _ => Some("near,secure".to_owned()),
         };
-        let select = |server: &str, configured: Option<&str>| match Proxy::select(&server.parse().unwrap(), configured, variable) {
+        let select = |server: &str, configured: Option<&str>| match Proxy::select(
+            &server.parse().unwrap(),
+            configured,
+            variable,
+        ) {
             Ok(Some(proxy)) => format!("{:?} {}", proxy.protocol, proxy.address),
             Ok(None) => "direct".to_owned(),
             Err(error) => error.to_string(),
@@ -116,10 +123,16 @@ mod tests {
         assert_eq!(select("https://far", None), "Tunnel http://secure:3128/");
         assert_eq!(select("http://far", None), "Forward https://plain:443/");
         assert_eq!(select("https://near", None), "direct");
-        assert_eq!(select("https://near", Some("socks5://a:b@own")), "Socks5 http://own:1080/");
+        assert_eq!(
+            select("https://near", Some("socks5://a:b@own")),
+            "Socks5 http://own:1080/"
+        );
         for url in ["ftp://a:secret@own", "http://a:secret"] {
             let error = select("https://far", Some(url));
-            assert!(error.starts_with("proxy-url is invalid") && !error.contains("secret"), "{error}");
+            assert!(
+                error.starts_with("proxy-url is invalid") && !error.contains("secret"),
+                "{error}"
+            );
         }
     }
 }

@@ -28,7 +28,10 @@ pub(crate) struct Stream {
 impl Stream {
     pub fn direct(tcp: HttpConnector, server: Uri) -> BoxFuture<'static, Result<Self, BoxError>> {
         tcp.oneshot(server)
-            .map_ok(|socket| Self { socket: MaybeHttpsStream::Http(socket), is_forwarded: false })
+            .map_ok(|socket| Self {
+                socket: MaybeHttpsStream::Http(socket),
+                is_forwarded: false,
+            })
             .err_into::<BoxError>()
             .boxed()
     }
@@ -39,7 +42,11 @@ impl Stream {
         server: Uri,
     ) -> BoxFuture<'static, Result<Self, BoxError>> {
         let address = proxy.address.clone();
-        let what = format!("cannot connect through the proxy {}:{}", address.host().unwrap_or_default(), port_of(&address));
+        let what = format!(
+            "cannot connect through the proxy {}:{}",
+            address.host().unwrap_or_default(),
+            port_of(&address)
+        );
         let socket = match proxy.protocol {
             Protocol::Forward => connector.oneshot(address).boxed(),
             Protocol::Tunnel => {
@@ -58,13 +65,19 @@ impl Stream {
                 }
                 // Without a port, the library assumes 443 for every scheme.
                 let target = format!("{}:{}", server.host().unwrap_or_default(), port_of(&server));
-                socks.oneshot(target.parse::<Uri>().unwrap_or(server)).err_into::<BoxError>().boxed()
+                socks
+                    .oneshot(target.parse::<Uri>().unwrap_or(server))
+                    .err_into::<BoxError>()
+                    .boxed()
             }
         };
         let is_forwarded = proxy.protocol == Protocol::Forward;
         socket
             .map(move |socket| match socket {
-                Ok(socket) => Ok(Self { socket, is_forwarded }),
+                Ok(socket) => Ok(Self {
+                    socket,
+                    is_forwarded,
+                }),
                 Err(error) => Err(BoxError::from(AccessError::caused(what, &*error))),
             })
             .boxed()
@@ -78,17 +91,29 @@ impl Connection for Stream {
 }
 
 impl Read for Stream {
-    fn poll_read(mut self: Pin<&mut Self>, context: &mut Context<'_>, buffer: ReadBufCursor<'_>) -> Poll<io::Result<()>> {
+    fn poll_read(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        buffer: ReadBufCursor<'_>,
+    ) -> Poll<io::Result<()>> {
         Pin::new(&mut self.socket).poll_read(context, buffer)
     }
 }
 
 impl Write for Stream {
-    fn poll_write(mut self: Pin<&mut Self>, context: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
+    fn poll_write(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        bytes: &[u8],
+    ) -> Poll<io::Result<usize>> {
         Pin::new(&mut self.socket).poll_write(context, bytes)
     }
 
-    fn poll_write_vectored(mut self: Pin<&mut Self>, context: &mut Context<'_>, slices: &[IoSlice<'_>]) -> Poll<io::Result<usize>> {
+    fn poll_write_vectored(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        slices: &[IoSlice<'_>],
+    ) -> Poll<io::Result<usize>> {
         Pin::new(&mut self.socket).poll_write_vectored(context, slices)
     }
 

@@ -35,7 +35,10 @@ async fn only_a_401_repeats_a_request_and_only_once() {
     assert_eq!(post(&client, "200").await, "200");
     fixture.write("token", "wrong");
     assert_eq!(post(&client, "401").await, "401");
-    assert_eq!(fixture.state().requests, ["503 body", "401 body", "200 body", "401 body", "401 body"]);
+    assert_eq!(
+        fixture.state().requests,
+        ["503 body", "401 body", "200 body", "401 body", "401 body"]
+    );
     assert!(fixture.state().agent.starts_with("configurator/"));
 }
 
@@ -43,7 +46,10 @@ async fn only_a_401_repeats_a_request_and_only_once() {
 async fn a_new_kubeconfig_applies_unless_it_names_another_server() {
     let fixture = Fixture::start().await;
     let client = fixture.connect_as(json!({"token": "old"}));
-    fixture.kubeconfig(json!({"token": "one"}), json!({"server": fixture.url() + "/other"}));
+    fixture.kubeconfig(
+        json!({"token": "one"}),
+        json!({"server": fixture.url() + "/other"}),
+    );
     assert_eq!(post(&client, "200").await, "401");
     fixture.kubeconfig(json!({"token": "one"}), json!({}));
     assert_eq!(post(&client, "200").await, "200");
@@ -56,7 +62,10 @@ async fn a_new_authority_applies_with_a_kubeconfig_and_in_a_pod() {
     let mut in_pod = kube::Config::new(fixture.url().parse().unwrap());
     in_pod.root_cert_file = Some(fixture.path("ca"));
     in_pod.auth_info.token_file = Some(fixture.path("token").display().to_string());
-    let clients = [fixture.connect_as(json!({"token": "one"})), connect(&in_pod).unwrap().client];
+    let clients = [
+        fixture.connect_as(json!({"token": "one"})),
+        connect(&in_pod).unwrap().client,
+    ];
     fixture.replace_authority();
     fixture.write("token", "one");
     for client in clients {
@@ -73,9 +82,15 @@ async fn a_refused_certificate_is_replaced_from_its_files_or_its_plugin() {
         fixture.accept(user.cert.der());
         fixture.write("certificate", &certificate);
         fixture.write("key", &key);
-        offer(&fixture, json!({"clientCertificateData": certificate, "clientKeyData": key}));
+        offer(
+            &fixture,
+            json!({"clientCertificateData": certificate, "clientKeyData": key}),
+        );
     };
-    for user in [json!({"client-certificate": "certificate", "client-key": "key"}), plugin(&fixture)] {
+    for user in [
+        json!({"client-certificate": "certificate", "client-key": "key"}),
+        plugin(&fixture),
+    ] {
         issue(0);
         let client = fixture.connect_as(user);
         assert_eq!(post(&client, "200").await, "200");
@@ -90,8 +105,14 @@ async fn requests_share_one_call_of_the_plugin_for_each_token() {
     let client = fixture.connect_as(plugin(&fixture));
     for (token, calls) in [("one", 1), ("two", 2)] {
         fixture.accept(token.as_bytes());
-        offer(&fixture, json!({"token": token, "expirationTimestamp": in_seconds(59)}));
-        assert_eq!(join_all((0..10).map(|_| post(&client, "200"))).await, ["200"; 10]);
+        offer(
+            &fixture,
+            json!({"token": token, "expirationTimestamp": in_seconds(59)}),
+        );
+        assert_eq!(
+            join_all((0..10).map(|_| post(&client, "200"))).await,
+            ["200"; 10]
+        );
         assert_eq!(fixture.read("calls").len(), calls);
     }
 }
@@ -100,7 +121,10 @@ async fn requests_share_one_call_of_the_plugin_for_each_token() {
 async fn an_expiring_token_is_renewed_without_a_request() {
     let fixture = Fixture::start().await;
     let client = fixture.connect_as(plugin(&fixture));
-    offer(&fixture, json!({"token": "one", "expirationTimestamp": in_seconds(2)}));
+    offer(
+        &fixture,
+        json!({"token": "one", "expirationTimestamp": in_seconds(2)}),
+    );
     assert_eq!(post(&client, "200").await, "200");
     until(async || fixture.read("calls").len() > 1).await;
 }
@@ -141,29 +165,55 @@ async fn a_plugin_that_hangs_is_killed_and_runs_again() {
 async fn a_request_of_the_host_times_out_on_a_silent_server() {
     let fixture = Fixture::start().await;
     let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
-    let mut config = kube::Config::new(format!("http://{}", silent.local_addr().unwrap()).parse().unwrap());
+    let mut config = kube::Config::new(
+        format!("http://{}", silent.local_addr().unwrap())
+            .parse()
+            .unwrap(),
+    );
     (config.connect_timeout, config.root_cert_file) = (None, Some(fixture.path("ca")));
     let client = with_retries(&connect(&config).unwrap().client);
     tokio::time::pause();
-    assert!(post(&client, "200").await.contains("no response within 90s"));
+    assert!(
+        post(&client, "200")
+            .await
+            .contains("no response within 90s")
+    );
 }
 
 #[tokio::test]
 async fn errors_name_their_source_and_show_no_secret() {
     let fixture = Fixture::start().await;
     for (plugin, expected) in [
-        (json!({"command": "./missing", "installHint": "ask the admin"}), "ask the admin"),
-        (json!({"command": "sh", "args": ["-c", "echo secret; exit 3"]}), r#""sh" failed: exit status: 3"#),
-        (json!({"command": "echo", "args": ["{secret"]}), "must print an ExecCredential"),
-        (json!({"command": "yes", "args": ["secret"]}), "printed more than"),
+        (
+            json!({"command": "./missing", "installHint": "ask the admin"}),
+            "ask the admin",
+        ),
+        (
+            json!({"command": "sh", "args": ["-c", "echo secret; exit 3"]}),
+            r#""sh" failed: exit status: 3"#,
+        ),
+        (
+            json!({"command": "echo", "args": ["{secret"]}),
+            "must print an ExecCredential",
+        ),
+        (
+            json!({"command": "yes", "args": ["secret"]}),
+            "printed more than",
+        ),
     ] {
         let error = post(&fixture.connect_as(json!({"exec": plugin})), "200").await;
-        assert!(error.contains(expected) && !error.contains("secret"), "{error}");
+        assert!(
+            error.contains(expected) && !error.contains("secret"),
+            "{error}"
+        );
     }
     fixture.write("kubeconfig", "users:\n- user: {token: secret]\n");
     let source = ConfigSource::kubeconfig(vec![fixture.path("kubeconfig")], None);
     let error = source.err().unwrap().to_string();
-    assert!(error.contains("line 2") && !error.contains("secret"), "{error}");
+    assert!(
+        error.contains("line 2") && !error.contains("secret"),
+        "{error}"
+    );
 }
 
 #[tokio::test]
@@ -193,5 +243,12 @@ async fn oidc_tokens_are_refreshed_and_saved_for_other_clients() {
 async fn the_gcp_provider_gets_its_token_from_a_command() {
     let fixture = Fixture::start().await;
     let provider = json!({"name": "gcp", "config": {"cmd-path": "printf", "cmd-args": "one"}});
-    assert_eq!(post(&fixture.connect_as(json!({"auth-provider": provider})), "200").await, "200");
+    assert_eq!(
+        post(
+            &fixture.connect_as(json!({"auth-provider": provider})),
+            "200"
+        )
+        .await,
+        "200"
+    );
 }

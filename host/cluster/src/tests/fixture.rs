@@ -139,26 +139,50 @@ impl Fixture {
         let Ok(stream) = tls.accept(socket).await else {
             return;
         };
-        let peer = stream.get_ref().1.peer_certificates().and_then(<[CertificateDer]>::first);
+        let peer = stream
+            .get_ref()
+            .1
+            .peer_certificates()
+            .and_then(<[CertificateDer]>::first);
         let peer = peer.map(|certificate| certificate.to_vec());
-        let service = hyper::service::service_fn(move |request: Request<Incoming>| self.clone().respond(request, peer.clone()));
+        let service = hyper::service::service_fn(move |request: Request<Incoming>| {
+            self.clone().respond(request, peer.clone())
+        });
         let server = hyper::server::conn::http2::Builder::new(TokioExecutor::new());
         tokio::spawn(server.serve_connection(TokioIo::new(stream), service));
     }
 
-    async fn respond(self: Arc<Self>, request: Request<Incoming>, peer: Option<Vec<u8>>) -> Result<Response<Full<Bytes>>, Infallible> {
+    async fn respond(
+        self: Arc<Self>,
+        request: Request<Incoming>,
+        peer: Option<Vec<u8>>,
+    ) -> Result<Response<Full<Bytes>>, Infallible> {
         let (head, body) = request.into_parts();
         let body = String::from_utf8(body.collect().await.unwrap().to_bytes().to_vec()).unwrap();
-        let header = |name: &str| head.headers.get(name).map_or("", |value| value.to_str().unwrap());
+        let header = |name: &str| {
+            head.headers
+                .get(name)
+                .map_or("", |value| value.to_str().unwrap())
+        };
         let mut state = self.state();
         state.agent = header("user-agent").to_owned();
-        let refresh = format!("grant_type=refresh_token&refresh_token=r{}&client_id=c", state.refreshes);
+        let refresh = format!(
+            "grant_type=refresh_token&refresh_token=r{}&client_id=c",
+            state.refreshes
+        );
         let (status, text): (u16, String) = match head.uri.path() {
-            "/.well-known/openid-configuration" => (200, json!({"token_endpoint": self.url() + "/token"}).to_string()),
+            "/.well-known/openid-configuration" => (
+                200,
+                json!({"token_endpoint": self.url() + "/token"}).to_string(),
+            ),
             "/token" if body == refresh => {
                 state.refreshes += 1;
                 let token = String::from_utf8_lossy(&state.accepted);
-                (200, json!({"id_token": token, "refresh_token": format!("r{}", state.refreshes)}).to_string())
+                (
+                    200,
+                    json!({"id_token": token, "refresh_token": format!("r{}", state.refreshes)})
+                        .to_string(),
+                )
             }
             "/token" => (400, body),
             path => {
@@ -171,7 +195,10 @@ impl Fixture {
                 (status, String::new())
             }
         };
-        Ok(Response::builder().status(status).body(Full::from(text)).unwrap())
+        Ok(Response::builder()
+            .status(status)
+            .body(Full::from(text))
+            .unwrap())
     }
 }
 
@@ -190,5 +217,7 @@ pub async fn until(mut condition: impl AsyncFnMut() -> bool) {
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     };
-    tokio::time::timeout(Duration::from_secs(50), waiting).await.unwrap();
+    tokio::time::timeout(Duration::from_secs(50), waiting)
+        .await
+        .unwrap();
 }

@@ -29,9 +29,15 @@ async fn listings(replies: Vec<Reply>) -> Vec<String> {
             true => replies.next().unwrap(),
             false => (200, vec![page], true),
         };
-        let frames = lines.into_iter().map(|line| Ok::<_, Infallible>(Frame::data(Bytes::from(format!("{line}\n")))));
+        let frames = lines
+            .into_iter()
+            .map(|line| Ok::<_, Infallible>(Frame::data(Bytes::from(format!("{line}\n")))));
         let body = stream::iter(frames).chain(stream::pending().take(usize::from(!ends)));
-        ready(Response::builder().status(status).body(StreamBody::new(body)))
+        ready(
+            Response::builder()
+                .status(status)
+                .body(StreamBody::new(body)),
+        )
     });
     let api = Api::<ConfigMap>::all(Client::new(server, "default"));
     let mut events = streaming_watcher(api, Config::default()).take(20);
@@ -64,7 +70,14 @@ async fn every_failure_of_a_streamed_list_leads_to_a_paged_list() {
         (200, vec![added()], true),
         (200, vec![added()], false),
     ] {
-        assert_eq!(listings(vec![failure.clone()]).await, ["paged"], "{failure:?}");
-        assert_eq!(listings(vec![expiring.clone(), failure]).await, ["streamed", "paged"]);
+        assert_eq!(
+            listings(vec![failure.clone()]).await,
+            ["paged"],
+            "{failure:?}"
+        );
+        assert_eq!(
+            listings(vec![expiring.clone(), failure]).await,
+            ["streamed", "paged"]
+        );
     }
 }

@@ -13,7 +13,10 @@ const LOGIN: &str = "proxy-authorization: Basic bWU6cEBzcw==\r\n";
 async fn request(fixture: &Fixture, scheme: &str, server: &str) -> (TcpStream, JoinHandle<String>) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let proxy = format!("{scheme}://me:p%40ss@{}", listener.local_addr().unwrap());
-    fixture.kubeconfig(json!({"token": "one"}), json!({"server": server, "proxy-url": proxy}));
+    fixture.kubeconfig(
+        json!({"token": "one"}),
+        json!({"server": server, "proxy-url": proxy}),
+    );
     let client = fixture.connect();
     let mut outcome = tokio::spawn(async move { post(&client, "200").await });
     let accepted = tokio::select! {
@@ -29,12 +32,18 @@ async fn respond(socket: &mut (impl AsyncRead + AsyncWrite + Unpin), status: &st
     while !head.ends_with("\r\n\r\n") {
         head.push(socket.read_u8().await.unwrap().into());
     }
-    socket.write_all(format!("HTTP/1.1 {status}\r\n\r\n").as_bytes()).await.unwrap();
+    socket
+        .write_all(format!("HTTP/1.1 {status}\r\n\r\n").as_bytes())
+        .await
+        .unwrap();
     assert!(head.contains(LOGIN), "{head}");
     head
 }
 
-async fn relay(fixture: &Fixture, mut socket: impl AsyncRead + AsyncWrite + Unpin + Send + 'static) {
+async fn relay(
+    fixture: &Fixture,
+    mut socket: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
+) {
     let mut server = TcpStream::connect(fixture.address).await.unwrap();
     tokio::spawn(async move { tokio::io::copy_bidirectional(&mut socket, &mut server).await });
 }
@@ -44,7 +53,10 @@ async fn an_http_proxy_opens_a_tunnel() {
     let fixture = Fixture::start().await;
     let (mut socket, outcome) = request(&fixture, "http", &fixture.url()).await;
     let head = respond(&mut socket, "200 OK").await;
-    assert!(head.starts_with(&format!("CONNECT {} ", fixture.address)), "{head}");
+    assert!(
+        head.starts_with(&format!("CONNECT {} ", fixture.address)),
+        "{head}"
+    );
     relay(&fixture, socket).await;
     assert_eq!(outcome.await.unwrap(), "200");
 }
@@ -78,7 +90,10 @@ async fn a_socks5_proxy_receives_the_login() {
     for (expected, reply) in [
         (vec![5, 1, 2], vec![5, 2]),
         (b"\x01\x02me\x04p@ss".to_vec(), vec![1, 0]),
-        (vec![5, 1, 0, 1, 127, 0, 0, 1, high, low], vec![5, 0, 0, 1, 0, 0, 0, 0, 0, 0]),
+        (
+            vec![5, 1, 0, 1, 127, 0, 0, 1, high, low],
+            vec![5, 0, 0, 1, 0, 0, 0, 0, 0, 0],
+        ),
     ] {
         let mut received = vec![0; expected.len()];
         socket.read_exact(&mut received).await.unwrap();
@@ -95,5 +110,8 @@ async fn a_refusal_names_the_proxy_without_its_login() {
     let (mut socket, outcome) = request(&fixture, "http", &fixture.url()).await;
     respond(&mut socket, "407 Refused").await;
     let error = outcome.await.unwrap();
-    assert!(error.contains("through the proxy 127.0.0.1:") && !error.contains('@'), "{error}");
+    assert!(
+        error.contains("through the proxy 127.0.0.1:") && !error.contains('@'),
+        "{error}"
+    );
 }

@@ -32,10 +32,10 @@ impl OwnWatch {
         let config = watcher::Config {
             label_selector: selector(&self.subject.label_selector),
             field_selector: selector(&self.subject.field_selector),
-            ..watcher::Config::default()
-                .page_size(PAGE_SIZE)
+            ..watcher::Config::default().page_size(PAGE_SIZE)
         };
-        streaming_watcher(self.api.clone(), config).backoff(WatchBackoff::new(self.seed))
+        streaming_watcher(self.api.clone(), config)
+            .backoff(WatchBackoff::new(self.seed))
             .map_err(|error| objects::describe_error(&error))
             .boxed()
     }

@@ -6,9 +6,9 @@ use futures::FutureExt as _;
 use kube::ResourceExt as _;
 
 use super::Reconciler;
-use crate::tasks::in_background;
 use crate::observer::Notice;
 use crate::shards::{ClaimFault, ConfiguratorClaim};
+use crate::tasks::in_background;
 
 impl Reconciler {
     /// Starts a claim attempt if one is due. An attempt is due at startup, and when the host gains its first shard.

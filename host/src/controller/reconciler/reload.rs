@@ -13,9 +13,9 @@ use super::{Reconciler, source};
 use crate::controller::report::ReconcilerReport;
 use crate::controller::status::Refusal;
 use crate::modules::SourceError;
-use crate::tasks::in_background;
 use crate::observer::Notice;
 use crate::resource::{self, ModeStatus};
+use crate::tasks::in_background;
 
 /// The longest delay before the next check for a missing module or kind.
 const MAX_RECHECK_DELAY: Duration = Duration::from_secs(15);

@@ -4,8 +4,8 @@ use futures::FutureExt as _;
 
 use super::Reconciler;
 use crate::modules::{ModulePolicies, ModuleSource, SourceError};
-use crate::tasks::in_background;
 use crate::resource::ConfiguratorSpec;
+use crate::tasks::in_background;
 
 /// Returns a string that changes whenever any module of a Configurator changes, or `None` if no source reports versions.
 pub(super) async fn version(

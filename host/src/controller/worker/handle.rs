@@ -14,9 +14,9 @@ use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
 use super::report::WorkerReport;
-use crate::tasks::liveness::unbounded;
 use crate::controller::mailbox::Mailbox;
 use crate::controller::rollout::Rollout;
+use crate::tasks::liveness::unbounded;
 
 /// A change of the modules of a Configurator.
 pub(super) enum ModuleChange {

@@ -26,8 +26,8 @@ use crate::controller::machine_run::{TurnParts, take_turn};
 use crate::controller::slots::{Slot, SlotEvent};
 use crate::observer::Notice;
 use crate::shards::{ConfiguratorClaim, Permit, ShardNotHeld};
-use crate::tasks::liveness::unbounded;
 use crate::tasks::TaskKind;
+use crate::tasks::liveness::unbounded;
 
 impl Worker {
     pub(super) async fn on_ended(&mut self, ended: EndedRun) {

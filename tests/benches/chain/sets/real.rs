@@ -48,17 +48,21 @@ async fn start() -> Result<(ControlPlane, Host)> {
     Ok((plane, Host::start(world, runs).await?))
 }
 
-/// Measures the CPU time per member, compared with a bare loop.
+/// Measures the CPU time per member, compared with a loop that uses kube's default client.
 pub async fn cpu(figures: &mut Vec<(String, f64)>) -> Result<()> {
     let (plane, host) = start().await?;
-    let config = Kubeconfig::read_from(&plane.info().kubernetes.kubeconfig)?;
-    let config = kube::Config::from_custom_kubeconfig(config, &Default::default()).await?;
-    let comparison = CpuComparison::new(&host, config.try_into()?).await;
-    let host_us = comparison.measure(1, MEMBERS, figures).await?;
-    comparison.measure(1, FEW_MEMBERS, figures).await?;
-    comparison
-        .measure(BUSY_OWNERS, FEW_MEMBERS, figures)
-        .await?;
+    let comparison = CpuComparison::new(&host, &plane).await?;
+    for (owners, members) in [(1, MEMBERS), (1, FEW_MEMBERS), (BUSY_OWNERS, FEW_MEMBERS)] {
+        comparison.measure(owners, members, figures).await?;
+    }
+    host.world.kill().await
+}
+
+/// Measures the CPU time per member, compared with a controller-runtime program.
+pub async fn operator(figures: &mut Vec<(String, f64)>) -> Result<()> {
+    let (plane, host) = start().await?;
+    let comparison = CpuComparison::new(&host, &plane).await?;
+    let host_us = comparison.measure(1, MEMBERS, &mut Vec::new()).await?;
     let operator = operator_us(&host, &plane.info().kubernetes.kubeconfig).await?;
     row(
         "a controller-runtime program that maintains the same set",
@@ -105,15 +109,17 @@ struct CpuComparison<'a> {
 }
 
 impl<'a> CpuComparison<'a> {
-    async fn new(host: &'a Host, default_client: Client) -> Self {
+    async fn new(host: &'a Host, plane: &ControlPlane) -> Result<Self> {
+        let default_client =
+            Client::try_from(Kubeconfig::read_from(&plane.info().kubernetes.kubeconfig)?)?;
         tokio::time::sleep(SETTLE_TIME + STATUS_DELAY).await;
         let before = cpu_time();
         tokio::time::sleep(SETTLE_TIME * 10).await;
-        Self {
+        Ok(Self {
             idle: (cpu_time() - before).as_secs_f64() / (SETTLE_TIME * 10).as_secs_f64(),
             host,
             default_client: Api::namespaced(default_client, NAMESPACE),
-        }
+        })
     }
 
     /// Measures rounds in which each side creates `owners` sets concurrently. Returns the host's CPU time per member, in µs.
@@ -134,7 +140,7 @@ impl<'a> CpuComparison<'a> {
             costs[side as usize].push(seconds * 1e6 / (owners * members) as f64);
         }
         let sent = (self.host.requests() - requests) as f64 / (ROUNDS * owners * members) as f64;
-        let [by_host, bare, replayed, owner, default_client] = without_owner(costs);
+        let [by_host, bare, replayed, owner] = without_owner(costs);
         let cost = |costs: &[f64]| format!("{:.0} CPU-µs per member", median(costs.to_vec()));
         row(
             &format!("sets of {members} objects on a real API, {owners} at a time"),
@@ -144,30 +150,20 @@ impl<'a> CpuComparison<'a> {
             "the creation of an owner, which is subtracted",
             &cost(&owner),
         );
-        row("a bare loop that applies the same objects", &cost(&bare));
         row(
-            "the same with the default client of kube-rs",
-            &cost(&default_client),
+            "a loop that applies the same objects with the default client of kube-rs",
+            &cost(&bare),
         );
         let case = match (owners, members) {
             (1, MEMBERS) => String::new(),
             (1, _) => format!(" at {members} members"),
             _ => format!(" at {members} members and {owners} owners"),
         };
-        for (name, dividends, divisors) in [
-            (
-                "replayed set traffic cpu ratio to bare loop",
-                &replayed,
-                &bare,
-            ),
-            ("graph cpu ratio to bare loop", &by_host, &bare),
-            (
-                "graph cpu ratio to default client",
-                &by_host,
-                &default_client,
-            ),
-        ] {
-            figures.push((format!("{name}{case}"), median_ratio(dividends, divisors)));
+        for (name, costs) in [("replayed set traffic", &replayed), ("graph", &by_host)] {
+            figures.push((
+                format!("{name} cpu ratio to default client{case}"),
+                median_ratio(costs, &bare),
+            ));
         }
         Ok(median(by_host))
     }
@@ -185,10 +181,9 @@ impl<'a> CpuComparison<'a> {
         let (wall, cpu) = (Instant::now(), cpu_time());
         let sets = owners.iter().map(async |(owner, name)| match side {
             Side::Host => self.host.create_owner(name, owner).await,
-            Side::Bare => apply_bare(&maps, name, members).await,
+            Side::Bare => apply_bare(&self.default_client, name, members).await,
             Side::Replay => replay.play(name, owner).await,
             Side::Owner => create(&maps, owner).await,
-            Side::DefaultClient => apply_bare(&self.default_client, name, members).await,
         });
         FuturesUnordered::from_iter(sets)
             .try_collect::<()>()

@@ -67,7 +67,8 @@ impl FaultyApi {
             let is_selection = uri.contains("labelSelector=handled");
             let is_watch = is_selection && uri.contains("watch=true");
             let is_refused = is_selection
-                && (*faults.refuses.borrow() && uri.contains("/two/") || *faults.refuses_lists.borrow() && !is_watch);
+                && (*faults.refuses.borrow() && uri.contains("/two/")
+                    || *faults.refuses_lists.borrow() && !is_watch);
             if is_watch && *faults.lags.borrow() {
                 *request.uri_mut() = uri.replace("=handled", "=absent").parse().unwrap();
             }

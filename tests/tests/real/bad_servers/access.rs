@@ -16,7 +16,6 @@ use tokio::net::TcpStream;
 use crate::bad_servers::cluster::Cluster;
 use crate::bad_servers::tls_proxy::{Authority, TlsProxy, closed_port, open};
 
-
 /// The program, with a kubeconfig in a folder of its own.
 struct Host {
     running: Running,
