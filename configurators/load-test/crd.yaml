@@ -94,17 +94,27 @@ spec:
                           extract:
                             type: object
                             description: The source of the value.
-                            required: [function, params]
+                            required: [function]
                             properties:
-                              function: {type: string, description: FieldPath.}
-                              params: {type: object, x-kubernetes-preserve-unknown-fields: true, description: The parameter path names the field.}
+                              function: {type: string, description: "FieldPath, ClusterID, ClusterVIP, ClusterClientPort, ClusterNodeIP or ClusterNodeURL."}
+                              params: {type: object, x-kubernetes-preserve-unknown-fields: true, description: The parameters of the function.}
                     resources: {type: array, maxItems: 100, items: *resource, description: The objects in the order in which they are applied.}
                 expectations:
                   type: object
                   description: The periodic check. By default it checks that the target exists.
                   properties:
-                    intervalSeconds: {type: integer, minimum: 0, maximum: 86400, default: 10, description: The time between two checks.}
-                    failureThreshold: {type: integer, minimum: 0, maximum: 1000000, default: 3, description: This many failed checks in a row fail the test.}
+                    intervalSeconds: &interval {type: integer, minimum: 0, maximum: 86400, default: 10, description: The time between two checks.}
+                    failureThreshold: &threshold {type: integer, minimum: 0, maximum: 1000000, default: 3, description: This many failed checks in a row fail the test.}
+                    allOf: *functions
+                    anyOf: *functions
+                    never: *functions
+                healthCheck:
+                  type: object
+                  description: Another name for expectations. Set only one of them.
+                  properties:
+                    intervalSeconds: *interval
+                    failureThreshold: *threshold
+                    timeoutSeconds: {type: integer, minimum: 0, maximum: 31536000, description: Has no effect. A check evaluates each function once.}
                     allOf: *functions
                     anyOf: *functions
                     never: *functions
@@ -218,6 +228,7 @@ spec:
                 measurements: {type: object, x-kubernetes-preserve-unknown-fields: true, description: The measurements of the load.}
                 injectedValues: {type: object, additionalProperties: {type: string}, description: The values that the workload got.}
                 expectationsStatus: {type: object, x-kubernetes-preserve-unknown-fields: true, description: The counts and the last results of the checks.}
+                healthCheckStatus: {type: object, x-kubernetes-preserve-unknown-fields: true, description: A copy of expectationsStatus if the spec has healthCheck.}
                 finally: {type: array, items: *open, description: The states of the steps of finally.}
                 createdObjects: {type: array, items: *open, description: The objects that the test has created and not deleted.}
                 artifacts: {type: object, x-kubernetes-preserve-unknown-fields: true, description: The objects and Events at the last failure.}

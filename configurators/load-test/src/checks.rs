@@ -6,12 +6,14 @@ use testplane::{
     Verdict, seconds,
 };
 
+use crate::spec::Spec;
+
 /// The default interval between two checks, in seconds.
 const DEFAULT_INTERVAL: u32 = 10;
 /// The default number of consecutive failed checks that fail the test.
 const DEFAULT_THRESHOLD: u32 = 3;
 
-#[derive(Default, Deserialize)]
+#[derive(Clone, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct CheckSpec {
     interval_seconds: u32,
@@ -47,13 +49,14 @@ impl Checks {
     /// failed.
     pub fn advance(
         &mut self,
-        spec: &CheckSpec,
+        test: &Spec,
         target: &[Selector],
         context: &mut Context<'_>,
     ) -> Result<(), Stall> {
         if !context.clock().has_reached(self.next) {
             return Ok(());
         }
+        let spec = test.periodic_check();
         let mut expectations =
             (context.variables().render(&spec.expectations)).map_err(Stall::invalid)?;
         if expectations.is_empty() {
@@ -67,6 +70,7 @@ impl Checks {
             Err(Stall::Final(failure)) => (Some(failure), true),
         };
         self.record(failure.as_ref(), context);
+if test.health_check.is_some() { context.set_status("healthCheckStatus", &self.status); }
         self.next =
             context.clock().now() + seconds(or_default(spec.interval_seconds, DEFAULT_INTERVAL));
         context.clock().has_reached(self.next);

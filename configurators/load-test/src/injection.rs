@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use serde::Deserialize;
+use serde::de::Error as _;
+use serde::{Deserialize, Deserializer};
 use serde_json::{Value, json};
-use testplane::{Conclusion, FieldPath, Verdict};
+use testplane::{Conclusion, Extractor, Verdict};
 
 /// The extracted values, by name.
 pub type Values = BTreeMap<String, String>;
@@ -12,28 +13,33 @@ pub type Values = BTreeMap<String, String>;
 #[derive(Deserialize)]
 pub struct Injection {
     name: String,
+    #[serde(deserialize_with = "extractor")]
     extract: Extractor,
 }
 
-#[derive(Deserialize)]
-#[serde(tag = "function", content = "params", deny_unknown_fields)]
-enum Extractor {
-    FieldPath { path: FieldPath },
+fn extractor<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Extractor, D::Error> {
+    #[derive(Deserialize)]
+    struct Call {
+        function: String,
+        #[serde(default)]
+        params: BTreeMap<String, Value>,
+    }
+    let Call { function, params } = Call::deserialize(deserializer)?;
+    Extractor::deserialize(json!({function: params})).map_err(D::Error::custom)
 }
 
 /// Extracts each value from the first object of the target that has it.
 pub fn extract(injections: &[Injection], target: &[Value]) -> Result<Values, Conclusion> {
     let extract = |Injection { name, extract }: &Injection| {
-        let Extractor::FieldPath { path } = extract;
         let mut objects = target.iter();
-        match objects.find_map(|object| Some((&object["kind"], path.find(object)?))) {
+        match objects.find_map(|object| Some((&object["kind"], extract.find(object)?))) {
             Some((kind, _)) if kind == "Secret" => Err(Conclusion::invalid(format!(
                 "{name} cannot come from a Secret, because annotations and the status would show it"
             ))),
             Some((_, Value::String(text))) => Ok((name.clone(), text.clone())),
             Some((_, value)) => Ok((name.clone(), value.to_string())),
             None => {
-                let message = format!("{name}: the target has no field {path}");
+                let message = format!("{name}: the target has no {extract}");
                 Err(Conclusion::new(
                     Verdict::Failed,
                     "ExtractionFailed",

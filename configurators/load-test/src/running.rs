@@ -119,7 +119,7 @@ impl Running {
             self.apply_workload(spec, &subjects, context)?;
             self.since = Some(context.clock().now());
         }
-        self.checks.advance(&spec.expectations, &subjects, context)
+        self.checks.advance(spec, &subjects, context)
     }
 
     fn apply_workload(

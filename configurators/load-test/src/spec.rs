@@ -16,7 +16,9 @@ pub struct Spec {
     pub target: TargetSpec,
     pub workload: Workload,
     pub load: Option<LoadSpec>,
-    pub expectations: CheckSpec,
+    expectations: Option<CheckSpec>,
+    /// Another name for `expectations`.
+    pub health_check: Option<CheckSpec>,
     /// The duration of the test. If zero, the test runs until its load is over. If it also has no load, it runs until it fails or a user
     /// cancels it.
     pub duration_seconds: u32,
@@ -32,6 +34,12 @@ pub struct Workload {
 }
 
 impl Spec {
+    /// Returns the periodic check.
+    pub fn periodic_check(&self) -> CheckSpec {
+        let given = self.health_check.as_ref().or(self.expectations.as_ref());
+        given.cloned().unwrap_or_default()
+    }
+
     fn check(&self) -> Result<(), Conclusion> {
         let locate = |location: &str, checked: Result<(), String>| {
             checked.map_err(|error| Conclusion::invalid(error).at(location))
@@ -42,7 +50,12 @@ impl Spec {
             self.workload.resources.iter().try_for_each(Resource::check),
         )?;
         locate("load", self.load.iter().try_for_each(LoadSpec::check))?;
-        locate("expectations", self.expectations.expectations.check())?;
+match (&self.expectations, &self.health_check) {
+(Some(_), Some(_)) => return Err(Conclusion::invalid("healthCheck is another name for expectations; set only one of them")),
+(Some(check), None) => locate("expectations", check.expectations.check())?,
+(None, Some(check)) => locate("healthCheck", check.expectations.check())?,
+(None, None) => {}
+}
         let mut finally = self.teardown.finally.iter();
         finally.try_for_each(|step| locate(&step.name, step.check()))
     }

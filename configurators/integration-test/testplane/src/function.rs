@@ -1,6 +1,7 @@
 //! The built-in functions of expectations.
 
 mod cel;
+mod cloud;
 mod endpoint;
 mod finding;
 mod history;
@@ -13,6 +14,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use self::cel::Expression;
+use self::cloud::CloudFunction;
 use self::endpoint::EndpointFunction;
 pub(crate) use self::finding::{Finding, State};
 use self::history::HistoryFunction;
@@ -21,6 +23,7 @@ use self::workload::WorkloadFunction;
 use crate::client::Client;
 use crate::conclusion::{Stall, all};
 use crate::context::Context;
+use crate::extractor::Extractor;
 use crate::field_path::text;
 use crate::selector::Selector;
 
@@ -32,6 +35,8 @@ pub(crate) enum Function {
     Endpoint(EndpointFunction),
     History(HistoryFunction),
     Cel(CelFunction),
+    Cloud(CloudFunction),
+    Extractor(Extractor),
 }
 
 /// A CEL function. The variables in its expression determine which objects it needs.
@@ -131,6 +136,8 @@ impl Function {
             EndpointFunction::deserialize(&call).map(Self::Endpoint),
             HistoryFunction::deserialize(&call).map(Self::History),
             CelFunction::deserialize(&call).map(Self::Cel),
+CloudFunction::deserialize(&call).map(Self::Cloud),
+Extractor::deserialize(&call).map(Self::Extractor),
         ];
         let unknown = format!("unknown variant `{name}`");
         let mut attempts = attempts.into_iter().map(|a| a.map_err(|e| e.to_string()));
@@ -190,7 +197,18 @@ impl Function {
                 let matches = read(subjects, None, client)?;
                 Ok(quantifier.apply(&matches, |object| function.evaluate(object)))
             }
-            Self::Workload(function) => {
+Self::Cloud(function) => {
+let matches = read(subjects, None, client)?;
+Ok(quantifier.apply(&matches, |object| function.evaluate(object)))
+}
+Self::Extractor(extractor) => {
+let matches = read(subjects, None, client)?;
+Ok(quantifier.apply(&matches, |object| match extractor.find(object) {
+Some(value) => Finding::of(true, format!("the {extractor} is {value}")),
+None => Finding::of(false, format!("it has no {extractor}")),
+}))
+}
+Self::Workload(function) => {
                 let matches = read(subjects, Some(function.kind()), client)?;
                 Ok(quantifier.apply(&matches, |object| function.evaluate(object)))
             }

@@ -128,7 +128,7 @@ async fn workload_functions_pass_only_after_the_controllers_have_run() {
         manifest,
         functions,
         expect![[r#"
-            false DeploymentAvailable: Deployment d: 0 replicas are available
+            false DeploymentAvailable: Deployment d: 0 of 1 replicas are available
             false DeploymentReady: Deployment d: its controller has not seen this generation
             false StatefulSetReady: StatefulSet s: its controller has not seen this generation
             false DaemonSetReady: DaemonSet ds: its controller has not seen this generation
@@ -146,7 +146,7 @@ async fn workload_functions_pass_only_after_the_controllers_have_run() {
         manifest,
         functions,
         expect![[r#"
-            true DeploymentAvailable: Deployment d: 1 replicas are available
+            true DeploymentAvailable: Deployment d: 1 of 1 replicas are available
             true DeploymentReady: Deployment d: replicas=1 updatedReplicas=1 availableReplicas=1, expected 1
             true StatefulSetReady: StatefulSet s: readyReplicas=1 updatedReplicas=1, expected 1
             true DaemonSetReady: DaemonSet ds: numberReady=3 updatedNumberScheduled=3, expected 3

@@ -337,3 +337,23 @@ async fn a_check_without_a_permission_is_retried_with_backoff_and_not_counted() 
         scene.check(expected).await;
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_health_check_is_the_periodic_check_under_another_name() {
+    let spec = r#"
+target: {resource: {manifest: {$Widget, metadata: {name: w}, status: {clusterID: c1, phase: active, health: degraded}}}}
+workload: {envInjection: [{name: ID, extract: {function: ClusterID}}]}
+healthCheck: {intervalSeconds: 7, timeoutSeconds: 4, failureThreshold: 2, allOf: [{function: ClusterHealthy}]}
+"#;
+    let scene = Scene::load().await.start(spec).await;
+    let status = scene.check(expect![[r#"
+        Failed Failed ExpectationsFailed after 7 s: 2 checks failed in a row: ClusterHealthy: Widget w: the health is "degraded"
+        apply widgets.example.org default/w
+    "#]]).await;
+    assert_eq!(status["healthCheckStatus"]["failCount"], 2);
+    assert_eq!(status["healthCheckStatus"], status["expectationsStatus"]);
+    assert_eq!(status["injectedValues"], json!({"ID": "c1"}));
+
+    let scene = Scene::load().await.start(&format!("{spec}expectations: {{}}")).await;
+    assert_eq!(scene.end().await["reason"], "InvalidSpec");
+}

@@ -61,17 +61,6 @@ pub(crate) enum ObjectFunction {
     Partial {
         object: Value,
     },
-    ClusterReady {},
-    InstanceReady {},
-    #[serde(alias = "InstancePhaseEquals")]
-    ClusterPhaseEquals {
-        phase: String,
-        #[serde(default)]
-        ignore_transition: bool,
-    },
-    ClusterNodeCount {
-        expected: u32,
-    },
 }
 
 /// A regular expression.
@@ -142,16 +131,6 @@ impl ObjectFunction {
             Self::Partial {
                 object: expectation,
             } => partial::compare(expectation, object),
-            Self::ClusterReady {} => check_phase(object, "active", false),
-            Self::InstanceReady {} => check_phase(object, "running", false),
-            Self::ClusterPhaseEquals {
-                phase: expectation,
-                ignore_transition,
-            } => check_phase(object, expectation, *ignore_transition),
-            Self::ClusterNodeCount { expected } => {
-                let nodes = items(object, "/status/nodes").len() as f64;
-                Operator::Equal.compare("the number of nodes", nodes, f64::from(*expected))
-            }
         }
     }
 }
@@ -189,19 +168,4 @@ fn check_owner(object: &Value, kind: &str, name: Option<&str>) -> Finding {
         owners.iter().any(is_expected),
         format!("the owners are {owner_names:?}"),
     )
-}
-
-/// Checks the phase of a cloud resource, which reports a change in progress in `status.transitionStatus`.
-fn check_phase(object: &Value, expected: &str, ignores_transition: bool) -> Finding {
-    let actual = text(object, "/status/phase");
-    let finding = match text(object, "/status/transitionStatus") {
-        transition if !transition.is_empty() && !ignores_transition => {
-            Finding::of(false, format!("the transition {transition:?} is under way"))
-        }
-        _ => Finding::of(
-            actual == expected,
-            format!("the phase is {actual:?}, expected {expected:?}"),
-        ),
-    };
-    finding.with_actual(actual)
 }
