@@ -3,6 +3,8 @@
 mod round;
 mod running;
 mod spec;
+#[cfg(test)]
+mod tests;
 
 use configurator_sdk::Handler;
 use testplane::{Aborting, enter};

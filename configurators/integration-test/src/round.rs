@@ -62,8 +62,7 @@ impl Round {
         if let Some(failure) = &failure {
             if !self.has_artifacts {
                 let step = spec
-                    .steps
-                    .iter()
+                    .steps.all(context).iter()
                     .find(|step| step.name == failure.step)
                     .cloned();
                 let subjects =
@@ -85,9 +84,8 @@ impl Round {
 
     /// Checks the final expectations.
     fn expect(&mut self, spec: &Spec, context: &mut Context<'_>) -> Poll<Option<Failure>> {
-        let step = final_step(spec, context);
         let had_finished = self.expectations.verdict().is_some();
-        let outcome = self.expectations.advance(FINAL, &step, context);
+        let outcome = match had_finished { true => self.expectations.outcome(), false => self.expectations.advance(FINAL, &final_step(spec, context), context) };
         context.set_status("finalExpectations", self.expectations.status(context));
         let failure = ready!(outcome);
         if !had_finished {
@@ -105,7 +103,7 @@ fn final_step(spec: &Spec, context: &Context<'_>) -> Step {
             .expectations
             .timeout_seconds
             .or(Some(DEFAULT_FINAL_TIMEOUT)),
-        subjects: context.remaining_subjects(&spec.steps),
+        subjects: context.remaining_subjects(&spec.steps.all(context)),
         ..Step::default()
     }
 }

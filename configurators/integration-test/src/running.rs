@@ -89,7 +89,7 @@ impl Running {
             "durationSeconds": (context.clock().now() - round.started) / 1_000,
             "succeeded": failure.is_none(),
             "failedStep": failure.as_ref().map_or("", |failure| &failure.step),
-            "stepCount": spec.steps.len(),
+            "stepCount": spec.steps.count(),
             "succeededSteps": round.steps.passed(),
         }));
         self.history

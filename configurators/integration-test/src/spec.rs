@@ -5,7 +5,7 @@ use std::task::Poll;
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
-use testplane::{Conclusion, Context, Expectations, Order, Phase, Step, TeardownSpec, Verdict};
+use testplane::{Conclusion, Context, Expectations, Order, Phase, Steps, TeardownSpec, Verdict};
 
 /// The maximum number of combinations of a matrix.
 const MAX_COMBINATIONS: usize = 256;
@@ -14,10 +14,10 @@ const MAX_COMBINATIONS: usize = 256;
 #[serde(default)]
 pub struct Spec {
     pub mode: Order,
-    pub steps: Vec<Step>,
+    pub steps: Steps,
     /// The final expectations of each round.
     pub expectations: Expectations,
-    pub catch: Vec<Step>,
+    pub catch: Steps,
     #[serde(flatten)]
     pub teardown: TeardownSpec,
     /// The repeat settings. If `None`, the test runs one round for each combination of the matrix.
@@ -59,25 +59,21 @@ impl Spec {
         combination
     }
 
-    fn check(&self) -> Result<(), Conclusion> {
+    fn check(&self, context: &Context<'_>) -> Result<(), Conclusion> {
+let [steps, catch, finally] = [&self.steps, &self.catch, &self.teardown.finally].map(|list| list.all(context));
         let combinations = self.combinations();
         if !(1..=MAX_COMBINATIONS).contains(&combinations) {
             return Err(Conclusion::invalid(format!(
                 "the matrix has {combinations} combinations; it must have 1 to {MAX_COMBINATIONS}"
             )));
         }
-        if self.steps.is_empty() && self.expectations.is_empty() {
+        if steps.is_empty() && self.expectations.is_empty() {
             return Err(Conclusion::invalid(
                 "the test is empty; add steps or expectations",
             ));
         }
         let mut names = BTreeSet::new();
-        for step in self
-            .steps
-            .iter()
-            .chain(&self.catch)
-            .chain(&self.teardown.finally)
-        {
+        for step in steps.iter().chain(&*catch).chain(&*finally) {
             if !names.insert(&step.name) {
                 return Err(Conclusion::invalid(format!(
                     "two steps are named {:?}; rename one",
@@ -87,7 +83,7 @@ impl Spec {
             step.check()
                 .map_err(|error| Conclusion::invalid(error).at(&step.name))?;
         }
-        let mut cleanup_steps = self.catch.iter().chain(&self.teardown.finally);
+        let mut cleanup_steps = catch.iter().chain(&*finally);
         if let Some(step) = cleanup_steps.find(|step| step.fault.is_some()) {
             return Err(Conclusion::invalid(
                 "a catch or finally step cannot inject a fault; move it to `steps`",
@@ -107,7 +103,7 @@ impl Phase for Pending {
     type Spec = Spec;
 
     fn advance(&mut self, spec: &Spec, context: &mut Context<'_>) -> Poll<&'static str> {
-        Poll::Ready(match (spec.check(), &spec.skip) {
+        Poll::Ready(match (spec.check(context), &spec.skip) {
             (Err(error), _) => context.report_end(&error),
             (Ok(()), Some(reason)) => {
                 context.report_end(&Conclusion::new(Verdict::Skipped, "Skipped", reason))

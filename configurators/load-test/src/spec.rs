@@ -40,7 +40,7 @@ impl Spec {
         given.cloned().unwrap_or_default()
     }
 
-    fn check(&self) -> Result<(), Conclusion> {
+    fn check(&self, context: &Context<'_>) -> Result<(), Conclusion> {
         let locate = |location: &str, checked: Result<(), String>| {
             checked.map_err(|error| Conclusion::invalid(error).at(location))
         };
@@ -56,8 +56,8 @@ match (&self.expectations, &self.health_check) {
 (None, Some(check)) => locate("healthCheck", check.expectations.check())?,
 (None, None) => {}
 }
-        let mut finally = self.teardown.finally.iter();
-        finally.try_for_each(|step| locate(&step.name, step.check()))
+        let finally = self.teardown.finally.all(context);
+        finally.iter().try_for_each(|step| locate(&step.name, step.check()))
     }
 }
 
@@ -69,7 +69,7 @@ impl Phase for Pending {
     type Spec = Spec;
 
     fn advance(&mut self, spec: &Spec, context: &mut Context<'_>) -> Poll<&'static str> {
-        if let Err(error) = spec.check() {
+        if let Err(error) = spec.check(context) {
             return Poll::Ready(context.report_end(&error));
         }
         context.report_start();

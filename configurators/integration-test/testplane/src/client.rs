@@ -42,7 +42,7 @@ pub(crate) struct ClientState {
 
 /// Reads objects, and sends writes and HTTP requests. Reads always go to the server.
 pub(crate) struct Client<'a> {
-    input: &'a Input,
+    pub(crate) input: &'a Input,
     pub(crate) namespace: String,
     pub(crate) state: ClientState,
     /// All reads of this call, including those that have a result. The next read round replaces all results.
@@ -231,16 +231,12 @@ impl<'a> Client<'a> {
 
     /// Drops the responses whose names start with `scope/`, so that the test can send their requests again.
     pub(crate) fn forget(&mut self, scope: &str) {
-        let prefix = format!("{scope}/");
-        let responses = &mut self.state.answers;
-        responses.retain(|name, _| !name.starts_with(&prefix));
+remove_scope(&mut self.state.answers, scope);
     }
 
     /// Drops the baselines of a finished step.
     pub(crate) fn forget_baselines(&mut self, scope: &str) {
-        let prefix = format!("{scope}/");
-        let baselines = &mut self.state.baselines;
-        baselines.retain(|name, _| !name.starts_with(&prefix));
+remove_scope(&mut self.state.baselines, scope);
     }
 
     /// Returns whether this call ends with reads, so that another call follows in the same entry.
@@ -270,6 +266,15 @@ impl<'a> Client<'a> {
         } else {
             output.serial()
         })
+    }
+}
+
+/// Removes the entries whose names start with `scope/`.
+fn remove_scope<T>(entries: &mut BTreeMap<String, T>, scope: &str) {
+    let prefix = format!("{scope}/");
+    let names = entries.range(prefix.clone()..).map(|(name, _)| name.clone());
+    for name in Vec::from_iter(names.take_while(|name| name.starts_with(&prefix))) {
+        entries.remove(&name);
     }
 }
 

@@ -1,5 +1,7 @@
 //! The context of a running test.
 
+use std::collections::BTreeSet;
+
 use configurator_sdk::EventType;
 use configurator_sdk::bindings::configurator::handler::requests::KubernetesVerb;
 use serde::{Deserialize, Serialize};
@@ -243,14 +245,17 @@ impl Context<'_> {
         let accepted = steps.iter().filter(|step| step.expect_error.is_none());
         let resources =
             accepted.filter_map(|step| self.shared.variables.render(step.resource.as_ref()?).ok());
-        let mut remaining = Vec::new();
-        for resource in resources {
-            for subject in resource.subjects() {
+        // The last step that names an object decides whether it remains.
+        let (mut remaining, mut seen) = (Vec::new(), BTreeSet::new());
+        for resource in resources.rev() {
+            for subject in resource.subjects().into_iter().rev() {
                 let subject = subject.relative_to(&self.client.namespace);
-                remaining.retain(|other| *other != subject);
-                remaining.extend((resource.action != Action::Delete).then_some(subject));
+                if seen.insert(subject.clone()) && resource.action != Action::Delete {
+                    remaining.push(subject);
+                }
             }
         }
+        remaining.reverse();
         remaining
     }
 

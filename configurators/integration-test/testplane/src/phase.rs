@@ -14,6 +14,7 @@ use crate::client::{Client, ClientState, digest};
 use crate::conclusion::Conclusion;
 use crate::context::{Context, Shared};
 use crate::field_path::text;
+use crate::steps;
 use crate::test::Test;
 use crate::variables::has_reference;
 
@@ -43,6 +44,8 @@ struct Notes<P> {
     execution: Execution,
     client: ClientState,
     is_paused: bool,
+    /// The generation whose spec the phase has last compared with its own.
+    generation: Option<i64>,
     /// The digest of the status that the handler last returned.
     status: u64,
     /// The status fields that earlier calls of this entry (one invocation of the handler by a machine) have set. The last call of the entry
@@ -53,7 +56,7 @@ struct Notes<P> {
 /// The state that outlives a phase.
 #[derive(Serialize, Deserialize)]
 struct Execution {
-    /// The spec at the start of the test.
+    /// The spec at the start of the test, without its [detached](steps) lists.
     spec: Box<RawValue>,
     shared: Shared,
 }
@@ -70,7 +73,7 @@ impl Execution {
         for (name, value) in test.bindings() {
             shared.variables.set("bindings", &name, value);
         }
-        let spec = test.spec.to_owned();
+        let spec = test.spec().to_owned();
         Self { spec, shared }
     }
 }
@@ -80,14 +83,14 @@ impl Execution {
 /// # Errors
 /// Fails fatally if the input or the notes (the data that the host stores between calls) are malformed.
 pub fn enter<P: Phase>(input: &Input) -> Result<Output, HandlerError> {
-    let test: Test<'_> = input.object()?;
+    let test = Test::read(input.object_json())?;
     let now = input.context.now.parse().map(Timestamp::as_millisecond);
     let now = now.map_err(|error| HandlerError::fatal(format!("invalid time: {error}")))?;
     let mut notes = input.notes()?.unwrap_or_else(|| Notes {
         phase: P::default(),
         execution: (input.arg(EXECUTION)).unwrap_or_else(|_| Execution::start(&test, now)),
         client: ClientState::default(),
-        is_paused: false,
+        is_paused: false, generation: None,
         status: 0,
         unwritten: Map::new(),
     });
@@ -107,7 +110,9 @@ pub fn enter<P: Phase>(input: &Input) -> Result<Output, HandlerError> {
         status: std::mem::take(&mut notes.unwritten),
         events: Vec::new(),
     };
-    if spec.get() != test.spec.get() {
+let generation = test.metadata["generation"].as_i64();
+let is_new_generation = std::mem::replace(&mut notes.generation, generation) != generation;
+if is_new_generation && spec.get() != test.spec().get() {
         spec = follow_spec::<P>(&spec, &mut context)?;
     }
     if let Cause::Signal(signal) = &input.context.cause {
@@ -116,7 +121,7 @@ pub fn enter<P: Phase>(input: &Input) -> Result<Output, HandlerError> {
         let reason = if notes.is_paused { "Paused" } else { "Running" };
         context.set_condition("Progressing", !notes.is_paused, reason, "");
     }
-    context.variables().set_unused(!has_reference(spec.get()));
+    context.variables().set_unused(!steps::has_detached(input) && !has_reference(spec.get()));
     let next = match read::<P::Spec>(&spec) {
         _ if notes.is_paused => Poll::Pending,
         Ok(spec) => notes.phase.advance(&spec, &mut context),
@@ -124,7 +129,7 @@ pub fn enter<P: Phase>(input: &Input) -> Result<Output, HandlerError> {
     };
     let is_last_call = next.is_ready() || !context.client.needs_another_read_round();
     let mut output = match next {
-        Poll::Ready(phase) => Output::new().next_phase(phase),
+        Poll::Ready(phase) => steps::detach(&mut spec, input, Output::new().next_phase(phase))?,
         Poll::Pending => wait(&mut context, notes.is_paused),
     };
     if !is_last_call {
@@ -177,14 +182,14 @@ fn follow_spec<P: Phase>(
 ) -> serde_json::Result<Box<RawValue>> {
     let (mut spec, live) = (
         Value::deserialize(spec)?,
-        Value::deserialize(context.test.spec)?,
+        Value::deserialize(context.test.spec())?,
     );
     if let Some(field) = P::LIVE_FIELD
         && let Some(value) = spec.get_mut(field)
     {
         value.clone_from(&live[field]);
     }
-    if spec != live {
+    if steps::attach(spec.clone(), context.client.input)? != live {
         let message = "the test continues with the spec that it had at its start";
         context.set_condition("SpecChangedIgnored", true, "SpecChanged", message);
     }

@@ -9,7 +9,7 @@ use serde_json::Value;
 use crate::field_path::text;
 
 /// Selects objects by exactly one of name, labels and annotations.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct Selector {
     pub(crate) api_version: String,

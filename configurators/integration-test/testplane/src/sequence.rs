@@ -10,11 +10,14 @@ use crate::conclusion::{Conclusion, Verdict};
 use crate::context::Context;
 use crate::step::Step;
 use crate::step_run::StepRun;
+use crate::steps::Steps;
 
 /// The maximum size of one list of steps in the status, in bytes. By default, the host allows 64 KiB for the whole status.
 const MAX_STATUS_SIZE: usize = 14 << 10;
 /// The maximum number of passed steps whose state the sequence keeps. The status has no room for more.
 const MAX_PASSED_STEPS: usize = 64;
+/// The maximum number of steps in the status that have not started. The status has no room for more.
+const MAX_LATER_STEPS: usize = 256;
 
 /// The order in which steps run.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize)]
@@ -67,25 +70,23 @@ impl Sequence {
     pub fn advance(
         &mut self,
         field: &str,
-        steps: &[Step],
+        steps: &Steps,
         order: Order,
         context: &mut Context<'_>,
     ) -> Poll<Option<Failure>> {
-        let (steps, first) = (steps.get(self.dropped..).unwrap_or_default(), self.dropped);
-        self.runs.resize_with(steps.len(), StepRun::default);
-        let id = |index: usize| format!("{field}/{}", first + index);
+        let (first, count, input) = (self.dropped, steps.count(), context.client.input);
+        let id = |index: usize| format!("{field}/{index}");
         let is_parallel = order == Order::Parallel;
         if is_parallel {
-            for (index, (run, step)) in self.runs.iter_mut().zip(steps).enumerate() {
-                with_step_events(run, step, context, |run, context| {
-                    run.act(&id(index), step, context)
-                });
+            for index in first..count {
+                with_step(self.run(index), steps, index, context, |run, step, context| run.act(&id(index), step, context));
             }
         }
         let has_acted = |run: &StepRun| run.is_applied() || run.verdict().is_some();
         if !is_parallel || self.runs.iter().all(has_acted) {
-            for (index, (run, step)) in self.runs.iter_mut().zip(steps).enumerate() {
-                with_step_events(run, step, context, |run, context| {
+            for index in first..count {
+                let run = self.run(index);
+                with_step(run, steps, index, context, |run, step, context| {
                     let _ = run.advance(&id(index), step, context);
                 });
                 match (order, run.verdict()) {
@@ -95,15 +96,17 @@ impl Sequence {
                 }
             }
         }
-        let failure = (self.runs.iter().zip(steps))
-            .find_map(|(run, step)| Some(Failure::new(&step.name, run.failure()?.clone())));
-        if failure.is_some() && order != Order::ContinueOnFailure {
-            for (index, run) in self.runs.iter_mut().enumerate() {
+        let failed = (first..).zip(&self.runs).find_map(|(index, run)| Some((index, run.failure()?.clone())));
+        if let Some((index, _)) = &failed && order != Order::ContinueOnFailure {
+            // One skipped run stands for all steps that have not started.
+            self.run((index + 1).min(count - 1));
+            for (index, run) in (first..).zip(&mut self.runs) {
                 run.skip(&id(index), context);
             }
         }
+        let failure = failed.map(|(index, conclusion)| Failure::new(&steps.name(index, input), conclusion));
         let passed = self.runs.iter().take_while(|run| has_passed(run)).count();
-        self.current = first + passed.min(steps.len().saturating_sub(1));
+        self.current = (first + passed).min(count.saturating_sub(1));
         self.is_flaky |= self.runs.iter().any(StepRun::is_flaky);
         let is_finished = self.runs.iter().all(|run| run.verdict().is_some());
         if is_finished || !context.client.needs_another_read_round() {
@@ -122,17 +125,27 @@ impl Sequence {
         }
     }
 
+    /// Returns the state of a step that the sequence has not dropped. Adds the state if it is missing.
+    fn run(&mut self, index: usize) -> &mut StepRun {
+        let position = index - self.dropped;
+        self.runs.resize_with(self.runs.len().max(position + 1), StepRun::default);
+        &mut self.runs[position]
+    }
+
     /// Reports as many steps as fit. Failed steps have priority, followed by the steps nearest to the current one.
-    fn report(&self, field: &str, steps: &[Step], context: &mut Context<'_>) {
-        let mut order = Vec::from_iter((self.dropped..).zip(self.runs.iter().zip(steps)));
+    fn report(&self, field: &str, steps: &Steps, context: &mut Context<'_>) {
+        let pending = StepRun::default();
+        let skipped = self.runs.last().filter(|run| run.verdict() == Some(Verdict::Skipped));
+        let later = std::iter::repeat_n(skipped.unwrap_or(&pending), MAX_LATER_STEPS);
+        let mut order = Vec::from_iter((self.dropped..steps.count()).zip(self.runs.iter().chain(later)));
         let current = self.current;
-        order.sort_by_key(|(index, (run, _))| (run.failure().is_none(), index.abs_diff(current)));
+        order.sort_by_key(|(index, run)| (run.failure().is_none(), index.abs_diff(current)));
         let (mut included, mut size) = (BTreeMap::new(), 0);
-        for (index, (run, step)) in order {
+        for (index, run) in order {
             let mut status = run.status(context);
             if let Value::Object(fields) = &mut status {
                 fields.retain(|_, value| !value.is_null());
-                fields.insert("name".to_owned(), json!(step.name));
+                fields.insert("name".to_owned(), json!(steps.name(index, context.client.input)));
                 fields.insert("index".to_owned(), json!(index));
             }
             size += status.to_string().len();
@@ -168,20 +181,25 @@ fn has_passed(run: &StepRun) -> bool {
     run.verdict() == Some(Verdict::Passed)
 }
 
-/// Publishes an Event if `advance` starts or finishes the step.
-fn with_step_events(
+/// Calls `advance` for a step that has not finished. Publishes an Event if the step starts or finishes.
+fn with_step(
     run: &mut StepRun,
-    step: &Step,
+    steps: &Steps,
+    index: usize,
     context: &mut Context<'_>,
-    advance: impl FnOnce(&mut StepRun, &mut Context<'_>),
+    advance: impl FnOnce(&mut StepRun, &Step, &mut Context<'_>),
 ) {
     if run.verdict().is_some() {
         return;
     }
+    let Some(step) = steps.get(index, context.client.input) else {
+        let message = "the stored step is unreadable; create the test again";
+        return run.finish(Conclusion::invalid(message), context);
+    };
     if !run.has_started() {
         context.event("StepStarted", &step.name);
     }
-    advance(run, context);
+    advance(run, &step, context);
     match (run.verdict(), run.failure()) {
         (_, Some(failure)) => {
             context.warning("StepFailed", &failure.clone().at(&step.name).message)

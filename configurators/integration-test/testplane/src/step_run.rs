@@ -2,6 +2,7 @@
 
 mod action;
 
+use std::collections::BTreeSet;
 use std::task::Poll;
 
 use serde::{Deserialize, Serialize};
@@ -109,10 +110,7 @@ impl StepRun {
         context: &mut Context<'_>,
     ) -> Poll<Option<Conclusion>> {
         self.advance_to(Stage::Finished, id, step, context);
-        match self.stage {
-            Stage::Finished => Poll::Ready(self.failure().cloned()),
-            _ => Poll::Pending,
-        }
+self.outcome()
     }
 
     /// Advances the step through its action only.
@@ -242,7 +240,7 @@ impl StepRun {
                 )));
             }
             let namespace = &context.client.namespace;
-            let deleted = Vec::from_iter(subjects.iter().map(|s| s.clone().relative_to(namespace)));
+            let deleted = BTreeSet::from_iter(subjects.iter().map(|s| s.clone().relative_to(namespace)));
             context.shared.created.retain(|one| !deleted.contains(one));
             return Ok(());
         }
@@ -349,7 +347,7 @@ impl StepRun {
         context.clock().has_reached(self.next_poll);
     }
 
-    fn finish(&mut self, conclusion: Conclusion, context: &mut Context<'_>) {
+    pub(crate) fn finish(&mut self, conclusion: Conclusion, context: &mut Context<'_>) {
         self.stage = Stage::Finished;
         self.finished_at = Some(context.clock().timestamp());
         self.conclusion = Some(conclusion);
@@ -362,6 +360,14 @@ impl StepRun {
             context.client.forget_baselines(id);
             let conclusion = Conclusion::new(Verdict::Skipped, "Skipped", "another step failed");
             self.finish(conclusion, context);
+        }
+    }
+
+    /// Returns the failure, if any, of a step that has finished.
+    pub fn outcome(&self) -> Poll<Option<Conclusion>> {
+        match self.stage {
+            Stage::Finished => Poll::Ready(self.failure().cloned()),
+            _ => Poll::Pending,
         }
     }
 

@@ -12,6 +12,7 @@ use crate::resource::{Action, Resource};
 use crate::sequence::{Failure, Order, Sequence};
 use crate::step::Step;
 use crate::step_run::StepRun;
+use crate::steps::Steps;
 
 const DEFAULT_CLEANUP_TIMEOUT: u32 = 120;
 
@@ -20,7 +21,7 @@ const DEFAULT_CLEANUP_TIMEOUT: u32 = 120;
 #[serde(default)]
 pub struct TeardownSpec {
     /// The steps that run after any outcome.
-    pub finally: Vec<Step>,
+    pub finally: Steps,
     cleanup: Cleanup,
 }
 
@@ -95,7 +96,7 @@ impl Teardown {
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
 pub struct AbortSpec {
-    catch: Vec<Step>,
+    catch: Steps,
     #[serde(flatten)]
     teardown: TeardownSpec,
 }

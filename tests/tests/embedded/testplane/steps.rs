@@ -534,3 +534,29 @@ steps: [{name: a, expectations: {allOf: [{function: ResourceExists, resource: {$
         .assert_eq(&conditions(&status));
     assert_eq!(status["observedGeneration"], 1);
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_long_test_keeps_its_steps_across_a_restart_and_a_change_of_its_spec() {
+    let idle = |prefix: &str| {
+        String::from_iter((0..70).map(|index| {
+            format!("{{name: {prefix}{index}, expectations: {{allOf: [{{function: ResourceNotExists, resource: {{$Map, name: none}}}}]}}}}, ")
+        }))
+    };
+    let spec = r#"
+steps: [{name: wait, waitSeconds: 20}, {name: fails, resource: {action: Patch, manifest: {$Map, metadata: {name: none}}}}, STEPS]
+finally: [FINALLY {name: last, resource: {manifest: {$Map, metadata: {name: "${test.name}-original"}}}}]
+"#;
+    let spec = spec.replace("STEPS", &idle("s")).replace("FINALLY", &idle("f"));
+    let scene = Scene::integration().await.start(&spec).await;
+    scene.sleep_until(5).await;
+    let is_changed = |status: &serde_json::Value| status["conditions"].to_string().contains("SpecChanged");
+    assert!(!is_changed(&scene.status().await));
+    scene.apply_test(&spec.replace("original", "edited")).await.unwrap();
+    let scene = scene.restart(1).await;
+    let status = scene.end().await;
+    assert!(is_changed(&status));
+    assert_eq!(status["reason"], "PatchFailed");
+    assert_eq!(status["steps"][71]["name"], "s69");
+    assert_eq!(status["steps"][71]["state"], "Skipped");
+    assert_eq!(status["createdObjects"][0]["name"], "t-original");
+}
