@@ -591,3 +591,14 @@ fn a_status_of_an_older_generation_blocks_the_cluster() {
         );
     }
 }
+
+#[test]
+fn a_cluster_that_waits_after_an_undo_points_to_the_hold() {
+    let mut cluster = cluster(SHARDED);
+    for is_undone in [false, true] {
+        reconcile(&mut cluster, &[]).unwrap();
+        let message = cluster["status"]["conditions"][0]["message"].to_string();
+        assert_eq!(message.contains("an undo holds it"), is_undone, "{message}");
+        cluster["metadata"]["annotations"] = json!({"configurator.dev/undo": "2:1:token"});
+    }
+}

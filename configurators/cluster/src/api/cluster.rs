@@ -48,13 +48,13 @@ impl Cluster {
     }
 
     /// Returns the conditions of a Cluster that is being deleted. A deletion validates nothing, so `ProvisioningStarted` keeps its value.
-    pub fn deleting_conditions(&self) -> Vec<Value> {
+    pub fn deleting_conditions(&self, reason: &str, message: &str) -> Vec<Value> {
         let started = self
             .status
             .conditions
             .iter()
             .find(|one| one.get("type").and_then(Value::as_str) == Some(PROVISIONING_STARTED));
-        let mut conditions = vec![self.condition(READY, false, "Deleting", "")];
+        let mut conditions = vec![self.condition(READY, false, reason, message)];
         conditions.extend(started.cloned());
         conditions
     }

@@ -8,6 +8,9 @@ use crate::api::{BACKUP, CLUSTER_UID};
 use crate::context::{is_first_call, read_result};
 use crate::phase::Phase;
 
+const BLOCKED: &str = "the termination policy blocks the deletion; the members keep running, but the host no longer updates or restores \
+                       them; change spec.terminationPolicy to finish the deletion";
+
 /// Tells the host where the termination policy is. For a deleted Cluster, sets the phase. With the policy `WipeOut`, also deletes the
 /// Backups, which are not members of the desired set.
 ///
@@ -36,11 +39,17 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
             let backups: Vec<Backup> = read_result(input, "backups")?.objects()?;
             Output::new().with_requests(backups.iter().filter_map(deletion_request))
         }
-        _ => return Ok(Output::new()),
+        _ => {
+            let status = ClusterStatus {
+                conditions: cluster.deleting_conditions("DeletionBlocked", BLOCKED),
+                ..cluster.status
+            };
+            return Ok(Output::new().status(Json::of(&status)?));
+        }
     };
     let status = ClusterStatus {
         phase: Some(Phase::Deleting),
-        conditions: cluster.deleting_conditions(),
+        conditions: cluster.deleting_conditions("Deleting", ""),
         ..cluster.status
     };
     Ok(output.status(Json::of(&status)?))

@@ -30,7 +30,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
         (Some(name), _) => cluster.accepted_conditions(
             false,
             "ComponentNotReady",
-            &format!("waiting for the Component {name}"),
+            &waiting_message(&cluster, name),
         ),
         (None, Some(Phase::Stopped)) => cluster.accepted_conditions(false, "Stopped", ""),
         (None, _) => cluster.accepted_conditions(true, "Running", ""),
@@ -42,4 +42,14 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
         conditions,
     };
     Ok(Output::new().status(Json::of(&status)?))
+}
+
+/// Explains the wait for a Component. The annotation of an undo outlives its hold, so only the ObjectSet knows whether the hold lasts.
+fn waiting_message(cluster: &Cluster, component: &str) -> String {
+    let hint = match cluster.metadata.annotations.contains_key("configurator.dev/undo") {
+        true => "; if the ObjectSet has the condition Held, an undo holds it at an earlier revision until you change the spec or remove \
+                 the annotation configurator.dev/undo",
+        false => "",
+    };
+    format!("waiting for the Component {component}{hint}")
 }

@@ -225,6 +225,7 @@ async fn do_not_terminate_blocks_a_deletion_until_the_policy_changes(scene: &Sce
         .await?;
     scene.delete("Cluster", "db").await?;
     scene.until_mentioned("ObjectSet", "Kept").await?;
+    scene.until_mentioned("Cluster", "DeletionBlocked").await?;
     assert_eq!(
         scene.field("Cluster", "db", "/status/phase").await?,
         "Running"
