@@ -130,10 +130,9 @@ impl Case {
             test.is_none_or(|test| matches!(phase(test), "Succeeded" | "Failed" | "Aborted"))
         };
         let ended = timeout(control.timeout, watch.until(has_ended));
-        if !matches!(
-            control.cancel.run_until_cancelled(ended).await,
-            Some(Ok(()))
-        ) {
+let ended = control.cancel.run_until_cancelled(ended).await;
+let last_activity = watch.test.as_ref().map(activity).unwrap_or_default();
+if !matches!(ended, Some(Ok(()))) {
             let mark = json!({"metadata": {"annotations": {"cancelled": "true"}}});
             api.patch(name, &PatchParams::default(), &Patch::Merge(mark))
                 .await?;
@@ -141,14 +140,20 @@ impl Case {
             ended.context("the test was canceled, but did not end in time")?;
         }
         let status = (watch.test).and_then(|mut test| test.get_mut("status").map(Value::take));
-        let status = status.context("the test was deleted before it ended")?;
+        let mut status = status.context("the test was deleted before it ended")?;
         if text(&status, "/verdict").is_empty() {
             let phases = status.get("state").and_then(Value::as_object);
             let mut errors = phases.into_iter().flatten().map(|(_, p)| text(p, "/error"));
             let error = errors.rfind(|error| !error.is_empty()).unwrap_or_default();
             bail!("the host ended the test without a verdict: {error}");
         }
-        Ok(status)
+if matches!(ended, Some(Err(_)))
+    && let Some(Value::String(message)) = status.get_mut("message")
+    && let Some(teardown) = message.strip_prefix("aborted")
+{
+    *message = format!("aborted at the --timeout of {} s (in {}); raise it, or let the test end sooner{teardown}", control.timeout.as_secs(), last_activity);
+}
+Ok(status)
     }
 }
 
@@ -162,7 +167,10 @@ fn activity(test: &Value) -> String {
         .into_iter()
         .flat_map(|pointer| items(test, pointer));
     let line = match steps.find(|step| text(step, "/state") == "Running") {
-        Some(step) => format!("{} {}", text(step, "/name"), text(step, "/message")),
+        Some(step) => match (text(step, "/name"), text(step, "/message")) {
+(name, "") => name.to_owned(),
+(name, message) => format!("{name}: {message}"),
+},
         None => phase(test).to_owned(),
     };
     line.replace(char::is_control, " ")

@@ -3,18 +3,19 @@
 use configurator_host::objects::{items, text};
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use plotters::prelude::*;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::report::{Outcome, Verdict, summary};
 
 const STYLE: &str = include_str!("html.css");
+const MIB: f64 = 1_048_576.0;
 /// The plots. Each has the field to read from a point, a title, and the divisor that converts the field to the displayed unit.
 const PLOTS: [(&str, &str, f64); 5] = [
     ("throughput", "Settled objects per second", 1.0),
     ("latencyMillis", "Highest latency, ms", 1.0),
     ("queueDepth", "Queue depth", 1.0),
     ("cpuPercent", "CPU of the host, % of a core", 1.0),
-    ("memoryBytes", "Memory of the host, MiB", 1_048_576.0),
+    ("memoryBytes", "Memory of the host, MiB", MIB),
 ];
 const DISTRIBUTIONS: [(&str, &str); 4] = [
     ("latencyMillis", "latency from the acknowledged write, ms"),
@@ -99,8 +100,8 @@ fn timeline(status: &Value) -> Markup {
             .iter()
             .map(|step| (text(step, "/name"), step))
     };
-    let steps = single("target")
-        .into_iter()
+    let load = load_steps(status);
+    let steps = single("target").into_iter().chain(load.iter().map(|(name, step)| (*name, step)))
         .chain(list("/steps"))
         .chain(single("finalExpectations"));
     let steps = Vec::from_iter(steps.chain(list("/catch")).chain(list("/finally")));
@@ -137,6 +138,27 @@ fn timeline(status: &Value) -> Markup {
     }
 }
 
+/// Returns the parts of a LoadTest that follow its target, in the form of steps. The last part has the outcome of the test.
+fn load_steps(status: &Value) -> Vec<(&'static str, Value)> {
+    if text(status, "/target/state") != "Succeeded" {
+        return Vec::new();
+    }
+    let step = |state: &str, message: &str, results: &[Value]| json!({
+        "state": state,
+        "message": message,
+        "startedAt": status.pointer("/target/finishedAt"),
+        "finishedAt": status.pointer("/finally/0/startedAt"),
+        "expectationResults": results,
+    });
+    let checks = status.get("expectationsStatus").map(|checks| {
+        let [passed, all, failing] = ["passCount", "checkCount", "consecutiveFailures"].map(|field| checks.get(field).and_then(Value::as_u64).unwrap_or_default());
+        let state = if failing == 0 { "Succeeded" } else { "Failed" };
+        ("checks", step(state, &format!("{passed} of {all} passed"), items(checks, "/lastResults")))
+    });
+    let test = step(text(status, "/verdict"), text(status, "/message"), &[]);
+    checks.into_iter().chain([("test", test)]).collect()
+}
+
 fn measurements(measurements: &Value) -> anyhow::Result<Markup> {
     let mut plots = Vec::new();
     for (field, title, unit) in PLOTS {
@@ -157,10 +179,14 @@ fn measurements(measurements: &Value) -> anyhow::Result<Markup> {
         "errorPercent",
         "queueDepth",
         "cpuSeconds",
-        "memoryBytes",
+        "memory",
     ];
+    let mut row = measurements.as_object().cloned().unwrap_or_default();
+    if let Some(bytes) = row.get("memoryBytes").and_then(Value::as_f64) {
+        row.insert("memory".to_owned(), json!(format!("{:.1} MiB", bytes / MIB)));
+    }
     Ok(html! {
-        (table("Measurements", std::slice::from_ref(measurements), &totals))
+        (table("Measurements", &[Value::Object(row)], &totals))
         table {
             tr { th {} @for rank in RANKS { th { (rank) } } }
             @for (field, title) in DISTRIBUTIONS {
@@ -224,5 +250,25 @@ fn plain_text(value: Option<&Value>) -> String {
         Some(Value::String(text)) => text.clone(),
         Some(Value::Number(number)) => number.as_f64().unwrap_or_default().to_string(),
         Some(value) => value.to_string(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_timeline_of_a_load_test_shows_why_it_failed() {
+        let result = json!({"expect": "PodReady", "passed": false, "message": "not ready"});
+        let checks = json!({"checkCount": 5, "passCount": 2, "consecutiveFailures": 3, "lastResults": [result]});
+        let status = json!({"verdict": "Failed", "target": {"state": "Succeeded"}, "expectationsStatus": checks});
+        let page = timeline(&status).into_string();
+        assert!(page.contains("<b>Failed</b> 2 of 5 passed<pre>PodReady: not ready"), "{page}");
+    }
+
+    #[test]
+    fn memory_is_shown_in_mebibytes() {
+        let page = measurements(&json!({"memoryBytes": 3 << 19})).unwrap();
+        assert!(page.into_string().contains("<td>1.5 MiB</td>"));
     }
 }

@@ -53,7 +53,7 @@ fn each_verdict_has_a_symbol_and_appears_in_the_reports() {
               Inconclusive: aborted
               repeat it with --seed 1
               replay it with: configurator replay CACHE/recordings/shop_takes-long
-            1 passed, 1 skipped, 1 inconclusive, 2 error, 1 failed
+            1 passed, 1 skipped, 1 inconclusive, 2 errors, 1 failed
             exit status: 1
         "#]],
     );

@@ -278,7 +278,7 @@ fn a_webhook_that_hangs_or_returns_html_or_ten_megabytes_is_an_error() {
         ! large TIME
           Error: expectations: the response of HOST has more than 4194304 bytes
           replay it with: configurator replay runs/shop_large
-        0 passed, 3 error
+        0 passed, 3 errors
         exit status: 3
     "#]]
     .assert_eq(&crate::testplane::program::masked_output(program).replace(host, "HOST"));
@@ -319,7 +319,7 @@ fn a_test_can_have_a_thousand_steps_and_a_matrix_has_a_limit() {
               replay it with: configurator replay CACHE/recordings/shop_matrix
             ! too-long TIME
               Error: IntegrationTest.infra.testplane.io "too-long" is invalid: [spec.steps: Too many: 1001: must have at most 1000 items, <nil>: Invalid value: null: some validation rules were not checked because the object was invalid; correct the existing errors to complete validation]
-            1 passed, 2 error
+            1 passed, 2 errors
             exit status: 3
         "#]],
     );
