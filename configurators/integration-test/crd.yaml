@@ -47,8 +47,8 @@ spec:
                             x-kubernetes-preserve-unknown-fields: true
                           action:
                             type: string
-                            description: The write for each object. Patch sends it as a merge patch. Scale sets its spec.replicas.
-                            enum: [Apply, Create, Replace, Patch, Scale, Delete]
+                            description: The write for each object. Patch sends it as a merge patch, and ApplyOrPatch does so if it exists. Scale sets its spec.replicas.
+                            enum: [Apply, ApplyOrPatch, Create, Replace, Patch, Scale, Delete]
                             default: Apply
                           selector: &selector
                             type: object
@@ -125,6 +125,7 @@ spec:
                         properties:
                           code: {type: integer, minimum: 400, maximum: 599, description: The HTTP status of the refusal.}
                           message: {type: string, description: A part of its message.}
+                      skipConvergence: {type: boolean, description: The step does not wait for the objects that it has written. A deletion always waits.}
                       waitSeconds: {type: integer, minimum: 0, maximum: 31536000, description: The pause after the action.}
                       readyCondition: &expectations
                         type: object

@@ -62,7 +62,9 @@ impl Round {
         if let Some(failure) = &failure {
             if !self.has_artifacts {
                 let step = spec
-                    .steps.all(context).iter()
+                    .steps
+                    .all(context)
+                    .iter()
                     .find(|step| step.name == failure.step)
                     .cloned();
                 let subjects =
@@ -85,7 +87,12 @@ impl Round {
     /// Checks the final expectations.
     fn expect(&mut self, spec: &Spec, context: &mut Context<'_>) -> Poll<Option<Failure>> {
         let had_finished = self.expectations.verdict().is_some();
-        let outcome = match had_finished { true => self.expectations.outcome(), false => self.expectations.advance(FINAL, &final_step(spec, context), context) };
+        let outcome = match had_finished {
+            true => self.expectations.outcome(),
+            false => self
+                .expectations
+                .advance(FINAL, &final_step(spec, context), context),
+        };
         context.set_status("finalExpectations", self.expectations.status(context));
         let failure = ready!(outcome);
         if !had_finished {

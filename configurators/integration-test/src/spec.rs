@@ -60,7 +60,8 @@ impl Spec {
     }
 
     fn check(&self, context: &Context<'_>) -> Result<(), Conclusion> {
-let [steps, catch, finally] = [&self.steps, &self.catch, &self.teardown.finally].map(|list| list.all(context));
+        let [steps, catch, finally] =
+            [&self.steps, &self.catch, &self.teardown.finally].map(|list| list.all(context));
         let combinations = self.combinations();
         if !(1..=MAX_COMBINATIONS).contains(&combinations) {
             return Err(Conclusion::invalid(format!(

@@ -4,7 +4,8 @@ use configurator_sdk::{Input, Output};
 use serde_json::{Value, json};
 
 /// The start of each test, up to its spec.
-const HEADER: &str = r#"{"apiVersion":"v1","kind":"IntegrationTest","metadata":{"name":"t","generation":1},"spec":"#;
+const HEADER: &str =
+    r#"{"apiVersion":"v1","kind":"IntegrationTest","metadata":{"name":"t","generation":1},"spec":"#;
 
 fn spec(count: usize) -> Value {
     let steps = (0..count).map(|index| json!({"name": format!("s{index}"), "waitSeconds": 1}));
@@ -23,16 +24,30 @@ struct Running {
 impl Running {
     fn start(count: usize) -> Self {
         let object = format!("{HEADER}{}}}", spec(count));
-        let mut test = Self { object, checked: Output::new(), last: Output::new(), second: 0 };
+        let mut test = Self {
+            object,
+            checked: Output::new(),
+            last: Output::new(),
+            second: 0,
+        };
         test.checked = test.call("check");
         test.last = test.call("run");
         test
     }
 
     fn call(&self, handler: &str) -> Output {
-        let now = format!("2026-01-01T00:{:02}:{:02}Z", self.second / 60, self.second % 60);
-        let input = Input::builder().object(self.object.as_str()).after(&self.last, []).args_of(&self.checked);
-        crate::HANDLERS.call(handler, &input.context(|context| context.now = now).build()).unwrap()
+        let now = format!(
+            "2026-01-01T00:{:02}:{:02}Z",
+            self.second / 60,
+            self.second % 60
+        );
+        let input = Input::builder()
+            .object(self.object.as_str())
+            .after(&self.last, [])
+            .args_of(&self.checked);
+        crate::HANDLERS
+            .call(handler, &input.context(|context| context.now = now).build())
+            .unwrap()
     }
 
     /// Runs this many steps, and returns the status.
@@ -45,7 +60,12 @@ impl Running {
     }
 
     fn edit_arguments(&mut self, from: &str, to: &str) {
-        assert!(self.checked.pass_through_args.iter().any(|(_, text)| text.contains(from)));
+        assert!(
+            self.checked
+                .pass_through_args
+                .iter()
+                .any(|(_, text)| text.contains(from))
+        );
         for (_, text) in &mut self.checked.pass_through_args {
             *text = text.replace(from, to);
         }
@@ -68,9 +88,10 @@ fn a_call_parses_neither_the_live_spec_nor_other_steps() {
     test.object = format!("{HEADER} malformed");
     test.edit_arguments(r#"{"name":"s4""#, r#"}"name":"s4""#);
     assert_eq!(test.advance(3)["currentStepIndex"], 3);
-    test.second += 1;
-    let notes = test.call("run").data.unwrap();
-    assert!(notes.contains("the stored step is unreadable"), "{notes}");
+    assert_eq!(
+        test.advance(1)["message"],
+        "s4: the stored step is unreadable; create the test again"
+    );
 }
 
 #[test]

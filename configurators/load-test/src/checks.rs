@@ -70,7 +70,9 @@ impl Checks {
             Err(Stall::Final(failure)) => (Some(failure), true),
         };
         self.record(failure.as_ref(), context);
-if test.health_check.is_some() { context.set_status("healthCheckStatus", &self.status); }
+        if test.health_check.is_some() {
+            context.set_status("healthCheckStatus", &self.status);
+        }
         self.next =
             context.clock().now() + seconds(or_default(spec.interval_seconds, DEFAULT_INTERVAL));
         context.clock().has_reached(self.next);

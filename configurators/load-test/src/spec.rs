@@ -50,14 +50,20 @@ impl Spec {
             self.workload.resources.iter().try_for_each(Resource::check),
         )?;
         locate("load", self.load.iter().try_for_each(LoadSpec::check))?;
-match (&self.expectations, &self.health_check) {
-(Some(_), Some(_)) => return Err(Conclusion::invalid("healthCheck is another name for expectations; set only one of them")),
-(Some(check), None) => locate("expectations", check.expectations.check())?,
-(None, Some(check)) => locate("healthCheck", check.expectations.check())?,
-(None, None) => {}
-}
+        match (&self.expectations, &self.health_check) {
+            (Some(_), Some(_)) => {
+                return Err(Conclusion::invalid(
+                    "healthCheck is another name for expectations; set only one of them",
+                ));
+            }
+            (Some(check), None) => locate("expectations", check.expectations.check())?,
+            (None, Some(check)) => locate("healthCheck", check.expectations.check())?,
+            (None, None) => {}
+        }
         let finally = self.teardown.finally.all(context);
-        finally.iter().try_for_each(|step| locate(&step.name, step.check()))
+        finally
+            .iter()
+            .try_for_each(|step| locate(&step.name, step.check()))
     }
 }
 

@@ -138,7 +138,7 @@ fn authorize_as(
                 .map_err(AuthorizationError::Invalid)?;
             let verb = verb.unwrap_or(call.request().verb);
             // A request without a plural looks up a kind, which needs no rule for a namespace.
-let target = (!request.plural.is_empty()).then_some(call.request().namespace.as_str());
+            let target = (!request.plural.is_empty()).then_some(call.request().namespace.as_str());
             check_rules(&|rules| rules.check_kubernetes(&call, verb))
                 .map_err(|fault| with_reach(fault, caller.partition, target))?;
             let may_read = check_rules(&|rules| rules.check_kubernetes(&call, KubernetesVerb::Get));

@@ -140,6 +140,8 @@ fn write_suite(folder: &Path, count: usize) -> Result<()> {
     let mut convert = Command::new(target_path("configurator"));
     run(convert
         .args(["test", "convert", "chainsaw", "-o", "converted"])
+        .arg("--modules")
+        .arg(guests::folder()?)
         .current_dir(folder))
     .map(drop)
 }

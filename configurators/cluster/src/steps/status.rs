@@ -46,9 +46,15 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
 
 /// Explains the wait for a Component. The annotation of an undo outlives its hold, so only the ObjectSet knows whether the hold lasts.
 fn waiting_message(cluster: &Cluster, component: &str) -> String {
-    let hint = match cluster.metadata.annotations.contains_key("configurator.dev/undo") {
-        true => "; if the ObjectSet has the condition Held, an undo holds it at an earlier revision until you change the spec or remove \
-                 the annotation configurator.dev/undo",
+    let hint = match cluster
+        .metadata
+        .annotations
+        .contains_key("configurator.dev/undo")
+    {
+        true => {
+            "; if the ObjectSet has the condition Held, an undo holds it at an earlier revision until you change the spec or remove \
+                 the annotation configurator.dev/undo"
+        }
         false => "",
     };
     format!("waiting for the Component {component}{hint}")

@@ -231,12 +231,12 @@ impl<'a> Client<'a> {
 
     /// Drops the responses whose names start with `scope/`, so that the test can send their requests again.
     pub(crate) fn forget(&mut self, scope: &str) {
-remove_scope(&mut self.state.answers, scope);
+        remove_scope(&mut self.state.answers, scope);
     }
 
     /// Drops the baselines of a finished step.
     pub(crate) fn forget_baselines(&mut self, scope: &str) {
-remove_scope(&mut self.state.baselines, scope);
+        remove_scope(&mut self.state.baselines, scope);
     }
 
     /// Returns whether this call ends with reads, so that another call follows in the same entry.
@@ -272,7 +272,9 @@ remove_scope(&mut self.state.baselines, scope);
 /// Removes the entries whose names start with `scope/`.
 fn remove_scope<T>(entries: &mut BTreeMap<String, T>, scope: &str) {
     let prefix = format!("{scope}/");
-    let names = entries.range(prefix.clone()..).map(|(name, _)| name.clone());
+    let names = entries
+        .range(prefix.clone()..)
+        .map(|(name, _)| name.clone());
     for name in Vec::from_iter(names.take_while(|name| name.starts_with(&prefix))) {
         entries.remove(&name);
     }

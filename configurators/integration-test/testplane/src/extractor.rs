@@ -15,11 +15,15 @@ pub struct Extractor(Source);
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 enum Source {
-    FieldPath { path: FieldPath },
+    FieldPath {
+        path: FieldPath,
+    },
     #[serde(rename = "ClusterID")]
     Id {},
     #[serde(rename = "ClusterVIP")]
-    VirtualIp { name: String },
+    VirtualIp {
+        name: String,
+    },
     #[serde(rename = "ClusterClientPort")]
     ClientPort {},
     /// The address of a node, by the role that it was created with.
@@ -57,14 +61,21 @@ impl Extractor {
             Source::VirtualIp { name } => &endpoints["reservedVIPs"][name],
             Source::ClientPort {} => &endpoints["clientPort"],
             Source::NodeIp(wanted) => {
-                let mut nodes = nodes.iter().filter(|node| wanted.has_role(text(node, "/role")));
+                let mut nodes = nodes
+                    .iter()
+                    .filter(|node| wanted.has_role(text(node, "/role")));
                 &nodes.nth(wanted.index)?["privateIP"]
             }
             Source::NodeUrl(wanted) => items(object, "/status/displayTabs/nodeDetails")
                 .iter()
                 .map(|details| (text(details, "/node-id"), text(details, "/node-role")))
                 .filter(|(_, role)| !role.is_empty() && wanted.has_role(role))
-                .filter_map(|(id, _)| nodes.iter().find(|node| node["nodeID"] == id)?.get("privateIP"))
+                .filter_map(|(id, _)| {
+                    nodes
+                        .iter()
+                        .find(|node| node["nodeID"] == id)?
+                        .get("privateIP")
+                })
                 .filter(is_set)
                 .nth(wanted.index)?,
         };
@@ -95,7 +106,8 @@ mod tests {
 
     #[test]
     fn extractors_find_the_addresses_of_a_cluster() {
-        let node = |id: &str, role: &str, ip: &str| json!({"nodeID": id, "role": role, "privateIP": ip});
+        let node =
+            |id: &str, role: &str, ip: &str| json!({"nodeID": id, "role": role, "privateIP": ip});
         let details = |id: &str, role: &str| json!({"node-id": id, "node-role": role});
         let cluster = json!({
             "spec": {"endpoints": {"clientPort": 3306, "reservedVIPs": {"write": "vip"}}},
@@ -111,7 +123,10 @@ mod tests {
             (json!({"ClusterVIP": {"name": "write"}}), json!("vip")),
             (json!({"ClusterVIP": {"name": "read"}}), json!(null)),
             (json!({"ClusterNodeIP": {}}), json!(null)),
-            (json!({"ClusterNodeIP": {"role": "Data", "index": 1}}), json!("ip-c")),
+            (
+                json!({"ClusterNodeIP": {"role": "Data", "index": 1}}),
+                json!("ip-c"),
+            ),
             (json!({"ClusterNodeURL": {"role": "leader"}}), json!("ip-c")),
             (json!({"ClusterNodeURL": {"index": 1}}), json!("ip-b")),
         ] {

@@ -136,8 +136,8 @@ impl Function {
             EndpointFunction::deserialize(&call).map(Self::Endpoint),
             HistoryFunction::deserialize(&call).map(Self::History),
             CelFunction::deserialize(&call).map(Self::Cel),
-CloudFunction::deserialize(&call).map(Self::Cloud),
-Extractor::deserialize(&call).map(Self::Extractor),
+            CloudFunction::deserialize(&call).map(Self::Cloud),
+            Extractor::deserialize(&call).map(Self::Extractor),
         ];
         let unknown = format!("unknown variant `{name}`");
         let mut attempts = attempts.into_iter().map(|a| a.map_err(|e| e.to_string()));
@@ -197,18 +197,20 @@ Extractor::deserialize(&call).map(Self::Extractor),
                 let matches = read(subjects, None, client)?;
                 Ok(quantifier.apply(&matches, |object| function.evaluate(object)))
             }
-Self::Cloud(function) => {
-let matches = read(subjects, None, client)?;
-Ok(quantifier.apply(&matches, |object| function.evaluate(object)))
-}
-Self::Extractor(extractor) => {
-let matches = read(subjects, None, client)?;
-Ok(quantifier.apply(&matches, |object| match extractor.find(object) {
-Some(value) => Finding::of(true, format!("the {extractor} is {value}")),
-None => Finding::of(false, format!("it has no {extractor}")),
-}))
-}
-Self::Workload(function) => {
+            Self::Cloud(function) => {
+                let matches = read(subjects, None, client)?;
+                Ok(quantifier.apply(&matches, |object| function.evaluate(object)))
+            }
+            Self::Extractor(extractor) => {
+                let matches = read(subjects, None, client)?;
+                Ok(
+                    quantifier.apply(&matches, |object| match extractor.find(object) {
+                        Some(value) => Finding::of(true, format!("the {extractor} is {value}")),
+                        None => Finding::of(false, format!("it has no {extractor}")),
+                    }),
+                )
+            }
+            Self::Workload(function) => {
                 let matches = read(subjects, Some(function.kind()), client)?;
                 Ok(quantifier.apply(&matches, |object| function.evaluate(object)))
             }

@@ -90,7 +90,8 @@ pub fn enter<P: Phase>(input: &Input) -> Result<Output, HandlerError> {
         phase: P::default(),
         execution: (input.arg(EXECUTION)).unwrap_or_else(|_| Execution::start(&test, now)),
         client: ClientState::default(),
-        is_paused: false, generation: None,
+        is_paused: false,
+        generation: None,
         status: 0,
         unwritten: Map::new(),
     });
@@ -110,9 +111,9 @@ pub fn enter<P: Phase>(input: &Input) -> Result<Output, HandlerError> {
         status: std::mem::take(&mut notes.unwritten),
         events: Vec::new(),
     };
-let generation = test.metadata["generation"].as_i64();
-let is_new_generation = std::mem::replace(&mut notes.generation, generation) != generation;
-if is_new_generation && spec.get() != test.spec().get() {
+    let generation = test.metadata["generation"].as_i64();
+    let is_new_generation = std::mem::replace(&mut notes.generation, generation) != generation;
+    if is_new_generation && spec.get() != test.spec().get() {
         spec = follow_spec::<P>(&spec, &mut context)?;
     }
     if let Cause::Signal(signal) = &input.context.cause {
@@ -121,7 +122,9 @@ if is_new_generation && spec.get() != test.spec().get() {
         let reason = if notes.is_paused { "Paused" } else { "Running" };
         context.set_condition("Progressing", !notes.is_paused, reason, "");
     }
-    context.variables().set_unused(!steps::has_detached(input) && !has_reference(spec.get()));
+    context
+        .variables()
+        .set_unused(!steps::has_detached(input) && !has_reference(spec.get()));
     let next = match read::<P::Spec>(&spec) {
         _ if notes.is_paused => Poll::Pending,
         Ok(spec) => notes.phase.advance(&spec, &mut context),

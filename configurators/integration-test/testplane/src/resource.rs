@@ -21,6 +21,8 @@ pub(crate) enum Action {
     /// Uses server-side apply, with force.
     #[default]
     Apply,
+    /// Applies an object that is absent, and sends a merge patch to one that exists.
+    ApplyOrPatch,
     Create,
     /// Replaces the whole object, but keeps its owners.
     Replace,

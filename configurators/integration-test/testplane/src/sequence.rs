@@ -79,7 +79,13 @@ impl Sequence {
         let is_parallel = order == Order::Parallel;
         if is_parallel {
             for index in first..count {
-                with_step(self.run(index), steps, index, context, |run, step, context| run.act(&id(index), step, context));
+                with_step(
+                    self.run(index),
+                    steps,
+                    index,
+                    context,
+                    |run, step, context| run.act(&id(index), step, context),
+                );
             }
         }
         let has_acted = |run: &StepRun| run.is_applied() || run.verdict().is_some();
@@ -96,15 +102,20 @@ impl Sequence {
                 }
             }
         }
-        let failed = (first..).zip(&self.runs).find_map(|(index, run)| Some((index, run.failure()?.clone())));
-        if let Some((index, _)) = &failed && order != Order::ContinueOnFailure {
+        let failed = (first..)
+            .zip(&self.runs)
+            .find_map(|(index, run)| Some((index, run.failure()?.clone())));
+        if let Some((index, _)) = &failed
+            && order != Order::ContinueOnFailure
+        {
             // One skipped run stands for all steps that have not started.
             self.run((index + 1).min(count - 1));
             for (index, run) in (first..).zip(&mut self.runs) {
                 run.skip(&id(index), context);
             }
         }
-        let failure = failed.map(|(index, conclusion)| Failure::new(&steps.name(index, input), conclusion));
+        let failure =
+            failed.map(|(index, conclusion)| Failure::new(&steps.name(index, input), conclusion));
         let passed = self.runs.iter().take_while(|run| has_passed(run)).count();
         self.current = (first + passed).min(count.saturating_sub(1));
         self.is_flaky |= self.runs.iter().any(StepRun::is_flaky);
@@ -128,16 +139,21 @@ impl Sequence {
     /// Returns the state of a step that the sequence has not dropped. Adds the state if it is missing.
     fn run(&mut self, index: usize) -> &mut StepRun {
         let position = index - self.dropped;
-        self.runs.resize_with(self.runs.len().max(position + 1), StepRun::default);
+        self.runs
+            .resize_with(self.runs.len().max(position + 1), StepRun::default);
         &mut self.runs[position]
     }
 
     /// Reports as many steps as fit. Failed steps have priority, followed by the steps nearest to the current one.
     fn report(&self, field: &str, steps: &Steps, context: &mut Context<'_>) {
         let pending = StepRun::default();
-        let skipped = self.runs.last().filter(|run| run.verdict() == Some(Verdict::Skipped));
+        let skipped = self
+            .runs
+            .last()
+            .filter(|run| run.verdict() == Some(Verdict::Skipped));
         let later = std::iter::repeat_n(skipped.unwrap_or(&pending), MAX_LATER_STEPS);
-        let mut order = Vec::from_iter((self.dropped..steps.count()).zip(self.runs.iter().chain(later)));
+        let mut order =
+            Vec::from_iter((self.dropped..steps.count()).zip(self.runs.iter().chain(later)));
         let current = self.current;
         order.sort_by_key(|(index, run)| (run.failure().is_none(), index.abs_diff(current)));
         let (mut included, mut size) = (BTreeMap::new(), 0);
@@ -145,7 +161,10 @@ impl Sequence {
             let mut status = run.status(context);
             if let Value::Object(fields) = &mut status {
                 fields.retain(|_, value| !value.is_null());
-                fields.insert("name".to_owned(), json!(steps.name(index, context.client.input)));
+                fields.insert(
+                    "name".to_owned(),
+                    json!(steps.name(index, context.client.input)),
+                );
                 fields.insert("index".to_owned(), json!(index));
             }
             size += status.to_string().len();

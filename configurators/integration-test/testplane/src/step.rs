@@ -32,6 +32,8 @@ pub struct Step {
     pub expect_error: Option<ExpectedError>,
     /// The pause after the action.
     pub wait_seconds: u32,
+    /// True if the step does not wait for the objects that it has written. A deletion always waits.
+    pub skip_convergence: bool,
     /// The precondition of the expectations.
     pub ready_condition: Expectations,
     /// The expectations.

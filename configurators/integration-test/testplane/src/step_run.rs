@@ -110,7 +110,7 @@ impl StepRun {
         context: &mut Context<'_>,
     ) -> Poll<Option<Conclusion>> {
         self.advance_to(Stage::Finished, id, step, context);
-self.outcome()
+        self.outcome()
     }
 
     /// Advances the step through its action only.
@@ -219,6 +219,7 @@ self.outcome()
             .resource
             .as_ref()
             .filter(|_| step.expect_error.is_none())
+            .filter(|resource| !step.skip_convergence || resource.action == Action::Delete)
         else {
             return Ok(());
         };
@@ -240,7 +241,8 @@ self.outcome()
                 )));
             }
             let namespace = &context.client.namespace;
-            let deleted = BTreeSet::from_iter(subjects.iter().map(|s| s.clone().relative_to(namespace)));
+            let deleted =
+                BTreeSet::from_iter(subjects.iter().map(|s| s.clone().relative_to(namespace)));
             context.shared.created.retain(|one| !deleted.contains(one));
             return Ok(());
         }

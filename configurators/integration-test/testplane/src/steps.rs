@@ -47,7 +47,9 @@ impl Steps {
     /// Returns the number of steps.
     #[must_use]
     pub fn count(&self) -> usize {
-        self.detached.as_ref().map_or(self.inline.len(), |list| list.count)
+        self.detached
+            .as_ref()
+            .map_or(self.inline.len(), |list| list.count)
     }
 
     /// Returns all steps. Avoid this method in code that runs in every call.
@@ -57,7 +59,9 @@ impl Steps {
             return Cow::Borrowed(&self.inline);
         };
         let steps = list.steps(context.client.input).into_iter();
-        steps.filter_map(|step| Step::deserialize(step).ok()).collect()
+        steps
+            .filter_map(|step| Step::deserialize(step).ok())
+            .collect()
     }
 
     pub(crate) fn get(&self, index: usize, input: &Input) -> Option<Cow<'_, Step>> {
@@ -96,12 +100,23 @@ impl Detached {
 }
 
 /// Moves the long lists of a spec into the arguments of the next phase. Also passes on the lists that are already detached.
-pub(crate) fn detach(spec: &mut Box<RawValue>, input: &Input, mut output: Output) -> serde_json::Result<Output> {
+pub(crate) fn detach(
+    spec: &mut Box<RawValue>,
+    input: &Input,
+    mut output: Output,
+) -> serde_json::Result<Output> {
     let mut value = Value::deserialize(&**spec)?;
     for field in FIELDS {
-        if let Some(steps) = value[field].as_array().filter(|steps| steps.len() > MAX_INLINE) {
+        if let Some(steps) = value[field]
+            .as_array()
+            .filter(|steps| steps.len() > MAX_INLINE)
+        {
             let text = encode(steps);
-            let list = Detached { argument: field.to_owned(), count: steps.len(), size: text.len() };
+            let list = Detached {
+                argument: field.to_owned(),
+                count: steps.len(),
+                size: text.len(),
+            };
             value[field] = json!(list);
             *spec = to_raw_value(&value)?;
             output = output.pass_json(field, text);
@@ -155,10 +170,16 @@ impl<'de> Visitor<'de> for StepsVisitor {
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, items: A) -> Result<Steps, A::Error> {
-        Ok(Steps { inline: Vec::deserialize(SeqAccessDeserializer::new(items))?, detached: None })
+        Ok(Steps {
+            inline: Vec::deserialize(SeqAccessDeserializer::new(items))?,
+            detached: None,
+        })
     }
 
     fn visit_map<A: MapAccess<'de>>(self, fields: A) -> Result<Steps, A::Error> {
-        Ok(Steps { inline: Vec::new(), detached: Some(Detached::deserialize(MapAccessDeserializer::new(fields))?) })
+        Ok(Steps {
+            inline: Vec::new(),
+            detached: Some(Detached::deserialize(MapAccessDeserializer::new(fields))?),
+        })
     }
 }

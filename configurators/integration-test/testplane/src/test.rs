@@ -29,7 +29,10 @@ struct Metadata {
 impl<'a> Test<'a> {
     /// Reads a test up to its `apiVersion`, `kind` and `metadata`. Even skipping the spec would take time for each of its steps.
     pub(crate) fn read(json: &'a str) -> serde_json::Result<Self> {
-        let mut test = Self { json, ..Self::default() };
+        let mut test = Self {
+            json,
+            ..Self::default()
+        };
         let result = serde_json::Deserializer::from_str(json).deserialize_map(&mut test);
         match result {
             // The parser reports the fields that the visitor has left unread.
@@ -43,7 +46,8 @@ impl<'a> Test<'a> {
     }
 
     fn field(&self, name: &str) -> &'a RawValue {
-        let fields: BTreeMap<String, &RawValue> = serde_json::from_str(self.json).unwrap_or_default();
+        let fields: BTreeMap<String, &RawValue> =
+            serde_json::from_str(self.json).unwrap_or_default();
         fields.get(name).copied().unwrap_or(RawValue::NULL)
     }
 
@@ -74,12 +78,16 @@ impl<'a> Visitor<'a> for &mut Test<'a> {
     }
 
     fn visit_map<A: MapAccess<'a>>(self, mut fields: A) -> Result<(), A::Error> {
-        while !self.has_header() && let Some(name) = fields.next_key::<&str>()? {
+        while !self.has_header()
+            && let Some(name) = fields.next_key::<&str>()?
+        {
             match name {
                 "apiVersion" => self.api_version = fields.next_value()?,
                 "kind" => self.kind = fields.next_value()?,
                 "metadata" => self.metadata = json!(fields.next_value::<Metadata>()?),
-                _ => { fields.next_value::<IgnoredAny>()?; }
+                _ => {
+                    fields.next_value::<IgnoredAny>()?;
+                }
             }
         }
         Ok(())

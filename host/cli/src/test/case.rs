@@ -130,9 +130,9 @@ impl Case {
             test.is_none_or(|test| matches!(phase(test), "Succeeded" | "Failed" | "Aborted"))
         };
         let ended = timeout(control.timeout, watch.until(has_ended));
-let ended = control.cancel.run_until_cancelled(ended).await;
-let last_activity = watch.test.as_ref().map(activity).unwrap_or_default();
-if !matches!(ended, Some(Ok(()))) {
+        let ended = control.cancel.run_until_cancelled(ended).await;
+        let last_activity = watch.test.as_ref().map(activity).unwrap_or_default();
+        if !matches!(ended, Some(Ok(()))) {
             let mark = json!({"metadata": {"annotations": {"cancelled": "true"}}});
             api.patch(name, &PatchParams::default(), &Patch::Merge(mark))
                 .await?;
@@ -147,13 +147,17 @@ if !matches!(ended, Some(Ok(()))) {
             let error = errors.rfind(|error| !error.is_empty()).unwrap_or_default();
             bail!("the host ended the test without a verdict: {error}");
         }
-if matches!(ended, Some(Err(_)))
-    && let Some(Value::String(message)) = status.get_mut("message")
-    && let Some(teardown) = message.strip_prefix("aborted")
-{
-    *message = format!("aborted at the --timeout of {} s (in {}); raise it, or let the test end sooner{teardown}", control.timeout.as_secs(), last_activity);
-}
-Ok(status)
+        if matches!(ended, Some(Err(_)))
+            && let Some(Value::String(message)) = status.get_mut("message")
+            && let Some(teardown) = message.strip_prefix("aborted")
+        {
+            *message = format!(
+                "aborted at the --timeout of {} s (in {}); raise it, or let the test end sooner{teardown}",
+                control.timeout.as_secs(),
+                last_activity
+            );
+        }
+        Ok(status)
     }
 }
 
@@ -168,9 +172,9 @@ fn activity(test: &Value) -> String {
         .flat_map(|pointer| items(test, pointer));
     let line = match steps.find(|step| text(step, "/state") == "Running") {
         Some(step) => match (text(step, "/name"), text(step, "/message")) {
-(name, "") => name.to_owned(),
-(name, message) => format!("{name}: {message}"),
-},
+            (name, "") => name.to_owned(),
+            (name, message) => format!("{name}: {message}"),
+        },
         None => phase(test).to_owned(),
     };
     line.replace(char::is_control, " ")

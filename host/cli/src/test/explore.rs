@@ -203,7 +203,7 @@ impl Search<'_> {
             .and_then(|()| {
                 std::fs::write(
                     &file,
-                    serde_saphyr::to_string(&test).map_err(std::io::Error::other)?,
+                    configurator_yaml::to_string(&test).map_err(std::io::Error::other)?,
                 )
             })
             .with_context(|| format!("cannot write {}", file.display()))?;

@@ -59,7 +59,7 @@ fn test_section(outcome: &Outcome) -> anyhow::Result<Markup> {
     let verdict = format!("{:?}", outcome.verdict);
     let measurements = status.get("measurements").map(measurements).transpose()?;
     let objects = items(status, "/artifacts/objects").iter();
-    let objects = objects.map(|object| Ok((object, serde_saphyr::to_string(object)?)));
+    let objects = objects.map(|object| Ok((object, configurator_yaml::to_string(object)?)));
     let objects = objects.collect::<anyhow::Result<Vec<_>>>()?;
     Ok(html! {
         details open[outcome.verdict > Verdict::Skipped || measurements.is_some()] {
@@ -101,7 +101,9 @@ fn timeline(status: &Value) -> Markup {
             .map(|step| (text(step, "/name"), step))
     };
     let load = load_steps(status);
-    let steps = single("target").into_iter().chain(load.iter().map(|(name, step)| (*name, step)))
+    let steps = single("target")
+        .into_iter()
+        .chain(load.iter().map(|(name, step)| (*name, step)))
         .chain(list("/steps"))
         .chain(single("finalExpectations"));
     let steps = Vec::from_iter(steps.chain(list("/catch")).chain(list("/finally")));
@@ -143,17 +145,32 @@ fn load_steps(status: &Value) -> Vec<(&'static str, Value)> {
     if text(status, "/target/state") != "Succeeded" {
         return Vec::new();
     }
-    let step = |state: &str, message: &str, results: &[Value]| json!({
-        "state": state,
-        "message": message,
-        "startedAt": status.pointer("/target/finishedAt"),
-        "finishedAt": status.pointer("/finally/0/startedAt"),
-        "expectationResults": results,
-    });
+    let step = |state: &str, message: &str, results: &[Value]| {
+        json!({
+            "state": state,
+            "message": message,
+            "startedAt": status.pointer("/target/finishedAt"),
+            "finishedAt": status.pointer("/finally/0/startedAt"),
+            "expectationResults": results,
+        })
+    };
     let checks = status.get("expectationsStatus").map(|checks| {
-        let [passed, all, failing] = ["passCount", "checkCount", "consecutiveFailures"].map(|field| checks.get(field).and_then(Value::as_u64).unwrap_or_default());
+        let [passed, all, failing] =
+            ["passCount", "checkCount", "consecutiveFailures"].map(|field| {
+                checks
+                    .get(field)
+                    .and_then(Value::as_u64)
+                    .unwrap_or_default()
+            });
         let state = if failing == 0 { "Succeeded" } else { "Failed" };
-        ("checks", step(state, &format!("{passed} of {all} passed"), items(checks, "/lastResults")))
+        (
+            "checks",
+            step(
+                state,
+                &format!("{passed} of {all} passed"),
+                items(checks, "/lastResults"),
+            ),
+        )
     });
     let test = step(text(status, "/verdict"), text(status, "/message"), &[]);
     checks.into_iter().chain([("test", test)]).collect()
@@ -183,7 +200,10 @@ fn measurements(measurements: &Value) -> anyhow::Result<Markup> {
     ];
     let mut row = measurements.as_object().cloned().unwrap_or_default();
     if let Some(bytes) = row.get("memoryBytes").and_then(Value::as_f64) {
-        row.insert("memory".to_owned(), json!(format!("{:.1} MiB", bytes / MIB)));
+        row.insert(
+            "memory".to_owned(),
+            json!(format!("{:.1} MiB", bytes / MIB)),
+        );
     }
     Ok(html! {
         (table("Measurements", &[Value::Object(row)], &totals))
@@ -263,7 +283,10 @@ mod tests {
         let checks = json!({"checkCount": 5, "passCount": 2, "consecutiveFailures": 3, "lastResults": [result]});
         let status = json!({"verdict": "Failed", "target": {"state": "Succeeded"}, "expectationsStatus": checks});
         let page = timeline(&status).into_string();
-        assert!(page.contains("<b>Failed</b> 2 of 5 passed<pre>PodReady: not ready"), "{page}");
+        assert!(
+            page.contains("<b>Failed</b> 2 of 5 passed<pre>PodReady: not ready"),
+            "{page}"
+        );
     }
 
     #[test]

@@ -185,7 +185,9 @@ fn diffs(status: &Value, lines: &mut Vec<String>) {
             lines.extend(diff.map(|line| format!("  {line}")));
         }
         Value::Object(fields) => {
-            let nested = fields.iter().filter(|(name, _)| !matches!(name.as_str(), "artifacts" | "healthCheckStatus"));
+            let nested = fields
+                .iter()
+                .filter(|(name, _)| !matches!(name.as_str(), "artifacts" | "healthCheckStatus"));
             nested.for_each(|(_, field)| diffs(field, lines));
         }
         Value::Array(items) => items.iter().for_each(|item| diffs(item, lines)),
@@ -230,7 +232,10 @@ pub fn summary(outcomes: &[Outcome]) -> String {
     }
     let counts = counts
         .iter()
-        .map(|(verdict, count)| match (verdict, count) { (Verdict::Error, 2..) => format!("{count} errors"), _ => format!("{count} {verdict:?}") });
+        .map(|(verdict, count)| match (verdict, count) {
+            (Verdict::Error, 2..) => format!("{count} errors"),
+            _ => format!("{count} {verdict:?}"),
+        });
     Vec::from_iter(counts).join(", ").to_lowercase()
 }
 

@@ -50,7 +50,7 @@ fn each_verdict_has_a_symbol_and_appears_in_the_reports() {
               Skipped: needs a GPU
             ✓ passes TIME
             ? takes-long TIME
-              Inconclusive: aborted
+              Inconclusive: aborted at the --timeout of 60 s (in a); raise it, or let the test end sooner
               repeat it with --seed 1
               replay it with: configurator replay CACHE/recordings/shop_takes-long
             1 passed, 1 skipped, 1 inconclusive, 2 errors, 1 failed
@@ -213,19 +213,19 @@ fault: {steps: [{name: a, fault: {configurators: [c], target: http, do: watch-cu
     check(
         folder.program("validate suite.yaml"),
         expect![[r#"
-        ✗ suite.yaml expression
-          expectations: invalid params of CEL: ERROR: <input>:1:4: Syntax error: mismatched input '<EOF>' expecting {'[', '{', '(', '.', '-', '!', 'true', 'false', 'null', NUM_FLOAT, NUM_INT, NUM_UINT, STRING, BYTES, IDENTIFIER}
-        | 1 +
-        | ...^
-        ✗ suite.yaml fault
-          spec.steps[0].fault: Invalid value: watch-cut and stale-read need the target kubernetes
-        ✗ suite.yaml field
-          spec.steps[0].waitSecnods: unknown field
-        ✓ suite.yaml fine
-        ✗ suite.yaml function
-          expectations: unknown function "Redy"; docs/how-to/testing.md lists the functions
-        exit status: 1
-    "#]],
+            ✗ suite.yaml expression
+              expectations: invalid params of CEL: ERROR: <input>:1:4: Syntax error: mismatched input '<EOF>' expecting {'[', '{', '(', '.', '-', '!', 'true', 'false', 'null', NUM_FLOAT, NUM_INT, NUM_UINT, STRING, BYTES, IDENTIFIER}
+              | 1 +
+              | ...^
+            ✗ suite.yaml fault
+              spec.steps[0].fault: Invalid value: watch-cut and stale-read need the target kubernetes
+            ✗ suite.yaml field
+              spec.steps[0].waitSecnods: unknown field
+            ✓ suite.yaml fine
+            ✗ suite.yaml function
+              expectations: unknown function "Redy"; docs/how-to/testing.md lists the functions
+            exit status: 1
+        "#]],
     );
 }
 
@@ -242,15 +242,15 @@ metric: {TARGET, load: {manifest: {$Map, metadata: {name: m}}, stages: [{qps: 1,
     check(
         folder.program("validate suite.yaml"),
         expect![[r#"
-        ✗ suite.yaml extractor
-          unknown variant `FeldPath`, expected `FieldPath`
-        ✗ suite.yaml field
-          spec.durationSecnods: unknown field
-        ✓ suite.yaml fine
-        ✗ suite.yaml metric
-          load: unknown metric "latency"; docs/how-to/load-testing.md lists the metrics
-        exit status: 1
-    "#]],
+            ✗ suite.yaml extractor
+              unknown variant `FeldPath`, expected one of `FieldPath`, `ClusterID`, `ClusterVIP`, `ClusterClientPort`, `ClusterNodeIP`, `ClusterNodeURL`
+            ✗ suite.yaml field
+              spec.durationSecnods: unknown field
+            ✓ suite.yaml fine
+            ✗ suite.yaml metric
+              load: unknown metric "latency"; docs/how-to/load-testing.md lists the metrics
+            exit status: 1
+        "#]],
     );
 }
 

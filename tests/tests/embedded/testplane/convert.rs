@@ -184,13 +184,13 @@ fn an_assertion_that_does_not_hold_fails_after_its_conversion() {
     let lines = printed.lines().filter(|line| !line.contains(" it with"));
     expect![[r#"
         ✗ absent-field TIME
-          Failed: 2-assert: CEL: Widget w: the expression is false: size(object["spec"]["ports"]) == 2 && object["spec"]["ports"][0] == 80 && object["spec"]["ports"][1] == 81 && object["spec"][?"size"].orValue(null) == null
+          Failed: 2-assert: CEL: Widget w: the expression is false: size(object["spec"]["ports"]) == 2 && object["spec"]["ports"][0] == 80 && object["spec"]["ports"][1] == 81 && object["spec"]["size"] == null
         ✗ accepted TIME
           Failed: 2-patch: the API accepted Widget w
         ✗ constant TIME
           Failed: 2-assert: CEL: the expression is false: (("test-constant") == "other")
         ✗ each-item TIME
-          Failed: 2-assert: CEL: Widget w: the expression is false: object["spec"][?"ports"].orValue(null) != null && lists.range(size(object["spec"][?"ports"].orValue(null))).all(index0, object["spec"][?"ports"].orValue(null)[index0] == 80)
+          Failed: 2-assert: CEL: Widget w: the expression is false: object["spec"][?"ports"].orValue(null) != null && (type(object["spec"][?"ports"].orValue(null)) == map ? object["spec"][?"ports"].orValue(null) : lists.range(size(object["spec"][?"ports"].orValue(null)))).…
         ✗ error TIME
           Failed: 2-error: CEL: Widget w: the expression is true: size(object["spec"]["ports"]) == 2 && object["spec"]["ports"][0] == 80 && object["spec"]["ports"][1] == 81
         ✗ expression TIME
@@ -247,7 +247,7 @@ fn the_steps_of_kuttl_are_converted_in_the_order_of_their_numbers() {
           steps:
           - name: 1-apply
             resource:
-              action: Apply
+              action: ApplyOrPatch
               manifest:
                 apiVersion: v1
                 data:
@@ -255,10 +255,11 @@ fn the_steps_of_kuttl_are_converted_in_the_order_of_their_numbers() {
                 kind: ConfigMap
                 metadata:
                   name: a
+            skipConvergence: true
             timeoutSeconds: 30
           - name: 2-apply
             resource:
-              action: Patch
+              action: ApplyOrPatch
               manifest:
                 apiVersion: v1
                 data:
@@ -266,6 +267,7 @@ fn the_steps_of_kuttl_are_converted_in_the_order_of_their_numbers() {
                 kind: ConfigMap
                 metadata:
                   name: a
+            skipConvergence: true
             timeoutSeconds: 30
           - expectations:
               allOf:

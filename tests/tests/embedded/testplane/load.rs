@@ -354,6 +354,9 @@ healthCheck: {intervalSeconds: 7, timeoutSeconds: 4, failureThreshold: 2, allOf:
     assert_eq!(status["healthCheckStatus"], status["expectationsStatus"]);
     assert_eq!(status["injectedValues"], json!({"ID": "c1"}));
 
-    let scene = Scene::load().await.start(&format!("{spec}expectations: {{}}")).await;
+    let scene = Scene::load()
+        .await
+        .start(&format!("{spec}expectations: {{}}"))
+        .await;
     assert_eq!(scene.end().await["reason"], "InvalidSpec");
 }

@@ -4,6 +4,7 @@ mod cleanup;
 mod cluster;
 mod command;
 mod convert;
+mod convert_meaning;
 mod errors;
 mod faults;
 mod functions;

@@ -546,12 +546,18 @@ async fn a_long_test_keeps_its_steps_across_a_restart_and_a_change_of_its_spec()
 steps: [{name: wait, waitSeconds: 20}, {name: fails, resource: {action: Patch, manifest: {$Map, metadata: {name: none}}}}, STEPS]
 finally: [FINALLY {name: last, resource: {manifest: {$Map, metadata: {name: "${test.name}-original"}}}}]
 "#;
-    let spec = spec.replace("STEPS", &idle("s")).replace("FINALLY", &idle("f"));
+    let spec = spec
+        .replace("STEPS", &idle("s"))
+        .replace("FINALLY", &idle("f"));
     let scene = Scene::integration().await.start(&spec).await;
     scene.sleep_until(5).await;
-    let is_changed = |status: &serde_json::Value| status["conditions"].to_string().contains("SpecChanged");
+    let is_changed =
+        |status: &serde_json::Value| status["conditions"].to_string().contains("SpecChanged");
     assert!(!is_changed(&scene.status().await));
-    scene.apply_test(&spec.replace("original", "edited")).await.unwrap();
+    scene
+        .apply_test(&spec.replace("original", "edited"))
+        .await
+        .unwrap();
     let scene = scene.restart(1).await;
     let status = scene.end().await;
     assert!(is_changed(&status));

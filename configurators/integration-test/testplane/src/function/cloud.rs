@@ -28,7 +28,9 @@ pub(crate) enum CloudFunction {
         #[serde(default)]
         ignore_transition: bool,
     },
-    ClusterNodeCount { expected: u32 },
+    ClusterNodeCount {
+        expected: u32,
+    },
     ClusterSecurityGroupExists(SecurityGroup),
     ClusterSecurityGroupNotExists(SecurityGroup),
     InstanceSecurityGroupExists(SecurityGroup),
@@ -60,7 +62,9 @@ impl CloudFunction {
             Self::ClusterReady {} => settled("active"),
             Self::ClusterHealthy {} => match text(object, "/status/health").trim() {
                 health if health.eq_ignore_ascii_case("healthy") => settled("active"),
-                health => Finding::of(false, format!("the health is {health:?}")).with_actual(health),
+                health => {
+                    Finding::of(false, format!("the health is {health:?}")).with_actual(health)
+                }
             },
             Self::ClusterPending {} => settled("pending"),
             Self::ClusterStopped {} => settled("stopped"),
@@ -69,7 +73,10 @@ impl CloudFunction {
             Self::InstanceReady {} => settled("running"),
             Self::InstanceSuspended {} => settled("suspended"),
             Self::InstanceTerminated {} => settled("terminated"),
-            Self::ClusterPhaseEquals { phase, ignore_transition } => check_phase(object, phase, *ignore_transition),
+            Self::ClusterPhaseEquals {
+                phase,
+                ignore_transition,
+            } => check_phase(object, phase, *ignore_transition),
             Self::ClusterNodeCount { expected } => {
                 let nodes = items(object, "/status/nodes").len() as f64;
                 Operator::Equal.compare("the number of nodes", nodes, f64::from(*expected))
@@ -85,9 +92,14 @@ impl CloudFunction {
 impl SecurityGroup {
     fn check<'v>(&self, attached: impl Iterator<Item = &'v str>, must_exist: bool) -> Finding {
         let attached = Vec::from_iter(attached);
-        let exists = attached.iter().any(|id| self.id.is_empty() || *id == self.id);
+        let exists = attached
+            .iter()
+            .any(|id| self.id.is_empty() || *id == self.id);
         let passed = exists == (must_exist && self.expected != Some(false));
-        Finding::of(passed, format!("the attached security groups are {attached:?}"))
+        Finding::of(
+            passed,
+            format!("the attached security groups are {attached:?}"),
+        )
     }
 }
 
@@ -120,27 +132,43 @@ mod tests {
     #[test]
     fn a_phase_function_needs_its_phase_and_no_transition() {
         for (name, phase) in [
-            ("ClusterHealthy", "active"), ("ClusterPending", "pending"), ("ClusterStopped", "stopped"), ("ClusterDeleted", "deleted"),
-            ("ClusterCeased", "ceased"), ("InstancePending", "pending"), ("InstanceStopped", "stopped"),
-            ("InstanceSuspended", "suspended"), ("InstanceTerminated", "terminated"), ("InstanceCeased", "ceased"),
+            ("ClusterHealthy", "active"),
+            ("ClusterPending", "pending"),
+            ("ClusterStopped", "stopped"),
+            ("ClusterDeleted", "deleted"),
+            ("ClusterCeased", "ceased"),
+            ("InstancePending", "pending"),
+            ("InstanceStopped", "stopped"),
+            ("InstanceSuspended", "suspended"),
+            ("InstanceTerminated", "terminated"),
+            ("InstanceCeased", "ceased"),
         ] {
             let results = [(phase, ""), (phase, "resizing"), ("other", "")].map(|(phase, transition)| {
                 passes(name, json!({}), json!({"phase": phase, "transitionStatus": transition, "health": "Healthy"}))
             });
             assert_eq!(results, [true, false, false], "{name}");
         }
-        assert!(!passes("ClusterHealthy", json!({}), json!({"phase": "active"})));
+        assert!(!passes(
+            "ClusterHealthy",
+            json!({}),
+            json!({"phase": "active"})
+        ));
     }
 
     #[test]
     fn only_attached_security_groups_count() {
         let of_cluster = json!([{"id": "a"}, {"id": "b", "state": "Attached"}, {"id": "c", "state": "Detaching"}]);
         for (kind, groups) in [("Cluster", of_cluster), ("Instance", json!(["a", "b"]))] {
-            let [exists, not_exists] = ["Exists", "NotExists"].map(|end| format!("{kind}SecurityGroup{end}"));
-            let check = |name: &str, params| passes(name, params, json!({"securityGroups": groups}));
+            let [exists, not_exists] =
+                ["Exists", "NotExists"].map(|end| format!("{kind}SecurityGroup{end}"));
+            let check =
+                |name: &str, params| passes(name, params, json!({"securityGroups": groups}));
             for (id, is_attached) in [("", true), ("a", true), ("b", true), ("c", false)] {
                 assert_eq!(check(&exists, json!({"id": id})), is_attached);
-                assert_ne!(check(&exists, json!({"id": id, "expected": false})), is_attached);
+                assert_ne!(
+                    check(&exists, json!({"id": id, "expected": false})),
+                    is_attached
+                );
                 assert_ne!(check(&not_exists, json!({"id": id})), is_attached);
             }
             assert!(passes(&not_exists, json!({}), json!({})));

@@ -46,10 +46,10 @@ impl WorkloadFunction {
         match self {
             Self::DeploymentAvailable {} => {
                 let available = count("availableReplicas").min(count("readyReplicas"));
-// A Deployment without replicas serves nothing.
-let desired = replicas.max(1);
-let message = format!("{available} of {desired} replicas are available");
-Finding::of(available >= desired, message).with_actual(available)
+                // A Deployment without replicas serves nothing.
+                let desired = replicas.max(1);
+                let message = format!("{available} of {desired} replicas are available");
+                Finding::of(available >= desired, message).with_actual(available)
             }
             Self::DeploymentReady {} => {
                 let fields = ["replicas", "updatedReplicas", "availableReplicas"];
@@ -65,10 +65,10 @@ Finding::of(available >= desired, message).with_actual(available)
             Self::DaemonSetReady {} => {
                 let fields = ["numberReady", "updatedNumberScheduled"];
                 let desired = count("desiredNumberScheduled");
-match check_rollout(object, desired, &fields) {
-rollout if desired > 0 || rollout.state != State::Passed => rollout,
-_ => Finding::of(false, "it matches no Node"),
-}
+                match check_rollout(object, desired, &fields) {
+                    rollout if desired > 0 || rollout.state != State::Passed => rollout,
+                    _ => Finding::of(false, "it matches no Node"),
+                }
             }
             Self::PodReady {} if matches!(phase, "Succeeded" | "Failed") => {
                 in_phase(State::Impossible)
@@ -84,13 +84,15 @@ _ => Finding::of(false, "it matches no Node"),
             }),
             Self::NoRestarts {} => restarts(object),
             Self::JobComplete {} => check_job(object),
-Self::ServiceReady {} if object["spec"]["clusterIP"] == "None" => {
-match object["spec"]["selector"].as_object() {
-Some(labels) if !labels.is_empty() => Finding::of(true, "it is headless, and has a selector"),
-_ => Finding::of(false, "it has neither an address nor a selector"),
-}
-}
-Self::ServiceReady {} => {
+            Self::ServiceReady {} if object["spec"]["clusterIP"] == "None" => {
+                match object["spec"]["selector"].as_object() {
+                    Some(labels) if !labels.is_empty() => {
+                        Finding::of(true, "it is headless, and has a selector")
+                    }
+                    _ => Finding::of(false, "it has neither an address nor a selector"),
+                }
+            }
+            Self::ServiceReady {} => {
                 let has = |field| !text(object, field).is_empty();
                 match has("/spec/clusterIP") || has("/spec/externalName") {
                     true => Finding::of(true, "it has an address"),
@@ -177,12 +179,22 @@ mod tests {
 
     #[test]
     fn a_workload_that_cannot_serve_as_declared_does_not_pass() {
-        let passes = |function: WorkloadFunction, object: Value| function.evaluate(&object).state == State::Passed;
-        for (replicas, available, expected) in [(3, 1, false), (3, 3, true), (3, 4, true), (0, 0, false)] {
+        let passes = |function: WorkloadFunction, object: Value| {
+            function.evaluate(&object).state == State::Passed
+        };
+        for (replicas, available, expected) in
+            [(3, 1, false), (3, 3, true), (3, 4, true), (0, 0, false)]
+        {
             let object = json!({"spec": {"replicas": replicas}, "status": {"availableReplicas": available, "readyReplicas": available}});
-            assert_eq!(passes(WorkloadFunction::DeploymentAvailable {}, object), expected);
+            assert_eq!(
+                passes(WorkloadFunction::DeploymentAvailable {}, object),
+                expected
+            );
         }
-        assert!(!passes(WorkloadFunction::DaemonSetReady {}, json!({"status": {"desiredNumberScheduled": 0}})));
+        assert!(!passes(
+            WorkloadFunction::DaemonSetReady {},
+            json!({"status": {"desiredNumberScheduled": 0}})
+        ));
         for (selector, expected) in [(json!(null), false), (json!({"app": "web"}), true)] {
             let object = json!({"spec": {"clusterIP": "None", "selector": selector}});
             assert_eq!(passes(WorkloadFunction::ServiceReady {}, object), expected);

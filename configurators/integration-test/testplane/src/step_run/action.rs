@@ -75,13 +75,16 @@ fn write(
     let mut request = context.client.request(&selector, KubernetesVerb::Patch)?;
     let mut body = object.clone();
     match action {
-        Action::Apply | Action::Create => {
+        Action::ApplyOrPatch if !context.client.objects(&selector)?.is_empty() => {
+            claim(selector, context)?;
+        }
+        Action::Apply | Action::ApplyOrPatch | Action::Create => {
             let is_owned_by_test = claim(selector, context)?;
             if is_owned_by_test && request.namespace == context.client.namespace {
                 context.add_owner_reference(&mut body);
             }
             match action {
-                Action::Apply => {
+                Action::Apply | Action::ApplyOrPatch => {
                     (request.verb, request.force) = (KubernetesVerb::Apply, Some(true))
                 }
                 // A repeated call finds the object that the test already created, which counts as success.

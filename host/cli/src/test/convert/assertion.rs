@@ -1,23 +1,44 @@
 //! Converts a chainsaw assertion tree to an expectation.
 
-use anyhow::{Context as _, bail};
+use anyhow::{Context as _, ensure};
 use configurator_host::objects::text;
 use serde_json::{Map, Value, json};
 
-use super::jmespath;
-use super::scope::Scope;
+use super::scope::{Scope, enclosed};
 
-/// Returns the expectation that some object matches the tree. With `is_negated`, expects that no object matches.
-pub fn expectation(tree: &Value, scope: &Scope, is_negated: bool) -> anyhow::Result<Value> {
+/// The size from which the converter splits an expression, in bytes. An IntegrationTest allows twice as much.
+const MAX_EXPRESSION: usize = 8 << 10;
+/// Common kinds without namespaces. A selector lists all their objects.
+const CLUSTER_KINDS: [&str; 7] = [
+    "ClusterRole",
+    "ClusterRoleBinding",
+    "CustomResourceDefinition",
+    "Namespace",
+    "Node",
+    "PersistentVolume",
+    "StorageClass",
+];
+
+/// Returns the expectations that some object matches the tree. With `is_negated`, expects that no object matches.
+pub fn expectations(tree: &Value, scope: &Scope, is_negated: bool) -> anyhow::Result<Vec<Value>> {
     let tree = scope.render_constants(tree)?;
     let sign = if is_negated { "!" } else { "" };
     let cel = |condition: String| json!({"expression": format!("{sign}({condition})")});
     if let Some((selector, inner)) = listing(&tree) {
+        ensure!(
+            !text(&selector, "/namespace").is_empty()
+                || CLUSTER_KINDS.contains(&text(&selector, "/kind")),
+            "x_k8s_list in all namespaces is unsupported"
+        );
         let params = cel(condition(r#"{"items": objects}"#, inner, scope)?);
-        return Ok(json!({"function": "CEL", "params": params, "resource": selector}));
+        return Ok(vec![
+            json!({"function": "CEL", "params": params, "resource": selector}),
+        ]);
     }
     if text(&tree, "/kind").is_empty() {
-        return Ok(json!({"function": "CEL", "params": cel(condition("{}", &tree, scope)?)}));
+        return Ok(vec![
+            json!({"function": "CEL", "params": cel(condition("{}", &tree, scope)?)}),
+        ]);
     }
     let (selector, mut tree) = (selector(&tree), tree);
     // The selector checks these fields.
@@ -30,17 +51,65 @@ pub fn expectation(tree: &Value, scope: &Scope, is_negated: bool) -> anyhow::Res
     if let Value::Object(fields) = &mut tree {
         fields.retain(|name, field| name != "metadata" || *field != json!({}));
     }
-    let (function, params) = match is_plain(&tree) {
-        true => ("Partial", json!({"object": tree})),
-        false => (
-            "CEL",
-            json!({"expression": condition("object", &tree, scope)?}),
-        ),
-    };
     let quantifier = if is_negated { "None" } else { "Any" };
-    Ok(
-        json!({"function": function, "params": params, "resource": selector, "quantifier": quantifier}),
-    )
+    let call = |function: &str, params: Value| json!({"function": function, "params": params, "resource": selector, "quantifier": quantifier});
+    let partial = |tree: Value| call("Partial", json!({"object": tree}));
+    let cel = |expression: String| call("CEL", json!({"expression": expression}));
+    if is_plain(&tree) {
+        return Ok(vec![partial(tree)]);
+    }
+    let whole = condition("object", &tree, scope)?;
+    // Separate expectations are equivalent only if all must hold for the same object.
+    if whole.len() <= MAX_EXPRESSION || is_negated || selector.get("name").is_none() {
+        return Ok(vec![cel(whole)]);
+    }
+    let plain = take_plain(&mut tree).map(partial);
+    let mut expressions: Vec<String> = Vec::new();
+    for term in terms("object", &tree, scope)? {
+        match expressions.last_mut() {
+            Some(last) if last.len() + term.len() < MAX_EXPRESSION => last.extend([" && ", &term]),
+            _ => expressions.push(term),
+        }
+    }
+    Ok(plain
+        .into_iter()
+        .chain(expressions.into_iter().map(cel))
+        .collect())
+}
+
+/// Removes and returns the fields that `Partial` can express.
+fn take_plain(tree: &mut Value) -> Option<Value> {
+    let mut plain = Map::new();
+    tree.as_object_mut()?.retain(|key, field| {
+        let is_taken = is_plain_key(key) && is_plain(field);
+        if is_taken {
+            plain.insert(key.clone(), field.take());
+        } else if is_plain_key(key) {
+            plain.extend(take_plain(field).map(|inner| (key.clone(), inner)));
+        }
+        !is_taken
+    });
+    (!plain.is_empty()).then(|| plain.into())
+}
+
+/// Returns a tree that matches this value literally. Backslashes around a text keep chainsaw from interpreting it.
+pub fn escape(value: &Value) -> Value {
+    match value {
+        Value::String(text) if !is_plain(value) => json!(format!("\\{text}\\")),
+        Value::Array(items) => items.iter().map(escape).collect(),
+        Value::Object(fields) => fields
+            .iter()
+            .map(|(key, field)| match is_plain_key(key) {
+                true => (key.clone(), escape(field)),
+                false => (format!("\\{key}\\"), escape(field)),
+            })
+            .collect(),
+        _ => value.clone(),
+    }
+}
+
+fn unescape(text: &str) -> &str {
+    enclosed(text, '\\', '\\').unwrap_or(text)
 }
 
 /// Returns the selector for candidate objects. It selects by name, or else by the constant labels.
@@ -93,58 +162,56 @@ fn listing(tree: &Value) -> Option<(Value, &Value)> {
     ))
 }
 
-/// Returns whether `Partial` can express the tree. It cannot express lists, which chainsaw compares by position and length.
+/// Returns whether `Partial` can express the tree. It cannot express lists, which chainsaw compares by position and length, or a
+/// field that must be present and null.
 pub fn is_plain(tree: &Value) -> bool {
     match tree {
         Value::Object(fields) => fields
             .iter()
             .all(|(key, field)| is_plain_key(key) && is_plain(field)),
-        Value::String(text) => !(text.starts_with('(') && text.ends_with(')')),
-        Value::Array(_) => false,
+        Value::String(text) => enclosed(text, '(', ')').is_none() && unescape(text) == text,
+        Value::Array(_) | Value::Null => false,
         _ => true,
     }
 }
 
 fn is_plain_key(key: &str) -> bool {
-    !key.starts_with(['(', '~']) && !key.contains("->")
+    !key.starts_with(['(', '~', '\\']) && !key.contains("->")
 }
 
 /// Returns a CEL expression that is true if `current` matches the tree.
 pub fn condition(current: &str, tree: &Value, scope: &Scope) -> anyhow::Result<String> {
-    let parts: Vec<String> = match tree {
-        Value::Object(fields) if fields.is_empty() => vec![format!("{current} != null")],
+    Ok(terms(current, tree, scope)?.join(" && "))
+}
+
+/// Returns CEL expressions that are all true if `current` matches the tree.
+fn terms(current: &str, tree: &Value, scope: &Scope) -> anyhow::Result<Vec<String>> {
+    let mut all = Vec::new();
+    match tree {
+        Value::Object(fields) if fields.is_empty() => all.push(format!("{current} != null")),
         Value::Object(fields) => {
-            let fields = fields
-                .iter()
-                .map(|(key, inner)| key_condition(current, key, inner, scope));
-            fields.collect::<anyhow::Result<_>>()?
+            for (key, inner) in fields {
+                all.extend(key_terms(current, key, inner, scope)?);
+            }
         }
         Value::Array(items) => {
-            let size = Ok(format!("size({current}) == {}", items.len()));
-            let items = items
-                .iter()
-                .enumerate()
-                .map(|(index, item)| condition(&format!("{current}[{index}]"), item, scope));
-            std::iter::once(size)
-                .chain(items)
-                .collect::<anyhow::Result<_>>()?
+            all.push(format!("size({current}) == {}", items.len()));
+            for (index, item) in items.iter().enumerate() {
+                all.extend(terms(&format!("{current}[{index}]"), item, scope)?);
+            }
         }
-        scalar => {
-            let expression = scalar
-                .as_str()
-                .and_then(|text| scope.translate(text, current))
-                .transpose()?;
-            vec![format!(
-                "{current} == {}",
-                expression.unwrap_or_else(|| scalar.to_string())
-            )]
+        Value::String(text) => {
+            let expression = scope.translate(text, current).transpose()?;
+            let expected = expression.unwrap_or_else(|| json!(unescape(text)).to_string());
+            all.push(format!("{current} == {expected}"));
         }
-    };
-    Ok(parts.join(" && "))
+        scalar => all.push(format!("{current} == {scalar}")),
+    }
+    Ok(all)
 }
 
 /// Converts one key, whose form is `~INDEX.(EXPRESSION)->BINDING`. Only the expression, or a plain name in its place, is required.
-fn key_condition(current: &str, key: &str, tree: &Value, scope: &Scope) -> anyhow::Result<String> {
+fn key_terms(current: &str, key: &str, tree: &Value, scope: &Scope) -> anyhow::Result<Vec<String>> {
     let (index, rest) = match key.strip_prefix('~') {
         Some(rest) => rest
             .split_once('.')
@@ -160,22 +227,21 @@ fn key_condition(current: &str, key: &str, tree: &Value, scope: &Scope) -> anyho
     };
     let value = match scope.translate(rest, current).transpose()? {
         Some(cel) => cel,
-        None if rest.starts_with('\\') => bail!("escaped keys such as {key:?} are unsupported"),
-        None if tree.is_null() => jmespath::field(current, rest),
-        None => format!("{current}[{}]", json!(rest)),
+        None => format!("{current}[{}]", json!(unescape(rest))),
     };
     let mut scope = scope.clone();
     binding
         .iter()
         .for_each(|name| scope.set_expression(name, value.clone()));
     let Some(index) = index else {
-        return condition(&value, tree, &scope);
+        return terms(&value, tree, &scope);
     };
     let variable = format!("index{}", scope.depth);
     scope.depth += 1;
     scope.set_expression(index, variable.clone());
     let each = condition(&format!("{value}[{variable}]"), tree, &scope)?;
-    Ok(format!(
-        "{value} != null && lists.range(size({value})).all({variable}, {each})"
-    ))
+    let keys = format!("(type({value}) == map ? {value} : lists.range(size({value})))");
+    Ok(vec![format!(
+        "{value} != null && {keys}.all({variable}, {each})"
+    )])
 }

@@ -39,7 +39,7 @@ pub fn translate(source: &str, current: &str, scope: &Scope) -> anyhow::Result<S
 }
 
 /// Returns a CEL expression that selects a field. It evaluates to null if the field is absent.
-pub fn field(parent: &str, name: &str) -> String {
+fn field(parent: &str, name: &str) -> String {
     let parent = parent.strip_suffix(".orValue(null)").unwrap_or(parent);
     format!("{parent}[?{}].orValue(null)", json!(name))
 }

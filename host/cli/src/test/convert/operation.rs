@@ -1,89 +1,126 @@
 //! Converts the operations of chainsaw to steps.
 
-use std::collections::BTreeSet;
 use std::path::Path;
 
 use anyhow::{Context as _, bail, ensure};
-use configurator_host::objects::{items, text};
-use jiff::SignedDuration;
+use configurator_host::objects::text;
 use serde_json::{Map, Value, json};
 
+use super::discovery::Format;
 use super::scope::{Scope, evaluate};
-use super::{assertion, documents};
+use super::{assertion, fields, files, wait};
 
 /// The operations that only print diagnostics. The converter drops them, because a failed test collects its own artifacts.
 const COLLECTORS: [&str; 4] = ["describe", "events", "get", "podLogs"];
 /// The fields of an operation other than its action.
-const OPTIONS: [&str; 3] = ["compiler", "description", "continueOnError"];
-/// Chainsaw's default timeout for an assertion, in seconds.
-const DEFAULT_TIMEOUT: i64 = 30;
+const OPTIONS: &str = "compiler description";
+/// The default timeout, in seconds. A write gets more than chainsaw's 5 s, because its step also waits until the API serves a new kind.
+const DEFAULT_TIMEOUT: u32 = 30;
 
-/// Converts the operations of one test, in their order.
+/// Converts the operations of one step.
 pub struct Operations<'a> {
     pub folder: &'a Path,
-    /// The timeouts by operation.
-    pub timeouts: Map<String, Value>,
-    pub has_templates: bool,
-    /// The selectors of the objects that exist so far.
-    pub written: BTreeSet<String>,
-    /// The number of steps so far.
-    pub count: usize,
+    pub format: Format,
+    /// The fields of the step, over those of the test and of the configuration.
+    pub settings: &'a Value,
+    pub scope: Scope,
 }
 
 impl Operations<'_> {
-    pub fn convert(&mut self, operation: &Value, scope: &Scope) -> anyhow::Result<Vec<Value>> {
-        let mut fields = operation.as_object().into_iter().flatten();
-        let (name, action) = fields
-            .find(|(name, _)| !OPTIONS.contains(&name.as_str()))
-            .context("an operation is empty")?;
-        ensure!(
-            operation.get("continueOnError") != Some(&json!(true)),
-            "continueOnError is unsupported"
-        );
-        if let Some(field) = ["outputs", "dryRun", "cluster", "clusters", "subresource"]
-            .iter()
-            .find(|f| action.get(f).is_some())
-        {
-            bail!("the field {field} of {name} is unsupported");
+    /// Returns the steps for a list of operations. Each step has the name of its operation.
+    pub fn convert_all(&self, operations: &[Value]) -> anyhow::Result<Vec<Value>> {
+        let mut steps: Vec<Value> = Vec::new();
+        for operation in operations {
+            for step in self.convert(operation)? {
+                let earlier = steps
+                    .last_mut()
+                    .and_then(|last| last.pointer_mut("/expectations/allOf"));
+                match (self.format, earlier, step.pointer("/expectations/allOf")) {
+                    // In kuttl, all assertions of a step must hold at the same time.
+                    (Format::Kuttl, Some(Value::Array(all)), Some(Value::Array(more))) => {
+                        all.extend_from_slice(more)
+                    }
+                    _ => steps.push(step),
+                }
+            }
         }
-        let scope = scope.inside(operation)?.inside(action)?;
-        let steps = match name.as_str() {
-            "apply" | "create" | "patch" | "update" | "delete" => {
-                self.write(name, action, &scope)?
+        Ok(steps)
+    }
+
+    fn convert(&self, operation: &Value) -> anyhow::Result<Vec<Value>> {
+        let mut actions = fields::others(operation, OPTIONS);
+        let (name, action) = actions
+            .find(|(name, _)| *name != "continueOnError")
+            .context("an operation is empty")?;
+        if COLLECTORS.contains(&name.as_str()) {
+            fields::check(
+                operation,
+                "an operation",
+                &format!("{OPTIONS} {name} continueOnError"),
+            )?;
+            return Ok(Vec::new());
+        }
+        fields::check(operation, "an operation", &format!("{OPTIONS} {name}"))?;
+        let known = match name.as_str() {
+            "apply" | "create" | "patch" | "update" => {
+                "bindings expect file resource template timeout"
             }
-            "assert" | "error" => {
-                let trees = self.resources(action, &scope)?.into_iter();
-                let all = trees.map(|tree| assertion::expectation(&tree, &scope, name == "error"));
-                vec![json!({"expectations": {"allOf": all.collect::<anyhow::Result<Vec<_>>>()?}})]
-            }
-            "wait" => vec![json!({"expectations": {"allOf": [wait(&scope.render(action)?)?]}})],
-            "sleep" => vec![json!({"waitSeconds": seconds(text(action, "/duration"))?})],
-            name if COLLECTORS.contains(&name) => Vec::new(),
+            "delete" => "bindings deletionPropagationPolicy expect file ref template timeout",
+            "assert" | "error" => "bindings file resource template timeout",
+            "wait" => "apiVersion for format kind name namespace selector timeout",
+            "sleep" => "duration",
             name => bail!("the operation {name} is unsupported"),
         };
-        let timeout = action
-            .get("timeout")
-            .or(self.timeouts.get(name))
-            .and_then(Value::as_str);
-        let timeout = timeout.map_or(Ok(DEFAULT_TIMEOUT), seconds)?;
-        let named = steps.into_iter().map(|mut step| {
-            self.count += 1;
-            if let Value::Object(fields) = &mut step {
-                fields.insert("name".to_owned(), json!(format!("{}-{name}", self.count)));
-                fields.extend(
-                    (name != "sleep").then(|| ("timeoutSeconds".to_owned(), json!(timeout))),
-                );
+        fields::check(action, name, known)?;
+        let scope = self.scope.inside(operation)?.inside(action)?;
+        let mut timeout = self.timeout(name, action)?;
+        let mut steps = match name.as_str() {
+            "assert" | "error" => {
+                let trees = self.resources(action, &scope)?.into_iter();
+                let steps = trees.map(|tree| Ok(json!({"expectations": {"allOf": assertion::expectations(&tree, &scope, name == "error")?}})));
+                steps.collect::<anyhow::Result<_>>()?
             }
-            step
-        });
-        Ok(named.collect())
+            "wait" => vec![json!({"expectations": wait::expectations(&scope.render(action)?)?})],
+            "sleep" => {
+                let duration =
+                    fields::seconds(action, "/duration")?.context("sleep needs a duration")?;
+                timeout = timeout.saturating_add(duration);
+                vec![json!({"waitSeconds": duration.max(1)})]
+            }
+            _ => self.write(name, action, &scope)?,
+        };
+        for step in &mut steps {
+            json_patch::merge(step, &json!({"name": name, "timeoutSeconds": timeout}));
+        }
+        Ok(steps)
+    }
+
+    /// Returns the timeout of an action, in seconds.
+    fn timeout(&self, name: &str, action: &Value) -> anyhow::Result<u32> {
+        let (class, default) = match name {
+            "create" | "patch" | "update" => ("apply", DEFAULT_TIMEOUT),
+            "delete" if self.format == Format::Chainsaw => (name, 15),
+            "wait" => ("exec", 5),
+            _ => (name, DEFAULT_TIMEOUT),
+        };
+        let inherited = |name: &str| fields::seconds(self.settings, &format!("/timeouts/{name}"));
+        let timeout = fields::seconds(action, "/timeout")?
+            .or(inherited(name)?)
+            .or(inherited(class)?);
+        Ok(timeout.unwrap_or(default).max(1))
     }
 
     /// Returns the documents of an action. They are either inline or in a file that the action names.
     fn resources(&self, action: &Value, scope: &Scope) -> anyhow::Result<Vec<Value>> {
         if let Some(reference) = action.get("ref") {
+            // Both tools ignore the labels if the reference has a name.
+            fields::check(
+                reference,
+                "a deletion",
+                "apiVersion kind labels name namespace",
+            )?;
             ensure!(
-                reference.get("name").is_some(),
+                !text(reference, "/name").is_empty(),
                 "a deletion without a name is unsupported"
             );
             let mut metadata = Map::from_iter(["name", "namespace"].map(|field| {
@@ -97,56 +134,68 @@ impl Operations<'_> {
                 json!({"apiVersion": text(reference, "/apiVersion"), "kind": text(reference, "/kind"), "metadata": metadata}),
             ]);
         }
-        match (action.get("resource"), action.get("file")) {
+        match (fields::given(action, "/resource"), action.get("file")) {
             (Some(resource), _) => Ok(vec![resource.clone()]),
-            (None, Some(file)) => documents(&self.folder.join(text(&scope.render(file)?, ""))),
+            (None, Some(file)) => files::matching(self.folder, text(&scope.render(file)?, "")),
             (None, None) => bail!("an operation has neither a resource nor a file"),
         }
     }
 
     /// Returns one step for each object.
-    fn write(&mut self, name: &str, action: &Value, scope: &Scope) -> anyhow::Result<Vec<Value>> {
-        let has_templates = action
-            .get("template")
-            .and_then(Value::as_bool)
-            .unwrap_or(self.has_templates);
+    fn write(&self, name: &str, action: &Value, scope: &Scope) -> anyhow::Result<Vec<Value>> {
+        let has_templates =
+            fields::flag(action, "template")?.or(fields::flag(self.settings, "template")?);
+        let verb = match name {
+            "apply" => "ApplyOrPatch",
+            "patch" => "Patch",
+            "create" => "Create",
+            "update" => "Replace",
+            _ => "Delete",
+        };
+        let propagation = [action, self.settings]
+            .into_iter()
+            .find_map(|holder| fields::given(holder, "/deletionPropagationPolicy"));
+        if let Some(policy) = propagation.filter(|policy| **policy != "Background") {
+            bail!("the deletionPropagationPolicy {policy} is unsupported");
+        }
+        let grace = fields::seconds(self.settings, "/forceTerminationGracePeriod")?;
         let mut steps = Vec::new();
-        for object in self.resources(action, scope)? {
-            let object = if has_templates {
-                scope.render(&object)?
-            } else {
-                object
-            };
+        for mut object in self.resources(action, scope)? {
+            if has_templates != Some(false) {
+                object = scope.render(&object)?;
+            }
+            if let Some(seconds) = grace.filter(|seconds| *seconds > 0 && verb != "Delete") {
+                set_grace_period(&mut object, seconds);
+            }
             let refusal = expected_error(action, &object, scope)?;
-            let key = assertion::selector(&object).to_string();
-            let verb = match name {
-                // Chainsaw applies a merge patch to an object that exists.
-                "apply" if !self.written.contains(&key) => "Apply",
-                "apply" | "patch" => "Patch",
-                "create" => "Create",
-                "update" => "Replace",
-                _ => "Delete",
-            };
-            match (verb, &refusal) {
-                (_, Some(_)) => false,
-                ("Delete", None) => self.written.remove(&key),
-                (_, None) => self.written.insert(key),
-            };
-            let resource = ("resource", json!({"action": verb, "manifest": object}));
-            steps.push(
-                [resource]
-                    .into_iter()
-                    .chain(refusal.map(|refusal| ("expectError", refusal)))
-                    .collect(),
-            );
+            let mut step = vec![("resource", json!({"action": verb, "manifest": object}))];
+            step.extend(refusal.map(|refusal| ("expectError", refusal)));
+            // Neither tool waits for the controller of an object that it has written.
+            step.extend((verb != "Delete").then_some(("skipConvergence", json!(true))));
+            steps.push(Value::from_iter(step));
         }
         Ok(steps)
     }
 }
 
+/// Sets the termination grace period of a Pod or of a workload's Pods.
+fn set_grace_period(object: &mut Value, seconds: u32) {
+    let pod = json!({"spec": {"terminationGracePeriodSeconds": seconds}});
+    let workload = json!({"spec": {"template": pod}});
+    let patch = match text(object, "/kind") {
+        "Pod" => pod,
+        "DaemonSet" | "Deployment" | "Job" | "StatefulSet" => workload,
+        "CronJob" => json!({"spec": {"jobTemplate": workload}}),
+        _ => return,
+    };
+    json_patch::merge(object, &patch);
+}
+
 /// Returns the `expectError` that is equivalent to an action's checks for an object.
 fn expected_error(action: &Value, object: &Value, scope: &Scope) -> anyhow::Result<Option<Value>> {
-    for expect in items(action, "/expect") {
+    let mut refusals = Vec::new();
+    for expect in fields::list(action, "expect")? {
+        fields::check(expect, "expect", "check match")?;
         let filter = expect
             .get("match")
             .map(|tree| assertion::condition(&object.to_string(), tree, scope));
@@ -167,17 +216,21 @@ fn expected_error(action: &Value, object: &Value, scope: &Scope) -> anyhow::Resu
         let [(key, expected)] = checks[..] else {
             bail!("only one check of $error is supported");
         };
-        return Ok(match (key.replace(' ', "").as_str(), expected) {
-            ("($error!=null)", Value::Bool(fails)) => fails.then(|| json!({})),
-            ("($error==null)", Value::Bool(passes)) => (!passes).then(|| json!({})),
-            ("($error)", Value::Null) => None,
-            ("($error)", Value::String(message)) => {
-                Some(json!({"message": to_apply_message(message)}))
-            }
-            _ => bail!("the check {key} is unsupported"),
-        });
+        refusals.push(
+            match (key.replace(' ', "").as_str(), &scope.render(expected)?) {
+                ("($error!=null)", Value::Bool(fails)) => fails.then(|| json!({})),
+                ("($error==null)", Value::Bool(passes)) => (!passes).then(|| json!({})),
+                ("($error)", Value::Null) => None,
+                ("($error)", Value::String(message)) => {
+                    Some(json!({"message": to_apply_message(message)}))
+                }
+                _ => bail!("the check {key} is unsupported"),
+            },
+        );
     }
-    Ok(None)
+    refusals.dedup();
+    ensure!(refusals.len() <= 1, "only one check of $error is supported");
+    Ok(refusals.pop().flatten())
 }
 
 /// Converts the expected error message of a `create` to the message of an `apply`. Chainsaw creates an object, but a step applies it, and
@@ -190,58 +243,4 @@ fn to_apply_message(message: &str) -> String {
         ),
         None => message.trim().to_owned(),
     }
-}
-
-fn wait(action: &Value) -> anyhow::Result<Value> {
-    let pairs = text(action, "/selector")
-        .split(',')
-        .filter(|pair| !pair.is_empty())
-        .map(|pair| {
-            let is_label = |part: &str| !part.contains(['=', '!', ' ']);
-            let labels = pair
-                .split_once('=')
-                .filter(|(key, value)| is_label(key) && is_label(value));
-            labels.with_context(|| format!("the selector {pair:?} is unsupported"))
-        });
-    let metadata = json!({"name": action.get("name"), "namespace": action.get("namespace"), "labels": pairs.collect::<anyhow::Result<Value>>()?});
-    let selector = assertion::selector(
-        &json!({"apiVersion": action.get("apiVersion"), "kind": action.get("kind"), "metadata": metadata}),
-    );
-    let wait_for = |name: &str| action.get("for")?.get(name);
-    let (function, params) = match (
-        wait_for("deletion"),
-        wait_for("condition"),
-        wait_for("jsonPath"),
-    ) {
-        (Some(_), ..) => ("ResourceNotExists", json!({})),
-        (_, Some(condition), _) => {
-            let status = if text(condition, "/value").eq_ignore_ascii_case("false") {
-                "False"
-            } else {
-                "True"
-            };
-            (
-                "Condition",
-                json!({"type": text(condition, "/name"), "status": status}),
-            )
-        }
-        (.., Some(query)) => {
-            // kubectl compares the text of a value, so "3" also matches a number.
-            let number = text(query, "/value").parse::<Value>().ok();
-            (
-                "JSONPath",
-                json!({"path": text(query, "/path"), "value": number.as_ref().or(query.get("value"))}),
-            )
-        }
-        _ => bail!("the operation wait has no supported condition"),
-    };
-    Ok(json!({"function": function, "params": params, "resource": selector}))
-}
-
-/// Parses a duration such as `1m30s`, and rounds it up to whole seconds. The result is at least 1.
-fn seconds(duration: &str) -> anyhow::Result<i64> {
-    let parsed: SignedDuration = duration
-        .parse()
-        .with_context(|| format!("invalid duration {duration:?}"))?;
-    Ok(parsed.as_secs_f64().ceil().max(1.0) as i64)
 }

@@ -5,10 +5,10 @@ use std::sync::Arc;
 
 use anyhow::{Context as _, anyhow, bail};
 use cel::{Context, Env, extensions};
-use configurator_host::objects::{items, text};
+use configurator_host::objects::text;
 use serde_json::Value;
 
-use super::jmespath;
+use super::{assertion, fields, jmespath};
 
 #[derive(Clone, Default)]
 pub struct Scope {
@@ -42,7 +42,8 @@ impl Scope {
         if let Some(compiler) = holder.get("compiler") {
             scope.is_cel = compiler == "cel";
         }
-        for binding in items(holder, "/bindings") {
+        for binding in fields::list(holder, "bindings")? {
+            fields::check(binding, "a binding", "compiler name value")?;
             let rendered = scope.inside(binding)?.render(binding)?;
             scope.set(
                 text(&rendered, "/name"),
@@ -54,7 +55,7 @@ impl Scope {
 
     /// Translates a text in parentheses to CEL. Returns `None` for any other text.
     pub fn translate(&self, text: &str, current: &str) -> Option<anyhow::Result<String>> {
-        let source = text.strip_prefix('(')?.strip_suffix(')')?.trim();
+        let source = enclosed(text, '(', ')')?.trim();
         let (is_cel, source) = match (source.strip_prefix("cel;"), source.strip_prefix("jp;")) {
             (Some(source), _) => (true, source),
             (_, Some(source)) => (false, source),
@@ -90,7 +91,7 @@ impl Scope {
     /// Replaces the expressions in an assertion that do not depend on the object.
     pub fn render_constants(&self, assertion: &Value) -> anyhow::Result<Value> {
         self.replace(assertion, &|source, value| {
-            value.or_else(|_| Ok(source.clone()))
+            Ok(value.map_or_else(|_| source.clone(), |value| assertion::escape(&value)))
         })
     }
 
@@ -116,6 +117,12 @@ impl Scope {
             _ => Ok(template.clone()),
         }
     }
+}
+
+/// Returns the text between two delimiters. Chainsaw recognizes them only around a single line that is not empty.
+pub fn enclosed(text: &str, start: char, end: char) -> Option<&str> {
+    let inner = text.strip_prefix(start)?.strip_suffix(end)?;
+    (!inner.is_empty() && !inner.contains('\n')).then_some(inner)
 }
 
 /// Evaluates a CEL expression that has no variables.
