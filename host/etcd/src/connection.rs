@@ -1,106 +1,92 @@
-//! The connection to etcd. The store opens it on first use. If that fails, the store retries on the next use.
+//! The connection to etcd. The store opens it on first use, and replaces it when it fails or etcd refuses its login.
 
-use std::path::Path;
-use std::time::Duration;
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use configurator_core::fault::{Fault, FaultKind};
-use etcd_client::{Certificate, Client, ConnectOptions, Identity, KvClient, TlsOptions};
-use tokio::sync::OnceCell;
+use etcd_client::KvClient;
+use futures::FutureExt as _;
+use futures::future::{BoxFuture, Shared};
 
-use crate::errors::explain;
+use crate::credentials::Credentials;
+use crate::errors::{Cause, RequestError};
 use crate::options::EtcdOptions;
+use crate::session::Session;
 
-/// The interval between pings on an idle connection.
-const KEEP_ALIVE: Duration = Duration::from_secs(2);
-/// The timeout for a ping response.
-const KEEP_ALIVE_TIMEOUT: Duration = Duration::from_secs(2);
-/// The maximum response size, in bytes.
-const MAX_RESPONSE_SIZE: usize = 64 << 20;
+/// A session that may still be opening. Any request that waits for it drives it, so a suspended request blocks no other.
+type SharedSession = Shared<BoxFuture<'static, Result<Arc<Session>, RequestError>>>;
 
 pub struct Connection {
     options: EtcdOptions,
-    client: OnceCell<KvClient>,
+    /// The file that overrides the password in the options.
+    pub password_file: Option<PathBuf>,
+    current: Mutex<Option<SharedSession>>,
 }
 
 impl Connection {
     pub fn new(options: EtcdOptions) -> Self {
         Self {
             options,
-            client: OnceCell::new(),
+            password_file: None,
+            current: Mutex::default(),
         }
     }
 
-    /// Returns a client, and connects first if necessary.
-    pub async fn client(&self) -> Result<KvClient, Fault> {
-        self.client
-            .get_or_try_init(|| self.connect())
-            .await
-            .cloned()
-    }
-
-    async fn connect(&self) -> Result<KvClient, Fault> {
-        let options = &self.options;
-        let unreachable = |reason: &str| {
-            Fault::new(
-                FaultKind::ConfigstoreUnavailable,
-                format!(
-                    "cannot connect to the config store at {}: {reason}",
-                    options.endpoints.join(", ")
-                ),
-            )
-        };
-        let connect = self
-            .connect_options()
-            .await
-            .map_err(|error| unreachable(&error))?;
-        let connecting = Client::connect(&options.endpoints, Some(connect));
-        let client = tokio::time::timeout(options.timeout, connecting)
-            .await
-            .map_err(|_| unreachable(&format!("no response within {:?}", options.timeout)))?
-            .map_err(|error| unreachable(&explain(&error)))?;
-        Ok(client
-            .kv_client()
-            .max_decoding_message_size(MAX_RESPONSE_SIZE))
-    }
-
-    async fn connect_options(&self) -> Result<ConnectOptions, String> {
-        let options = &self.options;
-        let mut connect = ConnectOptions::new()
-            .with_timeout(options.timeout)
-            .with_connect_timeout(options.timeout)
-            // Disconnect from a member that accepts connections but does not respond, such as a suspended process.
-            .with_keep_alive(KEEP_ALIVE, KEEP_ALIVE_TIMEOUT)
-            .with_keep_alive_while_idle(true)
-            // A member that is cut off from the others refuses requests immediately.
-            .with_require_leader(true)
-            .with_auto_token_refresh(true);
-        if let Some((user, password)) = &options.user {
-            connect = connect.with_user(user, password);
+    /// Sends a request. If etcd refuses an outdated login, logs in again and resends the request once. This is safe because etcd did not
+    /// execute the request.
+    pub async fn send<T, F>(&self, request: impl Fn(KvClient) -> F) -> Result<T, RequestError>
+    where
+        F: Future<Output = Result<T, etcd_client::Error>>,
+    {
+        match self.send_once(&request).await {
+            Err(error) if error.cause == Cause::OutdatedLogin => self.send_once(&request).await,
+            response => response,
         }
-        if options
-            .endpoints
-            .iter()
-            .any(|endpoint| endpoint.starts_with("https://"))
-        {
-            let mut tls = TlsOptions::new().timeout(options.timeout);
-            tls = match &options.ca {
-                Some(ca) => tls.ca_certificate(Certificate::from_pem(read(ca).await?)),
-                None => tls.with_enabled_roots(),
+    }
+
+    /// Sends a request on the current session. The timeout includes the wait for that session.
+    async fn send_once<T, F>(&self, request: &impl Fn(KvClient) -> F) -> Result<T, RequestError>
+    where
+        F: Future<Output = Result<T, etcd_client::Error>>,
+    {
+        let shared = self.current().get_or_insert_with(|| self.open()).clone();
+        let sending = async {
+            let session = shared.clone().await?;
+            let mut error = match request(session.client.clone()).await {
+                Ok(response) => return Ok(response),
+                Err(error) => RequestError::from(error),
             };
-            if let Some((certificate, key)) = &options.certificate {
-                tls = tls.identity(Identity::from_pem(
-                    read(certificate).await?,
-                    read(key).await?,
-                ));
+            // A renewed certificate can name another user.
+            if error.cause == Cause::Denied {
+                let on_disk = Credentials::read(&self.options, self.password_file.as_deref()).await;
+                if on_disk.is_ok_and(|on_disk| on_disk != session.credentials) {
+                    error.cause = Cause::OutdatedLogin;
+                }
             }
-            connect = connect.with_tls(tls);
+            Err::<T, _>(error)
+        };
+        let timeout = self.options.timeout;
+        let response = tokio::time::timeout(timeout, sending).await;
+        let response = response.unwrap_or_else(|_| Err(RequestError::timeout(timeout)));
+        if let Err(error) = &response
+            && (error.is_transient() || matches!(shared.peek(), Some(Err(_))))
+        {
+            self.current().take_if(|current| current.ptr_eq(&shared));
         }
-        Ok(connect)
+        response
     }
-}
 
-async fn read(path: &Path) -> Result<Vec<u8>, String> {
-    tokio::fs::read(path)
-        .await
-        .map_err(|error| format!("cannot read {}: {error}", path.display()))
+    fn open(&self) -> SharedSession {
+        let (options, password_file) = (self.options.clone(), self.password_file.clone());
+        let opening = async move {
+            let opened = Session::open(&options, password_file.as_deref()).await;
+            opened
+                .map(Arc::new)
+                .map_err(|error| error.while_connecting(&options.endpoints))
+        };
+        opening.boxed().shared()
+    }
+
+    fn current(&self) -> MutexGuard<'_, Option<SharedSession>> {
+        self.current.lock().unwrap_or_else(PoisonError::into_inner)
+    }
 }

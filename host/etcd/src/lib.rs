@@ -6,13 +6,17 @@
 //! share one request. Concurrent writes also share one request.
 
 mod batcher;
+mod channel;
 mod commit;
 mod connection;
+mod credentials;
 mod errors;
 mod options;
+mod session;
 mod snapshot;
 
 use std::collections::BTreeMap;
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -29,7 +33,6 @@ use tokio::time::Instant;
 
 use self::commit::{Commit, CommitError, CommitOutcome, MAX_TXN_OPS, Recovery};
 use self::connection::Connection;
-use self::errors::RequestError;
 pub use self::options::EtcdOptions;
 use self::snapshot::Snapshot;
 use crate::batcher::{Batchable, Batcher};
@@ -79,33 +82,25 @@ impl EtcdConfigStore {
         }
     }
 
+    /// Reads the password of [`EtcdOptions::user`] from this file at each login, so that you can replace it at any time.
+    #[must_use]
+    pub fn password_file(mut self, file: PathBuf) -> Self {
+        self.connection.password_file = Some(file);
+        self
+    }
+
     fn key(&self, key: &str) -> String {
         format!("{}{key}", self.prefix)
     }
 
-    /// Sends one request. The timeout includes the wait for a connection.
-    async fn with_timeout<T>(
-        &self,
-        request: impl Future<Output = Result<T, etcd_client::Error>>,
-    ) -> Result<T, RequestError> {
-        match tokio::time::timeout(self.timeout, request).await {
-            Ok(response) => response.map_err(RequestError::Etcd),
-            Err(_) => Err(RequestError::Timeout(self.timeout)),
-        }
-    }
-
     /// Sends a request and retries transient errors, for at most the request timeout. Use it only for requests that are safe to repeat.
-    async fn send_with_retry<T, F>(
-        &self,
-        mut request: impl FnMut(KvClient) -> F,
-    ) -> Result<T, Fault>
+    async fn send_with_retry<T, F>(&self, request: impl Fn(KvClient) -> F) -> Result<T, Fault>
     where
         F: Future<Output = Result<T, etcd_client::Error>>,
     {
         let mut retry = Retry::new(self.timeout);
         loop {
-            let client = self.connection.client().await?;
-            match self.with_timeout(request(client)).await {
+            match self.connection.send(&request).await {
                 Ok(response) => return Ok(response),
                 Err(error) if error.is_transient() && retry.wait().await => {}
                 Err(error) => return Err(error.fault()),
@@ -244,14 +239,11 @@ impl EtcdConfigStore {
     }
 
     async fn send(&self, commits: &[Arc<Commit>]) -> Result<TxnResponse, CommitError> {
-        let client = self.connection.client().await;
-        let mut client = client.map_err(|fault| CommitError {
-            fault,
-            recovery: Recovery::None,
-        })?;
-        let response = self
-            .with_timeout(client.txn(Commit::request(commits)))
-            .await;
+        let request = |mut client: KvClient| {
+            let txn = Commit::request(commits);
+            async move { client.txn(txn).await }
+        };
+        let response = self.connection.send(request).await;
         response.map_err(|error| CommitError::classify(&error, commits.len()))
     }
 }
@@ -390,9 +382,12 @@ impl ConfigStore for EtcdConfigStore {
 
     async fn probe(&self) -> Result<(), Fault> {
         // A linearizable read needs a quorum.
-        let mut client = self.connection.client().await?;
-        let options = GetOptions::new().with_keys_only();
-        self.with_timeout(client.get(self.key(OWNER), Some(options)))
+        let request = |mut client: KvClient| {
+            let (key, options) = (self.key(OWNER), GetOptions::new().with_keys_only());
+            async move { client.get(key, Some(options)).await }
+        };
+        self.connection
+            .send(request)
             .await
             .map(drop)
             .map_err(|error| error.fault())

@@ -4,10 +4,10 @@ use std::fmt;
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// The connection options for etcd.
+/// The connection options for etcd. The store reads the files whenever it connects.
 #[derive(Clone)]
 pub struct EtcdOptions {
-    /// The member URLs, such as `https://10.0.0.1:2379`. Requests go to the members that respond.
+    /// The member URLs, such as `https://10.0.0.1:2379`. The store uses the member that responds first, until that member fails.
     pub endpoints: Vec<String>,
     /// The prefix of every key. The hosts of one cluster share a prefix, and each cluster needs its own.
     pub prefix: String,
@@ -19,6 +19,12 @@ pub struct EtcdOptions {
     pub user: Option<(String, String)>,
     /// The timeout for one request. It also limits how long the store retries a failing request.
     pub timeout: Duration,
+}
+
+impl EtcdOptions {
+    pub(crate) fn uses_tls(&self) -> bool {
+        self.endpoints.iter().any(|url| url.starts_with("https://"))
+    }
 }
 
 impl Default for EtcdOptions {

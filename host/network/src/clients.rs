@@ -3,20 +3,25 @@
 use std::collections::HashMap;
 use std::error::Error;
 use std::net::{IpAddr, SocketAddr};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, Once, PoisonError};
 use std::time::Duration;
 
+use configurator_core::glob;
 use reqwest::dns::{Addrs, Name, Resolve, Resolving};
-use reqwest::{Client, ClientBuilder, Url};
+use reqwest::{Client, ClientBuilder, Proxy, Url};
 use rustls::ClientConfig;
 use rustls::crypto::CryptoProvider;
 use rustls::pki_types::CertificateDer;
-use rustls_platform_verifier::Verifier;
 use tokio::time::Instant;
 
 use super::address::AddressClass;
 use super::names::{NameResolver, SystemResolver};
-use super::{DEFAULT_IDLE_CONNECTIONS, DEFAULT_IDLE_TIMEOUT, DEFAULT_SERVERS, EgressPolicy};
+use super::trust::Trust;
+use super::{
+    DEFAULT_IDLE_CONNECTIONS, DEFAULT_IDLE_TIMEOUT, DEFAULT_SERVERS, EgressPolicy, USER_AGENT,
+    proxy,
+};
 
 /// The ping interval and ping timeout of an HTTP/2 connection with pending requests.
 const PING_INTERVAL: Duration = Duration::from_secs(4);
@@ -25,7 +30,8 @@ const PING_INTERVAL: Duration = Duration::from_secs(4);
 ///
 /// # Guarantees
 /// - Each connection goes to an address that the client checked for exactly this host and port when it connected. A request that
-///   reuses a connection goes to that checked address.
+///   reuses a connection goes to that checked address. The only exception is a name that the operator [delegates](Self::proxy_hosts) to a
+///   proxy.
 /// - A trust domain never uses the connections or resolved names of another trust domain.
 /// - A client follows no redirects, so each URL gets its own check.
 pub struct Clients {
@@ -33,6 +39,15 @@ pub struct Clients {
     /// The TLS configuration. All clients share it, because reading the system's certificates takes milliseconds.
     tls: Mutex<Option<ClientConfig>>,
     pools: Mutex<Pools>,
+    ca_files: Vec<PathBuf>,
+    proxy_hosts: Option<ProxyHosts>,
+}
+
+/// The servers that guarded clients may reach through a proxy.
+struct ProxyHosts {
+    patterns: Vec<String>,
+    setting: &'static str,
+    warning: Once,
 }
 
 /// The options for creating clients.
@@ -145,11 +160,32 @@ impl Clients {
         Self {
             options: Arc::new(options),
             tls: Mutex::default(),
+            ca_files: Vec::new(),
+            proxy_hosts: None,
             pools: Mutex::new(Pools {
                 domains: HashMap::new(),
                 swept_at: Instant::now(),
             }),
         }
+    }
+
+    /// Also trusts the authorities in these PEM files. The clients read them at each handshake.
+    #[must_use]
+    pub fn ca_files(mut self, files: Vec<PathBuf>) -> Self {
+        self.ca_files = files;
+        self
+    }
+
+    /// Uses the proxy of the environment for the servers that match these patterns. The proxy resolves their names, so the clients cannot
+    /// check their addresses. `setting` names the source of the patterns in the log.
+    #[must_use]
+    pub fn proxy_hosts(mut self, setting: &'static str, patterns: Vec<String>) -> Self {
+        self.proxy_hosts = Some(ProxyHosts {
+            patterns,
+            setting,
+            warning: Once::new(),
+        });
+        self
     }
 
     /// Returns the client for a trust domain's requests to the server of a URL.
@@ -184,7 +220,7 @@ impl Clients {
             .position(|(name, _)| *name == server);
         let entry = match found {
             Some(position) => domain_pool.clients.remove(position),
-            None => (server, self.build(guard)?),
+            None => (server, self.build(guard, url)?),
         };
         let client = entry.1.clone();
         domain_pool.clients.push(entry);
@@ -194,18 +230,47 @@ impl Clients {
         Ok(client)
     }
 
-    fn build(&self, guard: Guard) -> Result<Client, NetworkError> {
+    /// Returns the proxy through which a client reaches a server.
+    fn proxy(&self, url: &Url) -> Option<String> {
+        if self.options.egress == EgressPolicy::Anywhere {
+            return proxy::for_url(url);
+        }
+        let ProxyHosts {
+            patterns,
+            setting,
+            warning,
+        } = self.proxy_hosts.as_ref()?;
+        let (proxy, host) = (proxy::for_url(url)?, authority(url));
+        if patterns
+            .iter()
+            .any(|pattern| glob::matches(&pattern.to_ascii_lowercase(), &host))
+        {
+            return Some(proxy);
+        }
+        warning.call_once(|| {
+            tracing::warn!(host, "connecting without the proxy of the environment, because the setting {setting} does not list the server");
+        });
+        None
+    }
+
+    fn build(&self, guard: Guard, url: &Url) -> Result<Client, NetworkError> {
         let builder = Client::builder()
             .tls_backend_preconfigured(self.tls()?)
             .redirect(reqwest::redirect::Policy::none())
             .referer(false)
+            .user_agent(USER_AGENT)
             .pool_idle_timeout(self.options.idle_timeout)
             .pool_max_idle_per_host(self.options.idle_connections)
             .http2_keep_alive_interval(PING_INTERVAL)
             .http2_keep_alive_timeout(PING_INTERVAL);
-        let builder = match self.options.egress {
-            EgressPolicy::Public(_) => builder.no_proxy().dns_resolver(guard),
-            EgressPolicy::Anywhere => builder,
+        let builder = match (self.proxy(url), &self.options.egress) {
+            (Some(proxy), _) => builder.proxy(
+                Proxy::all(proxy).map_err(|error| NetworkError::Client(error.without_url()))?,
+            ),
+            (None, EgressPolicy::Public(_)) => builder.no_proxy().dns_resolver(guard),
+            (None, EgressPolicy::Anywhere) if proxy::is_exempt(url) => builder.no_proxy(),
+            // The builder itself reads `ALL_PROXY`.
+            (None, EgressPolicy::Anywhere) => builder,
         };
         let client = (self.options.customize)(builder).build();
         client.map_err(NetworkError::Client)
@@ -216,19 +281,12 @@ impl Clients {
         if let Some(cached) = &*cached {
             return Ok(cached.clone());
         }
-        let provider = CryptoProvider::get_default().cloned();
-        let provider =
-            provider.unwrap_or_else(|| Arc::new(rustls::crypto::ring::default_provider()));
-        let authorities = self.options.authorities.iter().cloned();
-        let verifier = Verifier::new_with_extra_roots(authorities, provider.clone());
-        let verifier = Arc::new(verifier.map_err(NetworkError::Tls)?);
-        let config = ClientConfig::builder_with_provider(provider);
-        let config = config.with_safe_default_protocol_versions();
-        let mut config = config
-            .map_err(NetworkError::Tls)?
-            .dangerous()
-            .with_custom_certificate_verifier(verifier)
-            .with_no_client_auth();
+        let trust = Trust {
+            includes_system: true,
+            certificates: self.options.authorities.clone(),
+            files: self.ca_files.clone(),
+        };
+        let mut config = trust.into_config().map_err(NetworkError::Tls)?;
         config.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
         *cached = Some(config.clone());
         Ok(config)

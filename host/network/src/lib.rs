@@ -10,6 +10,8 @@ mod address;
 mod clients;
 mod internal_host;
 mod names;
+pub mod proxy;
+mod trust;
 
 use std::time::Duration;
 
@@ -17,7 +19,10 @@ pub use self::address::AddressClass;
 pub use self::clients::{ClientOptions, Clients, NetworkError, authority, describe_client_error};
 pub use self::internal_host::{InternalHost, InternalHostError};
 pub use self::names::{NameResolver, SystemResolver};
+pub use self::trust::Trust;
 
+/// The default `User-Agent` of requests. Some servers refuse a request without one.
+pub const USER_AGENT: &str = concat!("configurator/", env!("CARGO_PKG_VERSION"));
 /// The default number of servers with pooled connections per [trust domain](Clients).
 pub const DEFAULT_SERVERS: usize = 16;
 /// The default number of idle connections that a client keeps per server.
@@ -30,7 +35,7 @@ pub const DEFAULT_IDLE_TIMEOUT: Duration = Duration::from_secs(4);
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum EgressPolicy {
     /// [Public](AddressClass::Public) addresses, plus the permitted internal addresses of these hosts. Clients connect directly and ignore
-    /// proxies from the environment, since a proxy would resolve names itself.
+    /// proxies from the environment, since a proxy would resolve names itself. [`Clients::proxy_hosts`] makes exceptions.
     Public(Vec<InternalHost>),
     /// Any address, including through proxies from the environment. Use this only on your own machine.
     Anywhere,

@@ -17,7 +17,7 @@ use configurator_network::{
     EgressPolicy, InternalHost, NameResolver, NetworkError, SystemResolver, authority,
     describe_client_error,
 };
-use reqwest::header::{CONTENT_LENGTH, HOST, HeaderName, HeaderValue};
+use reqwest::header::{CONTENT_LENGTH, HOST, HeaderName, HeaderValue, TRANSFER_ENCODING};
 
 use super::{Scope, Sink, is_safe, misrouted};
 
@@ -110,12 +110,21 @@ impl HttpSink {
             let (name, value) = header(request, name, value)?;
             outgoing = outgoing.header(name, value);
         }
-        if !scope.idempotency_key.is_empty()
-            && !request
+        let has_header = |wanted: &str| {
+            request
                 .headers
                 .iter()
-                .any(|(name, _)| name.eq_ignore_ascii_case("idempotency-key"))
+                .any(|(name, _)| name.eq_ignore_ascii_case(wanted))
+        };
+        // The client omits the length of an empty body, and some servers then respond with 411.
+        if matches!(&*request.method, "POST" | "PUT" | "PATCH")
+            && request.body.as_ref().is_none_or(Vec::is_empty)
+            && !has_header(CONTENT_LENGTH.as_str())
+            && !has_header(TRANSFER_ENCODING.as_str())
         {
+            outgoing = outgoing.header(CONTENT_LENGTH, "0");
+        }
+        if !scope.idempotency_key.is_empty() && !has_header("idempotency-key") {
             outgoing = outgoing.header("idempotency-key", &scope.idempotency_key);
         }
         if let Some(body) = &request.body {

@@ -5,11 +5,12 @@ use std::net::IpAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use configurator_network::{Trust, USER_AGENT, proxy};
 use configurator_sinks::throttle::Throttle;
 pub use error::VaultError;
 use percent_encoding::percent_decode_str;
 use reqwest::header::{HeaderValue, LOCATION, RETRY_AFTER};
-use reqwest::{Certificate, Method, Url};
+use reqwest::{Certificate, Method, Proxy, Url};
 pub use response::VaultResponse;
 use rustls::crypto::CryptoProvider;
 
@@ -93,8 +94,9 @@ impl Client {
             })
             .transpose()?;
         let mut http = reqwest::Client::builder()
+            .user_agent(USER_AGENT)
             .redirect(reqwest::redirect::Policy::none())
-            .no_proxy()
+            .proxy(environment_proxy()?)
             .referer(false)
             // Avoid HTTP/2, because one hung shared connection would block all its requests until TCP times out.
             .http1_only()
@@ -105,12 +107,17 @@ impl Client {
                 path: path.clone(),
                 source,
             })?;
-            let certificates = Certificate::from_pem_bundle(&pem)
+            Certificate::from_pem_bundle(&pem)
                 .ok()
                 .filter(|certificates| !certificates.is_empty())
                 .ok_or_else(|| VaultError::Ca { path: path.clone() })?;
-            http = http.tls_certs_only(certificates);
         }
+        let tls = Trust::file_or_system(options.ca.as_deref()).into_config();
+        http = match tls {
+            Ok(tls) => http.tls_backend_preconfigured(tls),
+            // The crypto provider is unusable, which the builder reports. Trust nothing in any case.
+            Err(_) => http.tls_certs_only([]),
+        };
         Ok(Self {
             http: http.build().map_err(VaultError::Client)?,
             addresses,
@@ -370,6 +377,16 @@ impl Client {
             text,
             retry_after: None,
         }
+    }
+}
+
+/// Returns the proxy that the `vault` command would use. Its own variables apply to every address, regardless of `NO_PROXY`.
+fn environment_proxy() -> Result<Proxy, VaultError> {
+    let variable = |name: &str| std::env::var(name).ok().filter(|url| !url.is_empty());
+    match variable("VAULT_PROXY_ADDR").or_else(|| variable("VAULT_HTTP_PROXY")) {
+        Some(url) => Proxy::all(proxy::resolving_remotely(&url))
+            .map_err(|error| VaultError::Client(error.without_url())),
+        None => Ok(Proxy::custom(proxy::for_url)),
     }
 }
 

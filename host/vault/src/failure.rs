@@ -146,21 +146,11 @@ fn kind_of(step: Step, cause: Cause) -> FaultKind {
             // 412 means that this node has not yet seen another node's write. 429 reports an exceeded quota. 472 and 473 come from a
             // replica that does not serve this request. 501 means that Vault is not initialized, and 503 means that it is sealed. Success
             // and redirect statuses get here only if they are unexpected.
-            (0..=399 | 408 | 412 | 425 | 429 | 472 | 473 | 500.., ErrorHint::Generic) => {
+            (0..=399 | 407 | 408 | 412 | 425 | 429 | 472 | 473 | 500.., ErrorHint::Generic) => {
                 FaultKind::SecretstoreUnavailable
             }
             (
-                400
-                | 402
-                | 407
-                | 410
-                | 411
-                | 413
-                | 414
-                | 416..=424
-                | 426..=428
-                | 430..=471
-                | 474..=499,
+                400 | 402 | 410 | 411 | 413 | 414 | 416..=424 | 426..=428 | 430..=471 | 474..=499,
                 ErrorHint::Generic,
             ) => FaultKind::ResourceGeneric,
         },

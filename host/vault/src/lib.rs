@@ -423,7 +423,10 @@ impl VaultSecretStore {
             response.map_err(|failure| failure.fault(Step::Request, subject))
         };
         let response = send(&session).await?;
-        if response.status != 403 || self.sessions.is_accepted(&session).await? {
+        if response.status != 403
+            || (!self.sessions.is_superseded(&session)
+                && self.sessions.is_accepted(&session).await?)
+        {
             return Ok(response);
         }
         tracing::info!("Vault no longer accepts the login; logging in again");

@@ -173,6 +173,15 @@ impl Sessions {
         }
     }
 
+    /// Returns whether the token file now holds another token, which may have other policies.
+    pub fn is_superseded(&self, session: &Session) -> bool {
+        let VaultAuth::Token { token, token_file } = &self.auth else {
+            return false;
+        };
+        credential(token.as_ref(), token_file.as_deref())
+            .is_ok_and(|current| session.token != current.reveal())
+    }
+
     /// Discards the session, so that the next request logs in again.
     pub fn forget(&self, session: &Session) {
         let mut state = self.state();

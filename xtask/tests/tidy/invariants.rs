@@ -288,6 +288,7 @@ fn no_sink_decides_to_retry() {
         host/etcd/src/lib.rs: transact
         host/etcd/src/lib.rs: scan
         host/etcd/src/lib.rs: wait
+        host/etcd/src/session.rs: first_available
         host/vault/src/client.rs: send
         host/vault/src/client.rs: receive
         host/vault/src/lib.rs: send
@@ -412,7 +413,7 @@ fn crates_depend_on_each_other_as_the_diagram_shows() {
         host/cli: apiserver background build core etcd files guest host schema simulator store vault yaml
         host/cluster: core network tasks yaml
         host/core:
-        host/etcd: core sinks store tasks
+        host/etcd: core network sinks store tasks
         host/files:
         host/guest: background core wasmtime
         host/modules: cluster core guest network resource
@@ -423,7 +424,7 @@ fn crates_depend_on_each_other_as_the_diagram_shows() {
         host/sinks: background cluster core network store
         host/store:
         host/tasks: core
-        host/vault: core sinks store tasks
+        host/vault: core network sinks store tasks
         host/yaml:
     "#]]
     .assert_eq(&graph);

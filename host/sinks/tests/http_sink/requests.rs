@@ -7,6 +7,7 @@ use configurator_core::request::{
     HttpRequest, ObjectRef, Operation, Request, Requests, SecretRequest, SecretVerb,
 };
 use configurator_core::time;
+use configurator_network::USER_AGENT;
 use configurator_sinks::Sink as _;
 use configurator_tests::unlimited::execute;
 use expect_test::{Expect, expect};
@@ -18,7 +19,7 @@ async fn check_arrival(request: impl FnOnce(&Server) -> HttpRequest, expected: E
     let server = Server::ok().await;
     let response = send(&server.sink(), request(&server)).await;
     match response {
-        Ok(_) => expected.assert_eq(&server.requests().join("\n")),
+        Ok(_) => expected.assert_eq(&server.requests().join("\n").replace(USER_AGENT, "AGENT")),
         Err(fault) => {
             assert_eq!(server.requests(), Vec::<String>::new(), "{fault}");
             expected.assert_eq(&fault.to_string().replace(&server.host, "HOST"));
@@ -52,6 +53,7 @@ async fn a_request_arrives_as_it_was_written() {
             x-empty: 
             idempotency-key: key-of-this-entry
             accept: */*
+            user-agent: AGENT
             host: 127.0.0.1:PORT
             content-length: 8
 
@@ -64,6 +66,7 @@ async fn a_request_arrives_as_it_was_written() {
             GET / HTTP/1.1
             idempotency-key: key-of-this-entry
             accept: */*
+            user-agent: AGENT
             host: 127.0.0.1:PORT
 
         "#]],
@@ -78,6 +81,7 @@ async fn a_request_arrives_as_it_was_written() {
             PURGE /x HTTP/1.1
             idempotency-key: key-of-this-entry
             accept: */*
+            user-agent: AGENT
             host: 127.0.0.1:PORT
 
         "#]],
@@ -89,6 +93,7 @@ async fn a_request_arrives_as_it_was_written() {
             POST / HTTP/1.1
             idempotency-key: key-of-this-entry
             accept: */*
+            user-agent: AGENT
             host: 127.0.0.1:PORT
 
         "#]],
@@ -104,6 +109,7 @@ async fn a_handler_may_set_its_own_idempotency_key() {
             GET / HTTP/1.1
             idempotency-key: mine
             accept: */*
+            user-agent: AGENT
             host: 127.0.0.1:PORT
 
         "#]],
@@ -127,6 +133,7 @@ async fn host_and_content_length_headers_must_match_the_request() {
             content-length: 4
             idempotency-key: key-of-this-entry
             accept: */*
+            user-agent: AGENT
             host: 127.0.0.1:PORT
 
             four"#]],
@@ -178,6 +185,7 @@ async fn hop_by_hop_headers_are_sent_as_the_handler_set_them() {
             transfer-encoding: chunked
             idempotency-key: key-of-this-entry
             accept: */*
+            user-agent: AGENT
             host: 127.0.0.1:PORT
 
             4
@@ -342,4 +350,26 @@ async fn an_operation_for_another_sink_is_refused_and_a_probe_sends_no_request()
     ]
     .assert_eq(&fault.to_string());
     sink.probe().await.unwrap();
+}
+
+#[tokio::test]
+async fn an_empty_request_has_one_length_and_one_user_agent() {
+    let own = [("User-Agent", "own"), ("Content-Length", "0")];
+    for (method, body) in [("POST", None), ("PUT", Some(Vec::new())), ("PATCH", None)] {
+        for (headers, agent) in [(&own[..], "own"), (&[], USER_AGENT)] {
+            let server = Server::ok().await;
+            let request = HttpRequest {
+                method: method.into(),
+                body: body.clone(),
+                ..get(server.url("/"))
+            };
+            send(&server.sink(), with_headers(request, headers))
+                .await
+                .unwrap();
+            let seen = server.requests().concat();
+            for part in ["content-length: 0", "user-agent", agent] {
+                assert_eq!(seen.matches(part).count(), 1, "{seen}");
+            }
+        }
+    }
 }

@@ -275,3 +275,24 @@ async fn a_wrong_credential_makes_the_store_unavailable_until_it_is_corrected() 
     store.probe().await?;
     check_use(&store).await
 }
+
+#[tokio::test]
+async fn a_replaced_ca_file_and_token_file_apply_after_a_refusal() -> Result<()> {
+    let vault = Tenant::on_shared("replaced-files").await?;
+    let powerless = vault
+        .token(json!({"policies": ["default"], "no_default_policy": false}))
+        .await?;
+    let mut options = vault.options(VaultAuth::Token {
+        token: None,
+        token_file: Some(vault.file("token", &powerless)?),
+    });
+    let unrelated = rcgen::generate_simple_self_signed(Vec::new())?;
+    options.ca = Some(vault.file("ca", &unrelated.cert.pem())?);
+    let store = configurator_vault::VaultSecretStore::new(options)?;
+    let fault = store.get("a").await.unwrap_err();
+    assert!(fault.message.contains("UnknownIssuer"), "{fault}");
+    vault.file("ca", &std::fs::read_to_string(&vault.info.ca)?)?;
+    assert_eq!(store.get("a").await.unwrap_err().status, Some(403));
+    vault.file("token", &vault.token(json!({})).await?)?;
+    check_use(&store).await
+}
