@@ -439,7 +439,10 @@ pub fn unique_name(prefix: &str) -> String {
 }
 
 /// Returns the path of the program that starts the servers. Fails in a tier without real servers.
-pub(crate) fn launcher() -> Result<PathBuf> {
+///
+/// # Errors
+/// Fails if the servers are not installed.
+pub fn launcher() -> Result<PathBuf> {
     #[derive(Deserialize)]
     struct Programs {
         launcher: PathBuf,

@@ -9,6 +9,7 @@ mod install;
 mod java;
 mod kopf;
 mod kubectl;
+mod registry_tools;
 mod release;
 mod test;
 

@@ -1,5 +1,7 @@
 //! `configurator push` and `pull`: transfer modules to and from OCI registries.
 
+mod stored_login;
+
 use std::fs;
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
@@ -10,8 +12,8 @@ use clap::Args;
 use configurator_build::metadata;
 use configurator_guest::digest::Digest;
 use configurator_host::modules::oci::{
-    Artifact, ArtifactMetadata, CaCertificates, Login, LoginError, Reference, Registry,
-    RegistryError, RegistryOptions, Signer, SigningKey, is_signed,
+    Artifact, ArtifactMetadata, CaCertificates, Login, Reference, Registry, RegistryError,
+    RegistryOptions, Signer, SigningKey, is_signed,
 };
 use configurator_host::network::EgressPolicy;
 use jiff::Timestamp;
@@ -209,35 +211,9 @@ fn registry(reference: &Reference, access: &Access) -> anyhow::Result<Registry> 
             std::io::stdin().read_to_string(&mut password)?;
             Login::basic(name, password.trim_end_matches(['\r', '\n']))
         }
-        None => stored_login(reference)?.unwrap_or_else(Login::anonymous),
+        None => stored_login::find(reference)?.unwrap_or_else(Login::anonymous),
     };
     Ok(Registry::new(reference.clone(), login, &options)?)
-}
-
-/// Returns the credentials stored by `docker login` or `podman login`. The first file with credentials for the registry wins.
-fn stored_login(reference: &Reference) -> anyhow::Result<Option<Login>> {
-    let folder = |variable: &str| std::env::var_os(variable).map(PathBuf::from);
-    let docker = folder("DOCKER_CONFIG").or_else(|| Some(folder("HOME")?.join(".docker")));
-    let files = [
-        folder("REGISTRY_AUTH_FILE"),
-        docker.map(|folder| folder.join("config.json")),
-        folder("XDG_RUNTIME_DIR").map(|folder| folder.join("containers/auth.json")),
-    ];
-    for file in files.into_iter().flatten() {
-        let Ok(text) = fs::read(&file) else {
-            continue;
-        };
-        match Login::from_docker_config(&text, reference.registry(), reference.repository()) {
-            Ok(None) => {}
-            Ok(login) => return Ok(login),
-            Err(error @ LoginError::CredentialHelper { .. }) => bail!(
-                "{}: {error}; log in with --username, or save the credentials in a separate file and set REGISTRY_AUTH_FILE to its path",
-                file.display()
-            ),
-            Err(error) => return Err(error).context(file.display().to_string()),
-        }
-    }
-    Ok(None)
 }
 
 fn signing_key(file: &Path) -> anyhow::Result<SigningKey> {

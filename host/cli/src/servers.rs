@@ -60,6 +60,11 @@ pub struct RegistrySettings {
     #[serde(default, deserialize_with = "super::settings::internal_hosts")]
     #[schemars(schema_with = "crate::schema::settings::list")]
     pub internal_hosts: Vec<InternalHost>,
+    /// Registries, token servers and redirect targets to reach through [the proxy of the environment](program.md#proxies-for-vault-and-registries),
+    /// such as `*.docker.io`. The host cannot check the addresses of these names.
+    #[serde(default, deserialize_with = "super::settings::list")]
+    #[schemars(schema_with = "crate::schema::settings::list")]
+    pub proxy_hosts: Vec<String>,
 }
 
 /// The sharding settings: the table `[sharding]` in the file, or `CONFIGURATOR_SHARDING__…` in the environment.
@@ -226,7 +231,7 @@ pub fn etcd(settings: &EtcdSettings) -> anyhow::Result<Option<EtcdConfigStore>> 
             Some((user.clone(), password))
         }
     };
-    Ok(Some(EtcdConfigStore::new(EtcdOptions {
+    let store = EtcdConfigStore::new(EtcdOptions {
         endpoints: settings.endpoints.clone(),
         prefix: settings.prefix.clone().unwrap_or(defaults.prefix),
         ca: settings.ca.clone(),
@@ -235,7 +240,11 @@ pub fn etcd(settings: &EtcdSettings) -> anyhow::Result<Option<EtcdConfigStore>> 
         timeout: settings
             .timeout_seconds
             .map_or(defaults.timeout, Duration::from_secs),
-    })))
+    });
+    Ok(Some(match (&settings.password, &settings.password_file) {
+        (None, Some(file)) => store.password_file(file.clone()),
+        _ => store,
+    }))
 }
 
 /// Returns a secret that the settings give directly or in a file.

@@ -24,4 +24,5 @@ mod samples;
 mod sets;
 mod shards;
 mod sink_conformance;
+mod store_access;
 mod tenancy;

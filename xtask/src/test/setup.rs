@@ -11,7 +11,7 @@ use super::need::{Need, Tier};
 use crate::controlplane::{self, Servers};
 use crate::go::Optimize;
 use crate::stages::Stages;
-use crate::{chainsaw, compat, guests, helm, kubectl, languages};
+use crate::{chainsaw, compat, guests, helm, kubectl, languages, registry_tools};
 
 /// The paths that the folder of third-party manifests must contain.
 const MANIFESTS: [&str; 2] = ["online-boutique.yaml", "kube-prometheus/manifests"];
@@ -64,7 +64,7 @@ pub fn prepare(
 ) -> Result<Option<Servers>> {
     stages.run("Rust modules", || guests::precompile(&guests::build(&[])?))?;
     if needs.iter().any(|need| need.tier() > Tier::Quick) {
-        variables.push(("PATH".into(), kubectl::install()?));
+        variables.push(("PATH".into(), registry_tools::install(kubectl::install()?)?));
         helm::install()?;
     }
     if needs.contains(&Need::Languages) {

@@ -135,18 +135,23 @@ pub(super) fn module_sources(
         ca,
         plain_http,
         internal_hosts,
+        proxy_hosts,
     } = &settings.registries;
-    let ca = ca.iter().map(|file| {
+    // The source reads the files whenever it connects. Report a mistake at startup.
+    for file in ca {
         let describe = || format!("cannot use registries.ca {}", file.display());
         let pem = std::fs::read(file).with_context(describe)?;
-        CaCertificates::from_pem(&pem).with_context(describe)
-    });
+        CaCertificates::from_pem(&pem).with_context(describe)?;
+    }
     let options = RegistryOptions {
-        ca: ca.collect::<anyhow::Result<_>>()?,
+        ca: Vec::new(),
         egress: EgressPolicy::Public(internal_hosts.clone()),
         plain_http: plain_http.clone(),
     };
-    let registries = Registries::new(&options, policy.clone()).pull_secrets(client.clone());
+    let registries = Registries::new(&options, policy.clone())
+        .ca_files(ca.clone())
+        .proxy_hosts(proxy_hosts.clone())
+        .pull_secrets(client.clone());
     let sources = ModuleSources::new()
         .files(files)
         .config_maps(ConfigMaps::new(client.clone()))

@@ -60,7 +60,14 @@ struct Component<'a> {
 impl Artifact {
     /// Builds the artifact for a component, and returns it with its configuration.
     pub(super) fn build(component: &[u8], metadata: &ArtifactMetadata) -> (Self, Vec<u8>) {
-        let layer = descriptor(LAYER, component);
+        let title = (
+            "org.opencontainers.image.title".to_owned(),
+            file_name(metadata),
+        );
+        let layer = OciDescriptor {
+            annotations: Some(BTreeMap::from([title])),
+            ..descriptor(LAYER, component)
+        };
         let config = Config {
             created: &metadata.created,
             architecture: "wasm",
@@ -155,6 +162,13 @@ impl Artifact {
     pub(super) fn layer(&self) -> &OciDescriptor {
         &self.layer
     }
+}
+
+/// Returns the name under which tools such as oras save the component. It never contains a path.
+fn file_name(metadata: &ArtifactMetadata) -> String {
+    let name = metadata.name.as_deref().filter(|name| !name.is_empty());
+    let is_special = |letter: char| !letter.is_alphanumeric() && letter != '_';
+    format!("{}.wasm", name.unwrap_or("module").replace(is_special, "-"))
 }
 
 /// Describes the position of a parse error. The parser's own message quotes the server's response, which authors of Configurators must not

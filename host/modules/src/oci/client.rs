@@ -1,5 +1,7 @@
 //! A client that reads and writes one reference in a registry.
 
+mod bundles;
+
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
@@ -11,18 +13,17 @@ use configurator_network::EgressPolicy;
 use oci_client::Reference;
 use oci_client::manifest::{
     IMAGE_CONFIG_MEDIA_TYPE, IMAGE_MANIFEST_LIST_MEDIA_TYPE, IMAGE_MANIFEST_MEDIA_TYPE,
-    OCI_IMAGE_INDEX_MEDIA_TYPE, OCI_IMAGE_MEDIA_TYPE, OciDescriptor, OciImageIndex,
-    OciImageManifest,
+    OCI_IMAGE_INDEX_MEDIA_TYPE, OCI_IMAGE_MEDIA_TYPE, OciDescriptor, OciImageManifest,
 };
-use reqwest::Method;
 use reqwest::header::{ACCEPT, HeaderMap, HeaderValue};
+use reqwest::{Method, Url};
 
 use super::access::Access;
 use super::artifact::{Artifact, ArtifactMetadata, describe_position, descriptor};
 use super::authority::CaCertificates;
 use super::login::Login;
 use super::signature::{
-    ANNOTATION, BUNDLE, MAX_BUNDLE, MAX_PAYLOAD, PAYLOAD, Signature, Signer, SigningKey, is_signed,
+    ANNOTATION, MAX_PAYLOAD, PAYLOAD, Signature, Signer, SigningKey, is_signed,
 };
 use super::transport::{Transport, read, receive};
 
@@ -41,7 +42,9 @@ const INDEXES: [&str; 2] = [OCI_IMAGE_INDEX_MEDIA_TYPE, IMAGE_MANIFEST_LIST_MEDI
 /// The header that names the digest of a manifest.
 const DIGEST_HEADER: &str = "docker-content-digest";
 /// The maximum number of signatures that the client checks per module in each format (tagged signatures and bundles).
-const MAX_SIGNATURES: usize = 32;
+const MAX_SIGNATURES: usize = 100;
+/// The size of the largest manifest that the client keeps in memory, in bytes.
+const MAX_CACHED_MANIFEST: usize = 32 << 10;
 
 /// The connection options for registries.
 #[derive(Debug, Clone, Default)]
@@ -152,21 +155,27 @@ impl Registry {
     /// See [`RegistryError`].
     pub async fn resolve(&self) -> Result<String, RegistryError> {
         let url = self.transport.url(&manifest_path(&self.reference))?;
-        let headers = accept_header(&[MANIFESTS, INDEXES].concat());
-        with_timeout(RESPONSE_TIMEOUT, async {
-            let request = self
-                .transport
-                .request(Method::HEAD, url.clone(), headers.clone());
-            let response = request.await?;
-            let digest = response.headers().get(DIGEST_HEADER);
-            if let Some(digest) = digest.and_then(|digest| digest.to_str().ok()) {
-                return Ok(digest.to_owned());
-            }
-            let response = self.transport.request(Method::GET, url, headers).await?;
-            let text = read(response, MAX_MANIFEST).await?;
-            Ok(Digest::of(&text).to_string())
-        })
-        .await
+        let types = [MANIFESTS, INDEXES].concat();
+        match self.current_digest(&url, &types).await? {
+            Some(digest) => Ok(digest),
+            None => Ok(Digest::of(&self.download_manifest(&url, &types).await?).to_string()),
+        }
+    }
+
+    /// Asks for the digest of a manifest without downloading it. Returns `None` if the registry omits the digest.
+    async fn current_digest(
+        &self,
+        url: &Url,
+        types: &[&str],
+    ) -> Result<Option<String>, RegistryError> {
+        let request = self
+            .transport
+            .request(Method::HEAD, url.clone(), accept_header(types));
+        let response = with_timeout(RESPONSE_TIMEOUT, request).await?;
+        let digest = response.headers().get(DIGEST_HEADER);
+        Ok(digest
+            .and_then(|digest| digest.to_str().ok())
+            .map(str::to_owned))
     }
 
     /// Fetches the manifest of the module.
@@ -185,16 +194,34 @@ impl Registry {
         }
     }
 
+    /// Returns a manifest. Reuses an earlier download if the registry confirms its digest to this login.
     async fn manifest(
         &self,
         reference: &Reference,
         types: &[&str],
     ) -> Result<Vec<u8>, RegistryError> {
         let url = self.transport.url(&manifest_path(reference))?;
+        let cache = &self.transport.access().manifests;
+        if let Some(text) = cache.get(&url) {
+            match self.current_digest(&url, types).await {
+                Ok(Some(digest)) if digest == Digest::of(&text).to_string() => return Ok(text),
+                Err(error @ RegistryError::Unavailable(_)) => return Err(error),
+                // Only the response to a download explains a refusal.
+                _ => {}
+            }
+        }
+        let text = self.download_manifest(&url, types).await?;
+        if text.len() <= MAX_CACHED_MANIFEST {
+            cache.put(url, text.clone());
+        }
+        Ok(text)
+    }
+
+    async fn download_manifest(&self, url: &Url, types: &[&str]) -> Result<Vec<u8>, RegistryError> {
         with_timeout(RESPONSE_TIMEOUT, async {
             let request = self
                 .transport
-                .request(Method::GET, url, accept_header(types));
+                .request(Method::GET, url.clone(), accept_header(types));
             read(request.await?, MAX_MANIFEST).await
         })
         .await
@@ -289,8 +316,10 @@ impl Registry {
         };
         with_timeout(SIGNATURES_TIMEOUT, async {
             self.tagged_signatures(artifact, &mut found).await;
-            if !found.is_signed() {
-                self.bundled_signatures(artifact, &mut found).await;
+            if !found.is_signed()
+                && let Err(error) = self.bundled_signatures(&mut found).await
+            {
+                found.record_error(error);
             }
             match found.first_error.take() {
                 Some(first_error) if !found.is_signed() => Err(first_error),
@@ -298,71 +327,6 @@ impl Registry {
             }
         })
         .await
-    }
-
-    async fn bundled_signatures(&self, artifact: &Artifact, found: &mut FetchedSignatures<'_>) {
-        let listed = match self.referrers(artifact).await {
-            Ok(listed) => listed.manifests,
-            Err(error) => return found.record_error(error),
-        };
-        let bundles = listed.into_iter().filter(|entry| {
-            let kind = entry.artifact_type.as_deref().unwrap_or_default();
-            kind.starts_with(BUNDLE) && entry.digest.parse::<Digest>().is_ok()
-        });
-        for entry in bundles.take(MAX_SIGNATURES) {
-            match self.bundle(entry.digest).await {
-                Ok(signatures) => found.signatures.extend(signatures),
-                Err(error) => found.record_error(error),
-            }
-            if found.is_signed() {
-                return;
-            }
-        }
-    }
-
-    /// Lists the artifacts that refer to the module:
-    /// <https://github.com/opencontainers/distribution-spec/blob/main/spec.md#listing-referrers>. Uses the fallback tag if the registry
-    /// lacks the referrers API.
-    async fn referrers(&self, artifact: &Artifact) -> Result<OciImageIndex, RegistryError> {
-        let digest = artifact.digest();
-        let url = self.transport.url(&format!("referrers/{digest}"))?;
-        let listed = with_timeout(RESPONSE_TIMEOUT, async {
-            let request = self
-                .transport
-                .request(Method::GET, url, accept_header(&INDEXES));
-            read(request.await?, MAX_MANIFEST).await
-        })
-        .await;
-        let text = match listed {
-            Err(RegistryError::Missing) => {
-                let tag = self.reference_with_tag(digest.replace(':', "-"));
-                self.manifest(&tag, &INDEXES).await?
-            }
-            listed => listed?,
-        };
-        serde_json::from_slice(&text).map_err(|error| {
-            RegistryError::Malformed(format!(
-                "the registry returned an unreadable list of signatures: {}",
-                describe_position(&error)
-            ))
-        })
-    }
-
-    async fn bundle(&self, digest: String) -> Result<Vec<Signature>, RegistryError> {
-        let (registry, repository) = (self.reference.registry(), self.reference.repository());
-        let reference = Reference::with_digest(registry.to_owned(), repository.to_owned(), digest);
-        let text = self.manifest(&reference, &MANIFESTS).await?;
-        let manifest: Option<OciImageManifest> = serde_json::from_slice(&text).ok();
-        let layer = manifest.and_then(|manifest| manifest.layers.into_iter().next());
-        let is_small = |layer: &OciDescriptor| {
-            usize::try_from(layer.size).is_ok_and(|size| size <= MAX_BUNDLE)
-        };
-        match layer.filter(is_small) {
-            Some(layer) => Ok(Signature::of_bundle(
-                &self.blob(&layer, RESPONSE_TIMEOUT, |_| ()).await?,
-            )),
-            None => Ok(Vec::new()),
-        }
     }
 
     async fn tagged_signatures(&self, artifact: &Artifact, found: &mut FetchedSignatures<'_>) {

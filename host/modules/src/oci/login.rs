@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use base64::Engine as _;
-use base64::prelude::BASE64_STANDARD;
+use base64::prelude::BASE64_STANDARD_NO_PAD;
 use serde::Deserialize;
 
 /// The credentials for one registry. The host never displays them.
@@ -77,6 +77,12 @@ impl Login {
             name: user.to_owned(),
             password: password.to_owned(),
         })
+    }
+
+    /// Returns a login with an identity token, which the registry's token server exchanges for an access token.
+    #[must_use]
+    pub fn identity_token(token: &str) -> Self {
+        Self(Credentials::Identity(token.to_owned()))
     }
 
     /// Finds the login for a registry or repository in a Docker configuration. `docker login` writes this format, and Secrets of type
@@ -167,13 +173,17 @@ fn login(entry: &Entry) -> Result<Option<Login>, LoginError> {
     {
         return Ok(Some(Login(Credentials::Identity(token.clone()))));
     }
-    if let (Some(user), Some(password)) = (&entry.username, &entry.password) {
+    if let (Some(user), Some(password)) = (&entry.username, &entry.password)
+        && !(user.is_empty() && password.is_empty())
+    {
         return Ok(Some(Login::basic(user, password)));
     }
     let Some(auth) = entry.auth.as_ref().filter(|auth| !auth.is_empty()) else {
         return Ok(None);
     };
-    let text = BASE64_STANDARD.decode(auth).ok();
+    let text = BASE64_STANDARD_NO_PAD
+        .decode(auth.replace(['\r', '\n'], "").trim_end_matches('='))
+        .ok();
     let text = text.and_then(|bytes| String::from_utf8(bytes).ok());
     let parts = text.as_deref().and_then(|text| text.split_once(':'));
     let (user, password) = parts.ok_or_else(|| {
@@ -216,6 +226,15 @@ mod tests {
         }}"#;
         check(text, "example.com/team/a", expect!["team 2"]);
         check(text, "example.com/teams/a", expect!["all 1"]);
+    }
+
+    #[test]
+    fn auth_may_be_wrapped_or_unpadded_and_have_empty_fields_beside_it() {
+        for auth in ["bWU6YQ==", "bWU6YQ", "bWU6\nYQ==\n"] {
+            let entry = serde_json::json!({"auth": auth, "username": "", "password": ""});
+            let text = serde_json::json!({"auths": {"a.com": entry}}).to_string();
+            check(&text, "a.com/a", expect!["me a"]);
+        }
     }
 
     #[test]

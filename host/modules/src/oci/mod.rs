@@ -7,6 +7,7 @@ mod authority;
 mod challenge;
 mod client;
 mod login;
+mod recent;
 mod refusal;
 mod signature;
 mod source;

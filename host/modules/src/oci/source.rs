@@ -1,5 +1,6 @@
 //! Modules that the host pulls from registries.
 
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -17,7 +18,7 @@ use super::super::{
     FetchedModule, ModuleCopies, ModulePolicies, ModulePolicy, ModuleSource, PolicyError,
     SourceError,
 };
-use super::access::Access;
+use super::access::{Access, HostOptions};
 use super::artifact::Artifact;
 use super::client::{Registry, RegistryError, RegistryOptions, repository};
 use super::login::Login;
@@ -35,6 +36,8 @@ const MIN_INTERVAL: Duration = Duration::from_secs(1);
 /// The source caches pulled references and digests, and does not pull a pinned module again. While a registry is unavailable, a tag
 /// resolves to its last known module. The source caches signatures with the modules, and verifies them on every use.
 pub struct Registries {
+    options: RegistryOptions,
+    host_options: HostOptions,
     access: Arc<Access>,
     policy: Arc<ModulePolicy>,
     copies: Option<Arc<ModuleCopies>>,
@@ -53,11 +56,29 @@ impl Registries {
     #[must_use]
     pub fn new(options: &RegistryOptions, policy: Arc<ModulePolicy>) -> Self {
         Self {
+            options: options.clone(),
+            host_options: HostOptions::default(),
             access: Arc::new(Access::new(options)),
             policy,
             copies: None,
             secrets: None,
         }
+    }
+
+    /// Also trusts the authorities in these PEM files. The source reads them whenever it connects, so you can replace them at any time.
+    #[must_use]
+    pub fn ca_files(mut self, files: Vec<PathBuf>) -> Self {
+        self.host_options.ca_files = files;
+        self.access = Arc::new(Access::for_host(&self.options, &self.host_options));
+        self
+    }
+
+    /// Reaches the servers that match these patterns through the proxy of the environment, without checking what their names resolve to.
+    #[must_use]
+    pub fn proxy_hosts(mut self, patterns: Vec<String>) -> Self {
+        self.host_options.proxy_hosts = patterns;
+        self.access = Arc::new(Access::for_host(&self.options, &self.host_options));
+        self
     }
 
     /// Sets the cache for pulled modules.

@@ -5,12 +5,17 @@ use std::time::Duration;
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
+use configurator_core::backoff::DEFAULT_MAX_RETRY_AFTER;
+use configurator_guest::digest::Digest;
 use configurator_network::{NetworkError, authority, describe_client_error};
 use oci_client::Reference;
-use reqwest::header::{AUTHORIZATION, CONTENT_TYPE, HeaderMap, HeaderValue, LOCATION};
+use reqwest::header::{
+    AUTHORIZATION, CONTENT_LENGTH, CONTENT_TYPE, HeaderMap, HeaderValue, LOCATION, RETRY_AFTER,
+};
 use reqwest::{Client, Method, Request, RequestBuilder, Response, StatusCode, Url};
 use serde::Deserialize;
 use tokio::sync::Mutex;
+use tokio::time::Instant;
 
 use super::access::Access;
 use super::challenge::{Challenge, challenges};
@@ -95,6 +100,10 @@ impl Transport {
         })
     }
 
+    pub fn access(&self) -> &Access {
+        &self.access
+    }
+
     pub const fn login(&self) -> &Login {
         &self.login
     }
@@ -148,7 +157,10 @@ impl Transport {
         let sent = self.send(Permission::Push, &url, None, |client, url| {
             let request = client.request(method.clone(), url);
             let request = request.header(CONTENT_TYPE, media_type.clone());
-            request.body(body.clone())
+            // The client omits the length of an empty body, and some registries then respond with 411.
+            request
+                .header(CONTENT_LENGTH, body.len())
+                .body(body.clone())
         });
         sent.await
     }
@@ -161,6 +173,11 @@ impl Transport {
         idle_timeout: Option<Duration>,
         request: impl Fn(&Client, Url) -> RequestBuilder,
     ) -> Result<Response, RegistryError> {
+        if let Some((until, error)) = self.access.throttles.get(&self.throttle_key())
+            && Instant::now() < until
+        {
+            return Err(error);
+        }
         let auth_header = self.authorization(permission).await?;
         let sent = self.send_once(url, idle_timeout, &request, auth_header.as_ref());
         let mut response = sent.await?;
@@ -174,8 +191,33 @@ impl Transport {
         }
         match response.status().is_success() {
             true => Ok(response),
-            false => Err(refusal(response).await),
+            false => Err(self.on_refusal(response).await),
         }
+    }
+
+    /// Converts an unsuccessful response to an error, and records its `Retry-After`.
+    async fn on_refusal(&self, response: Response) -> RegistryError {
+        let is_busy = matches!(response.status().as_u16(), 429 | 503);
+        let header = response.headers().get(RETRY_AFTER).filter(|_| is_busy);
+        let seconds = header.and_then(|header| header.to_str().ok()?.parse::<u64>().ok());
+        let error = refusal(response).await;
+        if let Some(seconds) = seconds {
+            let until = Instant::now() + Duration::from_secs(seconds).min(DEFAULT_MAX_RETRY_AFTER);
+            self.access
+                .throttles
+                .put(self.throttle_key(), (until, error.clone()));
+        }
+        error
+    }
+
+    /// Identifies the repository and the login, so that the exhausted quota of one tenant does not delay another.
+    fn throttle_key(&self) -> Digest {
+        let login = match self.login.credentials() {
+            Credentials::Anonymous => ("", ""),
+            Credentials::User { name, password } => (name.as_str(), password.as_str()),
+            Credentials::Identity(token) => ("<token>", token.as_str()),
+        };
+        Digest::of(format!("{}{} {login:?}", self.base, self.repository).as_bytes())
     }
 
     /// Sends a request and follows redirects. Each redirect target gets the same checks as the first URL. Only the registry receives the
@@ -383,7 +425,7 @@ impl Transport {
                         .to_owned(),
                 ));
             }
-            _ => return Err(refusal(response).await),
+            _ => return Err(self.on_refusal(response).await),
         }
         let text = read(response, MAX_TOKEN).await?;
         // Never show the response, because it may contain a token.

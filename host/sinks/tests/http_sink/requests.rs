@@ -91,6 +91,7 @@ async fn a_request_arrives_as_it_was_written() {
         |server| post(server.url("/"), ""),
         expect![[r#"
             POST / HTTP/1.1
+            content-length: 0
             idempotency-key: key-of-this-entry
             accept: */*
             user-agent: AGENT

@@ -19,6 +19,8 @@ use crate::tasks::in_background;
 
 /// The longest delay before the next check for a missing module or kind.
 const MAX_RECHECK_DELAY: Duration = Duration::from_secs(15);
+/// The longest delay before the next pull of a refused module, as for the kubelet's pulls of images.
+const MAX_PULL_DELAY: Duration = Duration::from_secs(300);
 
 /// The result of fetching and checking the module of a resource.
 pub(super) struct LoadResult {
@@ -112,9 +114,12 @@ impl Reconciler {
                     usage.set_objects(&key, &resource.metadata, 0);
                 }
                 if refusal.may_change {
+                    let previous = self.observed.refusal.as_ref();
+                    if previous.is_some_and(|previous| previous.reason != refusal.reason) {
+                        self.failures = 0;
+                    }
                     self.failures = self.failures.saturating_add(1);
-                    let wait =
-                        Duration::from_secs(1 << self.failures.min(4)).min(MAX_RECHECK_DELAY);
+                    let wait = recheck_delay(refusal.reason, self.failures, self.source_interval());
                     let wait = jittered(wait, self.host.seed ^ u64::from(self.failures));
                     self.recheck_at = Some(self.host.clock.now().after(wait));
                 }
@@ -155,5 +160,34 @@ impl Reconciler {
         };
         self.announce(&notice);
         self.publish_warning(resource, reason, message.clone());
+    }
+}
+
+/// Returns the delay before the next load after consecutive refusals. Refusals of the module back off up to the interval of its source.
+fn recheck_delay(reason: &str, failures: u32, interval: Duration) -> Duration {
+    let limit = match reason {
+        "ModuleNotFound" | "DigestMismatch" | "PolicyDenied" => {
+            interval.clamp(MAX_RECHECK_DELAY, MAX_PULL_DELAY)
+        }
+        _ => MAX_RECHECK_DELAY,
+    };
+    Duration::from_secs(2_u64.saturating_pow(failures)).min(limit)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_refused_module_backs_off_up_to_its_interval() {
+        let delays = |reason, interval| {
+            [1, 5, u32::MAX].map(|failures| {
+                recheck_delay(reason, failures, Duration::from_secs(interval)).as_secs()
+            })
+        };
+        assert_eq!(delays("ModuleNotFound", 1), [2, 15, 15]);
+        assert_eq!(delays("ModuleNotFound", 60), [2, 32, 60]);
+        assert_eq!(delays("ModuleNotFound", 3600), [2, 32, 300]);
+        assert_eq!(delays(QUOTA_EXCEEDED, 3600), [2, 15, 15]);
     }
 }

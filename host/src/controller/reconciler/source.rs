@@ -1,5 +1,7 @@
 //! Polls the source of a module for new versions.
 
+use std::time::Duration;
+
 use futures::FutureExt as _;
 
 use super::Reconciler;
@@ -52,14 +54,17 @@ impl Reconciler {
     }
 
     pub(super) fn schedule_source_poll(&mut self) {
+        self.poll_source_at = Some(self.host.clock.now().after(self.source_interval()));
+    }
+
+    pub(super) fn source_interval(&self) -> Duration {
         let resource = self.desired.borrow().clone();
         // Use the longest interval, so that a file module does not make the host poll the registry of another module every second.
         let intervals = resource
             .spec
             .all_modules()
             .map(|module| self.host.modules.interval(module.spec));
-        let interval = intervals.max().unwrap_or_default();
-        self.poll_source_at = Some(self.host.clock.now().after(interval));
+        intervals.max().unwrap_or_default()
     }
 
     /// Reports once that the source is unavailable and that the running module may be outdated. `None` clears the report.

@@ -3,12 +3,13 @@
 use std::sync::Arc;
 
 use anyhow::Result;
-use configurator_host::modules::oci::{ArtifactMetadata, Login};
+use configurator_host::modules::oci::{ArtifactMetadata, Login, Registries};
+use configurator_host::modules::{ModulePolicies, ModuleSource as _};
 use configurator_tests::registry::RegistryServer;
 use serde_json::{Value, json};
 
 use crate::registry::fixture::{
-    HostSettings, client_for, configurator, oci, options, status as status_of,
+    HostSettings, client_for, configurator, oci, options, push, status as status_of,
     until_module_condition, until_running, variant, world,
 };
 use crate::registry::mock_registry::{
@@ -102,10 +103,12 @@ async fn a_pull_secret_provides_the_login() -> Result<()> {
     until_module_condition(&world, ("False", "ModuleNotFound"), "cannot be used").await?;
     let status_text = status_of(&world).await?.to_string();
     assert!(!status_text.contains("czNjcmV0"), "{status_text}");
+    // The host reads a refused Secret again, without a change of the Configurator.
+    use_secret("wrong").await?;
+    until_module_condition(&world, ("False", "ModuleNotFound"), "denied access").await?;
     world
-        .apply(&secret("right", &server.address, "right"))
+        .apply(&secret("wrong", &server.address, "right"))
         .await?;
-    use_secret("right").await?;
     until_running(&world, &variant(1)).await?;
     world.stop().await
 }
@@ -155,4 +158,38 @@ async fn an_identity_token_is_exchanged() -> Result<()> {
     world.apply(&configurator(&module)).await?;
     until_running(&world, &variant(1)).await?;
     world.stop().await
+}
+
+#[tokio::test]
+async fn a_replaced_ca_file_applies_to_the_next_connection() -> Result<()> {
+    let (mut server, other) = (
+        RegistryServer::start().await?,
+        RegistryServer::start().await?,
+    );
+    push(&server, "a:1", vec![1]).await?;
+    let file = tempfile::NamedTempFile::new()?;
+    let mut options = options(&server);
+    options.ca.clear();
+    let source = Registries::new(&options, Arc::default()).ca_files(vec![file.path().into()]);
+    let module = serde_json::from_value(oci(&server, "a:1"))?;
+    let (right, wrong) = (std::fs::read(&server.ca)?, std::fs::read(&other.ca)?);
+    // A partially written file changes nothing.
+    for (pem, is_trusted) in [
+        (&wrong[..], false),
+        (&right[..], true),
+        (&wrong[..99], true),
+        (&wrong[..], false),
+    ] {
+        std::fs::write(file.path(), pem)?;
+        server.stop().await?;
+        server.restart().await?;
+        match source.version(&module, &ModulePolicies::default()).await {
+            Ok(_) => assert!(is_trusted),
+            Err(error) => assert!(
+                !is_trusted && error.to_string().contains("certificate"),
+                "{error}"
+            ),
+        }
+    }
+    Ok(())
 }

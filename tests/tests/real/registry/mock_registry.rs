@@ -143,6 +143,15 @@ pub fn ok(body: &[u8]) -> Vec<u8> {
     response
 }
 
+/// Returns a successful response with one more header line.
+pub fn ok_with(header: &str, body: &[u8]) -> Vec<u8> {
+    let head = format!(
+        "HTTP/1.1 200 OK\r\n{header}\r\ncontent-length: {}\r\n\r\n",
+        body.len()
+    );
+    [head.as_bytes(), body].concat()
+}
+
 pub fn status(line: &str) -> Vec<u8> {
     format!("HTTP/1.1 {line}\r\ncontent-length: 0\r\n\r\n").into_bytes()
 }

@@ -181,6 +181,9 @@ async fn a_pushed_module_is_a_wasm_artifact() -> Result<()> {
             },
             "layers": [
               {
+                "annotations": {
+                  "org.opencontainers.image.title": "module.wasm"
+                },
                 "digest": "MODULE",
                 "mediaType": "application/wasm",
                 "size": null

@@ -6,7 +6,7 @@ use anyhow::Result;
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use configurator_host::modules::ModuleDirectory;
-use configurator_host::modules::oci::{Artifact, Login, SigningKey};
+use configurator_host::modules::oci::{Login, Registry, Signer, SigningKey, is_signed};
 use configurator_tests::guests::digest;
 use configurator_tests::registry::RegistryServer;
 use rcgen::{KeyPair, PKCS_ECDSA_P256_SHA256};
@@ -17,7 +17,7 @@ use crate::registry::fixture::{
     until_running, variant, world, world_with,
 };
 use crate::registry::mock_registry::{
-    MockRequest, MockResponse, manifest, module, ok, plain_http_options, registry, status,
+    MockRequest, MockResponse, manifest, module, ok, ok_with, plain_http_options, registry, status,
 };
 
 pub fn key() -> (SigningKey, String) {
@@ -84,52 +84,12 @@ async fn a_module_runs_only_with_the_signature_that_the_policy_requires() -> Res
     third_host.stop().await
 }
 
-/// Attaches a bundle to a manifest, as cosign does if a registry does not support referrers.
-async fn attach(server: &RegistryServer, manifest: &Artifact, bundle: &[u8]) -> Result<()> {
-    let client = server.client()?;
-    let repository = format!("https://{}/v2/team/scripted", server.address);
-    for blob in [b"{}", bundle] {
-        let upload = client.post(format!("{repository}/blobs/uploads/")).send();
-        let upload = upload.await?.error_for_status()?;
-        let location = upload.headers()["location"].to_str()?;
-        let location = reqwest::Url::parse_with_params(location, [("digest", digest(blob))])?;
-        let put = client.put(location).body(blob.to_vec()).send();
-        put.await?.error_for_status()?;
-    }
-    let kind = "application/vnd.dev.sigstore.bundle.v0.3+json";
-    let oci = |document_type: &str| format!("application/vnd.oci.image.{document_type}.v1+json");
-    let bundled = json!({
-        "schemaVersion": 2, "mediaType": oci("manifest"), "artifactType": kind,
-        "config": {"mediaType": "application/vnd.oci.empty.v1+json", "digest": digest(b"{}"), "size": 2},
-        "layers": [{"mediaType": kind, "digest": digest(bundle), "size": bundle.len()}],
-        "subject": {"mediaType": oci("manifest"), "digest": manifest.digest(), "size": manifest.text().len()},
-    });
-    let bundled = bundled.to_string();
-    let bundle_digest = digest(bundled.as_bytes());
-    let index = json!({
-        "schemaVersion": 2, "mediaType": oci("index"),
-        "manifests": [{"mediaType": oci("manifest"), "digest": bundle_digest, "size": bundled.len(), "artifactType": kind}],
-    });
-    let tag = manifest.digest().replace(':', "-");
-    for (name, document_type, text) in [
-        (bundle_digest, "manifest", bundled),
-        (tag, "index", index.to_string()),
-    ] {
-        let put = client
-            .put(format!("{repository}/manifests/{name}"))
-            .header("content-type", oci(document_type))
-            .body(text);
-        put.send().await?.error_for_status()?;
-    }
-    Ok(())
-}
-
 /// Returns a bundle whose envelope states that a manifest is signed.
-fn bundle(key: &KeyPair, manifest: &Artifact) -> Vec<u8> {
+fn bundle(key: &KeyPair, manifest: &[u8]) -> Vec<u8> {
     let kind = "application/vnd.in-toto+json";
     let statement = json!({
         "_type": "https://in-toto.io/Statement/v1",
-        "subject": [{"digest": {"sha256": manifest.digest().trim_start_matches("sha256:")}}],
+        "subject": [{"digest": {"sha256": digest(manifest).trim_start_matches("sha256:")}}],
         "predicateType": "https://sigstore.dev/cosign/sign/v1",
         "predicate": {},
     });
@@ -151,28 +111,50 @@ fn bundle(key: &KeyPair, manifest: &Artifact) -> Vec<u8> {
 }
 
 #[tokio::test]
-async fn a_module_may_be_signed_by_a_bundle() -> Result<()> {
-    let server = RegistryServer::start().await?;
-    let [trusted, untrusted] =
-        [(); 2].map(|()| KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).unwrap());
-    let settings = HostSettings {
-        policy: json!({"signers": [trusted.public_key_pem()]}),
-        ..HostSettings::default()
-    };
-    let world = world(options(&server), settings).await?;
-    let name = "team/scripted:1";
-    let pushed = push(&server, name, variant(1)).await?;
-    attach(&server, &pushed, &bundle(&untrusted, &pushed)).await?;
-    world.apply(&configurator(&oci(&server, name))).await?;
-    until_module_condition(
-        &world,
-        ("False", "ModuleNotFound"),
-        "matches a signer (1 checked)",
-    )
+async fn referrers_are_read_page_by_page_up_to_a_limit() -> Result<()> {
+    let pair = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256)?;
+    let text = manifest(b"x", 1);
+    let bundle = bundle(&pair, &text);
+    let referrer = String::from_utf8(manifest(&bundle, bundle.len()))?.replace(
+        "application/wasm",
+        "application/vnd.dev.sigstore.bundle.v0.3+json",
+    );
+    let entry =
+        json!({"mediaType": "", "digest": digest(referrer.as_bytes()), "size": referrer.len()});
+    let (address, _) = registry(Arc::new(move |request: &MockRequest| {
+        let page = |entries: serde_json::Value, next: &str| {
+            let links = format!("link: <?first>; rel=prev, <?{next}>; rel=\"next\"");
+            ok_with(
+                &links,
+                json!({"schemaVersion": 2, "manifests": entries})
+                    .to_string()
+                    .as_bytes(),
+            )
+        };
+        MockResponse::Immediate(match &*request.path {
+            path if path.ends_with("?second") => page(json!([entry]), "endless"),
+            path if path.ends_with("?endless") => page(json!([]), "endless"),
+            path if path.contains("/referrers/") => page(json!([]), "second"),
+            path if path.ends_with("/manifests/1") => ok(&text),
+            path if path.contains("/manifests/sha256:") => ok(referrer.as_bytes()),
+            path if path.contains("/blobs/") => ok(&bundle),
+            _ => status("404 Not Found"),
+        })
+    }))
     .await?;
-    attach(&server, &pushed, &bundle(&trusted, &pushed)).await?;
-    until_running(&world, &variant(1)).await?;
-    world.stop().await
+    let options = plain_http_options(&[&address]);
+    let client = Registry::new(
+        format!("{address}/a:1").parse()?,
+        Login::anonymous(),
+        &options,
+    )?;
+    let artifact = client.artifact().await?;
+    for (public, expected) in [(pair.public_key_pem(), true), (key().1, false)] {
+        let signers = [Signer::from_pem(&public)?];
+        let found = client.signatures(&artifact, &[&signers]).await?;
+        assert_eq!(is_signed(&artifact.digest(), &found, &signers), expected);
+    }
+    Ok(())
 }
 
 #[tokio::test]

@@ -1,0 +1,29 @@
+//! A small map that evicts its oldest entries.
+
+use std::collections::VecDeque;
+use std::sync::{Mutex, PoisonError};
+
+/// The maximum number of entries.
+const CAPACITY: usize = 512;
+
+/// The most recently stored values, by key.
+pub(super) struct Recent<K, V>(Mutex<VecDeque<(K, V)>>);
+
+impl<K: PartialEq, V: Clone> Recent<K, V> {
+    pub fn new() -> Self {
+        Self(Mutex::default())
+    }
+
+    pub fn get(&self, key: &K) -> Option<V> {
+        let entries = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let found = entries.iter().find(|(stored, _)| stored == key);
+        found.map(|(_, value)| value.clone())
+    }
+
+    pub fn put(&self, key: K, value: V) {
+        let mut entries = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        entries.retain(|(stored, _)| *stored != key);
+        entries.push_front((key, value));
+        entries.truncate(CAPACITY);
+    }
+}

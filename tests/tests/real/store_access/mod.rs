@@ -1,0 +1,4 @@
+//! Certificates, logins and proxies for etcd, Vault and registries.
+
+mod etcd;
+mod proxies;
