@@ -10,7 +10,7 @@ use configurator_build::{
 };
 
 use crate::settings::user_folder;
-use crate::terminal::{BAD, FAINT, GOOD, NAME};
+use crate::style::{BAD, FAINT, GOOD, NAME};
 use crate::{load_spinner, progress, schema};
 
 /// Build a module.
@@ -66,7 +66,7 @@ pub fn build(args: &BuildArgs) -> anyhow::Result<ExitCode> {
         }
         // The build has already printed the compiler output.
         Err(error @ BuildError::Failed { .. }) => {
-            anstream::eprintln!("{BAD}✗{BAD:#} {error}");
+            errln!("{BAD}✗{BAD:#} {error}");
             Ok(ExitCode::FAILURE)
         }
         Err(error) => Err(error.into()),
@@ -75,9 +75,11 @@ pub fn build(args: &BuildArgs) -> anyhow::Result<ExitCode> {
 
 /// Returns the folder for intermediate build files.
 pub(super) fn work_folder() -> PathBuf {
-    user_folder("XDG_CACHE_HOME", ".cache")
-        .unwrap_or_else(std::env::temp_dir)
-        .join("build")
+    crate::user_cache::writable("build").unwrap_or_else(|| {
+        user_folder("XDG_CACHE_HOME", ".cache")
+            .unwrap_or_else(std::env::temp_dir)
+            .join("build")
+    })
 }
 
 /// Runs a build, and prints its steps and the compiler output.
@@ -90,8 +92,8 @@ pub(super) fn with_progress<T>(build: impl FnOnce(&mut dyn FnMut(Progress<'_>)) 
     let spinner = progress::spinner("building".into());
     build(&mut |progress| {
         let print = || match progress {
-            Progress::Step(step) => anstream::eprintln!("{FAINT}…{FAINT:#} {step}"),
-            Progress::Output(line) => anstream::eprintln!("  {line}"),
+            Progress::Step(step) => errln!("{FAINT}…{FAINT:#} {step}"),
+            Progress::Output(line) => errln!("  {}", anstream::adapter::strip_str(line)),
         };
         load_spinner::suspend(|| spinner.suspend(print));
     })
@@ -106,7 +108,7 @@ pub(super) fn print_built(built: &BuiltModule, started_at: Instant) {
         metadata,
     } = built;
     let version = metadata.version.as_deref().unwrap_or_default();
-    anstream::println!(
+    outln!(
         "{GOOD}✓{GOOD:#} {NAME}{}{NAME:#} {version} {FAINT}({language}, {} kB, {:.1?}){FAINT:#} {}",
         metadata.name,
         size.div_ceil(1000),
@@ -134,23 +136,33 @@ pub fn new(args: &NewArgs) -> anyhow::Result<ExitCode> {
     let files = scaffold.create()?;
     schema::add_to_module(&scaffold.folder)?;
     for file in files.iter().filter(|file| !file.starts_with("sdk")) {
-        anstream::println!("{FAINT}+{FAINT:#} {}", scaffold.folder.join(file).display());
+        outln!("{FAINT}+{FAINT:#} {}", scaffold.folder.join(file).display());
     }
     for (subfolder, content) in [("sdk", "the SDK"), (schema::FOLDER, "schemas for editors")] {
-        anstream::println!(
+        outln!(
             "{FAINT}+{FAINT:#} {} {FAINT}({content}){FAINT:#}",
             scaffold.folder.join(subfolder).display()
         );
     }
-    anstream::println!(
-        "\n{GOOD}✓{GOOD:#} {NAME}{name}{NAME:#}, a module in {language}. Next steps:\n"
-    );
-    let mut steps = vec![format!("cd {}", scaffold.folder.display())];
+    out!("\n{GOOD}✓{GOOD:#} {NAME}{name}{NAME:#}, a module in {language}. Next steps:\n\n");
+    let mut steps = vec![format!("cd {}", shell_word(&scaffold.folder))];
     steps.extend(language.setup_command().map(str::to_owned));
     steps.push("configurator build        # compiles the module".to_owned());
     steps.push("configurator simulate .   # runs its scenarios, without a cluster".to_owned());
     for step in steps {
-        anstream::println!("  {step}");
+        outln!("  {step}");
     }
     Ok(ExitCode::SUCCESS)
+}
+
+/// Quotes a path for a shell, if needed.
+fn shell_word(path: &Path) -> String {
+    let text = path.display().to_string();
+    match text
+        .chars()
+        .all(|c| c.is_alphanumeric() || "/._-".contains(c))
+    {
+        true => text,
+        false => format!("'{}'", text.replace('\'', r"'\''")),
+    }
 }

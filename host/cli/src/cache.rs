@@ -13,7 +13,7 @@ use serde_json::json;
 
 use crate::guest::default_module_cache;
 use crate::listing::{Listing, OutputArgs, Row};
-use crate::terminal::{BAD, FAINT, GOOD};
+use crate::style::{BAD, FAINT, GOOD};
 
 /// The note shown for cache entries that this build of the host does not use.
 const INCOMPATIBLE_NOTE: &str = "not usable by this host";
@@ -94,7 +94,7 @@ pub fn cache(args: &CacheArgs) -> anyhow::Result<ExitCode> {
             listing.print(*output)?;
             if output.is_table() {
                 let size: u64 = modules.iter().map(|module| module.size).sum();
-                anstream::println!(
+                outln!(
                     "{FAINT}{}, {size} bytes{FAINT:#}",
                     counted(modules.len(), "file")
                 );
@@ -105,17 +105,14 @@ pub fn cache(args: &CacheArgs) -> anyhow::Result<ExitCode> {
             let mut code = ExitCode::SUCCESS;
             for module in &modules {
                 if module.module.is_some() && !module.is_compatible {
-                    anstream::println!(
-                        "{FAINT}- {}: {INCOMPATIBLE_NOTE}{FAINT:#}",
-                        name_of(module)
-                    );
+                    outln!("{FAINT}- {}: {INCOMPATIBLE_NOTE}{FAINT:#}", name_of(module));
                     continue;
                 }
                 match cache.verify(module) {
-                    None => anstream::println!("{GOOD}✓{GOOD:#} {}", name_of(module)),
+                    None => outln!("{GOOD}✓{GOOD:#} {}", name_of(module)),
                     Some(reason) => {
                         code = ExitCode::FAILURE;
-                        anstream::println!("{BAD}✗{BAD:#} {}: {reason}", name_of(module));
+                        outln!("{BAD}✗{BAD:#} {}: {reason}", name_of(module));
                     }
                 }
             }
@@ -143,14 +140,14 @@ pub fn cache(args: &CacheArgs) -> anyhow::Result<ExitCode> {
             for module in &evicted {
                 let removed = cache.remove(module);
                 removed.with_context(|| format!("cannot remove {}", module.file))?;
-                anstream::println!(
+                outln!(
                     "{} {:>10} {} removed",
                     name_of(module),
                     module.size,
                     last_used(module)
                 );
             }
-            anstream::println!(
+            outln!(
                 "{FAINT}remaining: {}, {size} bytes{FAINT:#}",
                 counted(kept.len(), "file")
             );

@@ -18,7 +18,7 @@ use tokio::sync::watch;
 use crate::build::{print_built, run_with_progress, work_folder};
 use crate::run::{self, RunArgs, WatchedManifest};
 use crate::simulate::ScenarioRunner;
-use crate::terminal::{BAD, FAINT, GOOD};
+use crate::style::{BAD, FAINT, GOOD};
 use crate::{load_spinner, manifests};
 
 /// The time without writes before a build starts. Editors save a file in several steps.
@@ -100,7 +100,7 @@ pub fn dev(args: DevArgs) -> anyhow::Result<ExitCode> {
                 }
                 Ok(_) => {}
                 Err(error) => {
-                    load_spinner::suspend(|| anstream::eprintln!("{BAD}✗{BAD:#} {error:#}"));
+                    load_spinner::suspend(|| errln!("{BAD}✗{BAD:#} {error:#}"));
                 }
             }
         }
@@ -182,9 +182,7 @@ impl DevSession {
                     true => "the previous build keeps running",
                     false => "the module starts after the first successful build",
                 };
-                load_spinner::suspend(|| {
-                    anstream::eprintln!("{BAD}✗{BAD:#} {error}; {consequence}")
-                });
+                load_spinner::suspend(|| errln!("{BAD}✗{BAD:#} {error}; {consequence}"));
                 Ok(false)
             }
             Err(error) => Err(error),
@@ -202,19 +200,19 @@ impl DevSession {
     fn run_scenarios(&self, built: &BuiltModule) {
         let counts = self.runner.run_all(&self.build.folder);
         load_spinner::suspend(|| match counts {
-            Ok((0, 0)) => anstream::println!(
+            Ok((0, 0)) => outln!(
                 "{FAINT}there are no scenarios in {}{FAINT:#}",
                 self.build.folder.join("scenarios").display()
             ),
             Ok((passed, 0)) => {
-                anstream::println!("{GOOD}✓{GOOD:#} {}", counted(passed, "scenario"))
+                outln!("{GOOD}✓{GOOD:#} {}", counted(passed, "scenario"))
             }
-            Ok((passed, failed)) => anstream::println!(
+            Ok((passed, failed)) => outln!(
                 "{BAD}✗{BAD:#} {failed} of {} scenarios failed; to accept the new results, run: configurator simulate {} --update",
                 passed + failed,
                 self.build.folder.display()
             ),
-            Err(error) => anstream::eprintln!("{BAD}✗{BAD:#} {}: {error:#}", built.metadata.name),
+            Err(error) => errln!("{BAD}✗{BAD:#} {}: {error:#}", built.metadata.name),
         })
     }
 

@@ -19,7 +19,7 @@ use kube::api::{Api, PostParams};
 use crate::cache::CacheFolderArgs;
 use crate::connection::NamespaceArgs;
 use crate::escape::Escaped;
-use crate::terminal::{BAD, GOOD, WAITING};
+use crate::style::{BAD, GOOD, WAITING};
 
 /// The API group of the host's resources.
 const GROUP: &str = "configurator.dev";
@@ -106,9 +106,9 @@ pub fn doctor(args: &DoctorArgs) -> ExitCode {
 /// Prints the result of a check, and returns whether it passed.
 fn report(check: &str, result: Result<String>) -> bool {
     match &result {
-        Ok(detail) => anstream::println!("{GOOD}✓{GOOD:#} {check}: {}", Escaped(detail)),
+        Ok(detail) => outln!("{GOOD}✓{GOOD:#} {check}: {}", Escaped(detail)),
         Err(error) => {
-            anstream::println!("{BAD}✗{BAD:#} {check}: {}", Escaped(crate::explain(error)));
+            outln!("{BAD}✗{BAD:#} {check}: {}", Escaped(crate::explain(error)));
         }
     }
     result.is_ok()
@@ -120,7 +120,7 @@ fn report_optional(check: &str, result: Result<String>) {
         Ok(detail) => drop(report(check, Ok(detail))),
         Err(error) => {
             let reason = Escaped(crate::explain(&error));
-            anstream::println!("{WAITING}!{WAITING:#} {check}: {reason}");
+            outln!("{WAITING}!{WAITING:#} {check}: {reason}");
         }
     }
 }

@@ -118,7 +118,10 @@ fn sealing_key(settings: &Settings, sealed: &Path) -> anyhow::Result<SealingKey>
             file.display()
         );
     }
-    Ok(SealingKey::from_file(&file)?)
+    SealingKey::from_file(&file).map_err(|error| match file.exists() {
+        true => error.into(),
+        false => anyhow::anyhow!("{error}; choose a writable path with --secret-key-file"),
+    })
 }
 
 /// Atomically writes a file that only its owner can read.
@@ -126,22 +129,7 @@ fn sealing_key(settings: &Settings, sealed: &Path) -> anyhow::Result<SealingKey>
 /// # Errors
 /// Fails if the file cannot be written.
 pub fn write_private(file: &Path, text: &str) -> anyhow::Result<()> {
-    use std::io::Write as _;
-    use std::os::unix::fs::OpenOptionsExt as _;
-    let temporary = file.with_extension("new");
-    let write = || {
-        let mut open = std::fs::OpenOptions::new();
-        let mut new = open
-            .write(true)
-            .create(true)
-            .truncate(true)
-            .mode(0o600)
-            .open(&temporary)?;
-        new.write_all(text.as_bytes())?;
-        new.sync_all()?;
-        std::fs::rename(&temporary, file)
-    };
-    write().map_err(|error| {
+    configurator_files::write_private(file, text).map_err(|error| {
         anyhow::anyhow!(
             "cannot write {}: {error}. Check that its folder is writable and has space left",
             file.display()

@@ -13,6 +13,19 @@ impl<T: fmt::Display> fmt::Display for Escaped<T> {
     }
 }
 
+/// A wrapper like [`Escaped`] that keeps line breaks and tabs.
+pub struct EscapedLines<'a>(pub &'a str);
+
+impl fmt::Display for EscapedLines<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        const KEPT: [char; 2] = ['\n', '\t'];
+        self.0.split_inclusive(KEPT).try_for_each(|part| {
+            let (text, end) = part.split_at(part.trim_end_matches(KEPT).len());
+            write!(f, "{}{end}", Escaped(text))
+        })
+    }
+}
+
 struct EscapingWriter<'a, 'f>(&'a mut fmt::Formatter<'f>);
 
 impl fmt::Write for EscapingWriter<'_, '_> {
@@ -37,6 +50,8 @@ fn is_escaped(character: char) -> bool {
             character,
             // Line and paragraph separators, and bidirectional marks, embeddings and isolates.
             '\u{2028}' | '\u{2029}' | '\u{200e}' | '\u{200f}' | '\u{61c}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}'
+            // XML forbids these two.
+            | '\u{fffe}' | '\u{ffff}'
         )
 }
 

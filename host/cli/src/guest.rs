@@ -7,8 +7,8 @@ use configurator_guest::module::Module;
 use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::GuestRuntime;
 
-use crate::progress;
 use crate::settings::user_folder;
+use crate::{progress, user_cache};
 
 /// Returns the options of a runtime that executes one call at a time, and uses the user's cache of compiled modules.
 pub fn options() -> GuestOptions {
@@ -16,7 +16,7 @@ pub fn options() -> GuestOptions {
         parallel_calls: 1,
         // The result must not depend on the memory of the computer.
         memory: u64::MAX,
-        module_cache: default_module_cache(),
+        module_cache: user_cache::modules(),
         ..GuestOptions::default()
     }
 }

@@ -9,7 +9,7 @@ use configurator_yaml::list;
 use serde_json::Value;
 
 use crate::escape::Escaped;
-use crate::terminal::WAITING;
+use crate::style::WAITING;
 
 /// Returns the path itself for a file. For a folder, returns its YAML and JSON files, sorted by name.
 ///
@@ -58,7 +58,7 @@ pub fn name(file: &Path) -> &Path {
 
 /// Prints a warning about the input.
 pub fn warn(message: impl Display) {
-    anstream::eprintln!("{WAITING}warning:{WAITING:#} {}", Escaped(message));
+    errln!("{WAITING}warning:{WAITING:#} {}", Escaped(message));
 }
 
 fn is_stdin(path: &Path) -> bool {

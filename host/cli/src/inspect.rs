@@ -8,7 +8,7 @@ use configurator_build::metadata::{self, Metadata};
 use configurator_core::handler::{Accepts, View};
 
 use crate::guest;
-use crate::terminal::{FAINT, NAME};
+use crate::style::{FAINT, NAME};
 
 /// Prints the metadata and the handlers of a module.
 ///
@@ -30,20 +30,20 @@ pub fn inspect(file: &Path) -> anyhow::Result<ExitCode> {
     ];
     for (title, field) in fields {
         if let Some(field) = field {
-            anstream::println!("{FAINT}{title}{FAINT:#} {field}");
+            outln!("{FAINT}{title}{FAINT:#} {field}");
         }
     }
     if !built_with.is_empty() {
-        anstream::println!("{FAINT}made by{FAINT:#} {}", built_with.join(", "));
+        outln!("{FAINT}made by{FAINT:#} {}", built_with.join(", "));
     }
-    anstream::println!("{FAINT}digest {FAINT:#} {}", module.digest());
-    anstream::println!("{FAINT}size   {FAINT:#} {} bytes", bytes.len());
-    anstream::println!(
+    outln!("{FAINT}digest {FAINT:#} {}", module.digest());
+    outln!("{FAINT}size   {FAINT:#} {} bytes", bytes.len());
+    outln!(
         "{FAINT}world  {FAINT:#} configurator:handler@{}",
         module.world_version()
     );
     let imports = module.imports();
-    anstream::println!(
+    outln!(
         "{FAINT}imports{FAINT:#} {}",
         if imports.is_empty() {
             "nothing".to_owned()
@@ -51,7 +51,7 @@ pub fn inspect(file: &Path) -> anyhow::Result<ExitCode> {
             imports.join(", ")
         }
     );
-    anstream::println!("{FAINT}handlers{FAINT:#}");
+    outln!("{FAINT}handlers{FAINT:#}");
     for handler in &module.description().handlers {
         let accepts = match handler.accepts {
             Accepts::One => "one object",
@@ -63,17 +63,25 @@ pub fn inspect(file: &Path) -> anyhow::Result<ExitCode> {
             View::CheckList => ", shown as a check list",
             View::ObjectDetail => ", shown as object details",
         };
-        anstream::println!(
+        outln!(
             "  {NAME}{}{NAME:#} {FAINT}({accepts}{view}){FAINT:#} {}",
             handler.name,
-            handler.description
+            joined(&handler.description)
         );
         if let Some(schema) = &handler.parameters_schema {
-            anstream::println!("    {FAINT}parameters{FAINT:#} {schema}");
+            outln!("    {FAINT}parameters{FAINT:#} {}", joined(schema));
         }
         if let Some(capabilities) = &handler.capabilities {
-            anstream::println!("    {FAINT}asks for at most{FAINT:#} {capabilities}");
+            outln!(
+                "    {FAINT}asks for at most{FAINT:#} {}",
+                joined(capabilities)
+            );
         }
     }
     Ok(ExitCode::SUCCESS)
+}
+
+/// Joins the lines of a description or of indented JSON.
+fn joined(text: impl ToString) -> String {
+    Vec::from_iter(text.to_string().lines().map(str::trim)).join(" ")
 }

@@ -22,7 +22,7 @@ pub fn write(data_dir: &Path, output: Option<&Path>) -> anyhow::Result<ExitCode>
         .with_context(|| format!("cannot read {}", file.display()))?;
     match output {
         Some(output) => write_private(output, &text)?,
-        None => print!("{text}"),
+        None => crate::output::data(&text),
     }
     Ok(ExitCode::SUCCESS)
 }

@@ -1,5 +1,8 @@
 //! The `configurator` command line.
 
+#[macro_use]
+mod output;
+
 mod admin;
 mod build;
 mod builtin_modules;
@@ -15,6 +18,7 @@ mod guest;
 mod host_pods;
 mod input;
 mod inspect;
+mod junit;
 mod kubeconfig;
 mod listing;
 mod load_replay;
@@ -38,10 +42,12 @@ mod settings;
 mod shell;
 mod signals;
 mod simulate;
+mod style;
 mod table;
 mod telemetry;
 pub mod terminal;
 mod test;
+mod user_cache;
 mod validate;
 
 use std::path::{Path, PathBuf};
@@ -194,19 +200,13 @@ impl Cli {
 pub fn main() -> ExitCode {
     let cli = match Cli::from_command_line() {
         Ok(cli) => cli,
-        // Usage errors normally exit with 2, but `plan` and `undo` use that code to report changes.
-        Err(error)
-            if error.use_stderr()
-                && std::env::args_os()
-                    .nth(1)
-                    .is_some_and(|name| name == "plan" || name == "undo") =>
-        {
-            anstream::eprint!("{}", error.render().ansi());
-            return ExitCode::FAILURE;
-        }
-        Err(error) => error.exit(),
+        Err(error) => return print_usage(&error),
     };
     silence_caught_panics();
+    let lost_output_code = match cli.command {
+        Command::Test(_) => test::ERROR_CODE,
+        _ => 1,
+    };
     let result = match cli.command {
         Command::New(args) => build::new(&args),
         Command::Build(args) => build::build(&args),
@@ -254,12 +254,31 @@ pub fn main() -> ExitCode {
         Command::Man { folder } => shell::man(Cli::command(), &folder),
     };
     match result {
+        Ok(_) if output::is_lost() => ExitCode::from(lost_output_code),
         Ok(code) => code,
         Err(error) => {
             let text = explain(&error);
-            anstream::eprintln!("{}error:{:#} {text}", terminal::BAD, terminal::BAD);
+            errln!("{}error:{:#} {text}", style::BAD, style::BAD);
             ExitCode::FAILURE
         }
+    }
+}
+
+/// Prints the help, the version or an error of the command line, and returns the exit code.
+fn print_usage(error: &clap::Error) -> ExitCode {
+    if !error.use_stderr() {
+        output::Stream::Stdout.record(error.print());
+        return ExitCode::from(u8::from(output::is_lost()));
+    }
+    // The message quotes arguments, and its own colors cannot be told from theirs.
+    match std::env::args_os().any(|word| word.to_string_lossy().contains(char::is_control)) {
+        true => output::Stream::Stderr.print(&error.to_string()),
+        false => output::Stream::Stderr.record(error.print()),
+    }
+    // `plan` and `undo` use the code 2 to report changes.
+    match std::env::args_os().nth(1) {
+        Some(name) if name == "plan" || name == "undo" => ExitCode::FAILURE,
+        _ => ExitCode::from(2),
     }
 }
 

@@ -60,7 +60,7 @@ impl<const N: usize> Listing<N> {
     /// # Errors
     /// Fails if an item cannot be serialized.
     pub fn print(&self, args: OutputArgs) -> Result<()> {
-        anstream::print!("{}", self.text(args.output)?);
+        crate::output::data(&self.text(args.output)?);
         Ok(())
     }
 

@@ -85,9 +85,10 @@ pub fn load_replay(args: &LoadReplayArgs) -> anyhow::Result<ExitCode> {
     let comparison = compare(args)?;
     if let Some(file) = &args.json {
         let text = serde_json::to_string_pretty(&comparison)?;
-        std::fs::write(file, text).with_context(|| format!("cannot write {}", file.display()))?;
+        configurator_files::write(file, text)
+            .with_context(|| format!("cannot write {}", file.display()))?;
     }
-    anstream::print!("{}", comparison.table());
+    out!("{}", comparison.table());
     let Comparison {
         runs,
         calls,
@@ -95,7 +96,7 @@ pub fn load_replay(args: &LoadReplayArgs) -> anyhow::Result<ExitCode> {
         new_errors,
         ..
     } = comparison;
-    anstream::println!(
+    outln!(
         "{} with {}: {differing_calls} different, {new_errors} failed only with the new module",
         counted(runs, "run"),
         counted(calls, "call")

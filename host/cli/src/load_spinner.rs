@@ -9,6 +9,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use configurator_core::request::ObjectRef;
 use indicatif::ProgressBar;
 
+use crate::output::Stream;
 use crate::progress;
 
 /// The loads in progress. They are global, like the terminal and the log.
@@ -29,7 +30,7 @@ impl Loads {
         if names.is_empty() {
             self.spinner = None;
         } else if let Some(spinner) = &self.spinner {
-            spinner.set_message(message);
+            spinner.set_message(crate::escape::Escaped(message).to_string());
         } else {
             self.spinner = Some(progress::spinner(message));
         }
@@ -68,11 +69,11 @@ pub struct Stderr;
 
 impl Write for Stderr {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        suspend(|| io::stderr().write_all(bytes))?;
+        suspend(|| Stream::Stderr.write_all(bytes))?;
         Ok(bytes.len())
     }
 
     fn flush(&mut self) -> io::Result<()> {
-        io::stderr().flush()
+        Stream::Stderr.flush()
     }
 }

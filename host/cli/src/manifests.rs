@@ -1,7 +1,6 @@
 //! Manifests: YAML files with objects.
 
 use std::collections::HashSet;
-use std::io::{ErrorKind, Write as _};
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -316,11 +315,7 @@ pub fn print_crds() -> anyhow::Result<ExitCode> {
         .iter()
         .map(configurator_yaml::to_string)
         .collect::<Result<Vec<String>, _>>()?;
-    match std::io::stdout().write_all(texts.join("---\n").as_bytes()) {
-        // The reader closed the pipe early.
-        Err(error) if error.kind() == ErrorKind::BrokenPipe => {}
-        written => written?,
-    }
+    crate::output::data(&texts.join("---\n"));
     Ok(ExitCode::SUCCESS)
 }
 

@@ -2,7 +2,6 @@
 //!
 //! A set describes the objects, keys and secrets that should exist for a watched object. That object is the set's owner.
 
-use std::io::Write as _;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
@@ -166,7 +165,7 @@ pub fn undo(args: UndoArgs) -> Result<ExitCode> {
         PreviewRequest::new(key_of(&args.configurator)?, subject),
         args.yes,
     )?;
-    anstream::eprintln!(
+    errln!(
         "{}",
         match (code == ExitCode::FAILURE, args.yes) {
             (true, _) => "Nothing was changed.",
@@ -192,17 +191,14 @@ impl CommonArgs {
             .build()?;
         let preview = runtime.block_on(admin::request_preview(&settings, request, executes))?;
         match self.output {
-            Format::Json => writeln!(
-                std::io::stdout(),
-                "{}",
-                serde_json::to_string_pretty(&preview)?
-            )?,
-            format => anstream::print!(
+            Format::Json => crate::output::data(&(serde_json::to_string_pretty(&preview)? + "\n")),
+            format => out!(
                 "{}",
                 PlanText {
                     preview: &preview,
                     is_wide: format == Format::Wide
                 }
+                .styled()
             ),
         }
         // Owners beyond the limit may have changes.

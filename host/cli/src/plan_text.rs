@@ -3,13 +3,12 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use anstyle::Style;
 use configurator_core::count::counted;
 use configurator_host::preview::{Change, ChangeAction, OwnerPreview, Preview};
 use serde_json::Value;
 
 use crate::escape::Escaped;
-use crate::terminal::{BAD, FAINT, GOOD, NAME, WAITING};
+use crate::style::{BAD, FAINT, GOOD, NAME, Style, WAITING};
 
 /// A preview as text with ANSI colors. The text omits watched objects that have nothing to show.
 pub struct PlanText<'a> {
@@ -76,6 +75,17 @@ impl PlanText<'_> {
 
 impl fmt::Display for PlanText<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&crate::style::render(&self.styled()))
+    }
+}
+
+impl PlanText<'_> {
+    /// Returns the text before its styles are rendered.
+    pub(crate) fn styled(&self) -> String {
+        fmt::from_fn(|f| self.write(f)).to_string()
+    }
+
+    fn write(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let owners = &self.preview.owners;
         owners
             .iter()

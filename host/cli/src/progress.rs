@@ -4,6 +4,8 @@ use std::time::Duration;
 
 use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
 
+use crate::escape::Escaped;
+
 /// The interval between two frames.
 const FRAME: Duration = Duration::from_millis(100);
 
@@ -34,7 +36,7 @@ fn start(length: Option<u64>, template: &str, message: String) -> ProgressBar {
     let bar = length
         .map_or_else(ProgressBar::no_length, ProgressBar::new)
         .with_style(style.unwrap_or_else(|_| ProgressStyle::default_spinner()))
-        .with_message(message)
+        .with_message(Escaped(message).to_string())
         .with_finish(ProgressFinish::AndClear);
     if !bar.is_hidden() {
         bar.tick();

@@ -19,7 +19,7 @@ use tower::BoxError;
 use crate::connection::ConnectionArgs;
 use crate::embedded;
 use crate::signals::StopSignals;
-use crate::terminal::{GOOD, NAME};
+use crate::style::{GOOD, NAME};
 
 /// The maximum size of a request body, in bytes. The API server accepts 3 MiB.
 const MAX_BODY: usize = 4 << 20;
@@ -71,7 +71,7 @@ async fn serve(args: &ProxyArgs) -> anyhow::Result<()> {
     let (served, serving) =
         serve_proxy(forward, options, async move { signals.next().await }).await?;
     embedded::write_private(&args.output, &served.kubeconfig())?;
-    anstream::println!(
+    outln!(
         "{GOOD}▶{GOOD:#} the proxy listens at {}; start the host with {NAME}--allow-faults --kubeconfig {}{NAME:#}",
         served.url,
         args.output.display()

@@ -77,7 +77,7 @@ pub fn rbac(args: &RbacArgs) -> anyhow::Result<ExitCode> {
         Format::Manifests => permissions.manifests(&args.name, &args.namespace)?,
         Format::Values => permissions.values()?,
     };
-    print!("{text}");
+    crate::output::data(&text);
     Ok(ExitCode::SUCCESS)
 }
 

@@ -18,7 +18,7 @@ use configurator_host::modules::oci::{
 use configurator_host::network::EgressPolicy;
 use jiff::Timestamp;
 
-use crate::terminal::{FAINT, NAME};
+use crate::style::{FAINT, NAME};
 use crate::{guest, progress};
 
 /// Connection and login options for a registry.
@@ -109,9 +109,9 @@ pub fn push(args: &PushArgs) -> anyhow::Result<ExitCode> {
         with_hint(&error, &registry, hint)
     })?;
     let signed = if key.is_some() { ", signed" } else { "" };
-    anstream::println!("{NAME}{}{NAME:#}{signed}", args.reference);
-    anstream::println!("{FAINT}manifest{FAINT:#} {}", artifact.digest());
-    anstream::println!("{FAINT}module  {FAINT:#} {component}");
+    outln!("{NAME}{}{NAME:#}{signed}", args.reference);
+    outln!("{FAINT}manifest{FAINT:#} {}", artifact.digest());
+    outln!("{FAINT}module  {FAINT:#} {component}");
     Ok(ExitCode::SUCCESS)
 }
 
@@ -148,10 +148,10 @@ pub fn pull(args: &PullArgs) -> anyhow::Result<ExitCode> {
         .unwrap_or("module");
     let output = args.output.clone();
     let output = output.unwrap_or_else(|| PathBuf::from(format!("{name}.wasm")));
-    write(&output, &bytes).map_err(|error| write_error(&output, error))?;
-    anstream::println!("{NAME}{}{NAME:#}", output.display());
-    anstream::println!("{FAINT}manifest{FAINT:#} {}", artifact.digest());
-    anstream::println!("{FAINT}module  {FAINT:#} {}", artifact.component());
+    configurator_files::write(&output, &*bytes).map_err(|error| write_error(&output, error))?;
+    outln!("{NAME}{}{NAME:#}", output.display());
+    outln!("{FAINT}manifest{FAINT:#} {}", artifact.digest());
+    outln!("{FAINT}module  {FAINT:#} {}", artifact.component());
     Ok(ExitCode::SUCCESS)
 }
 
@@ -224,15 +224,6 @@ fn signing_key(file: &Path) -> anyhow::Result<SigningKey> {
 
 fn read(file: &Path) -> anyhow::Result<String> {
     fs::read_to_string(file).with_context(|| format!("cannot read {}", file.display()))
-}
-
-fn write(output: &Path, bytes: &[u8]) -> std::io::Result<()> {
-    let temporary = output.with_added_extension(format!("{}.part", std::process::id()));
-    let written = fs::write(&temporary, bytes).and_then(|()| fs::rename(&temporary, output));
-    if written.is_err() {
-        let _ = fs::remove_file(&temporary);
-    }
-    written
 }
 
 fn write_error(output: &Path, error: std::io::Error) -> anyhow::Error {

@@ -15,7 +15,7 @@ use configurator_host::recording::{Difference, MatchMode, Recording, ReplayOutco
 use configurator_host::resource::segment_of;
 use similar::TextDiff;
 
-use crate::terminal::{BAD, FAINT, GOOD, WAITING};
+use crate::style::{BAD, FAINT, GOOD, WAITING};
 use crate::{guest, progress};
 
 /// Replay recorded runs.
@@ -47,7 +47,7 @@ pub fn replay(args: &ReplayArgs) -> anyhow::Result<ExitCode> {
             Ok(recording) => recording,
             Err(error) => {
                 totals.unreadable += 1;
-                bar.suspend(|| anstream::println!("{BAD}✗{BAD:#} {error}"));
+                bar.suspend(|| outln!("{BAD}✗{BAD:#} {error}"));
                 continue;
             }
         };
@@ -71,8 +71,8 @@ pub fn replay(args: &ReplayArgs) -> anyhow::Result<ExitCode> {
             Err(error) => {
                 totals.unreadable += 1;
                 bar.suspend(|| {
-                    anstream::println!(
-                        "{BAD}✗{BAD:#} {} {FAINT}{}{FAINT:#}\n  {error}",
+                    out!(
+                        "{BAD}✗{BAD:#} {} {FAINT}{}{FAINT:#}\n  {error}\n",
                         recording.configurator,
                         path.display()
                     )
@@ -147,19 +147,19 @@ impl ReplayTotals {
         } else {
             (BAD, "✗")
         };
-        anstream::println!(
+        outln!(
             "{style}{mark}{style:#} {} with {}, {differing} different",
             counted(runs, "run"),
             counted(calls, "call")
         );
         if *not_compared > 0 {
-            anstream::println!(
+            outln!(
                 "  {WAITING}not compared: {} that exceeded a resource limit{WAITING:#}",
                 counted(not_compared, "call")
             );
         }
         if *unreadable > 0 {
-            anstream::println!(
+            outln!(
                 "  {BAD}{} could not be replayed{BAD:#}",
                 counted(unreadable, "run")
             );
@@ -203,7 +203,7 @@ pub(super) fn load(guest: &GuestRuntime, file: &Path) -> anyhow::Result<Arc<Modu
 
 fn print_differences(recording: &Recording, path: &Path, differences: &[Difference]) {
     let objects = recording.objects.join(", ");
-    anstream::println!(
+    outln!(
         "{BAD}✗{BAD:#} {} {objects} {FAINT}{}{FAINT:#}",
         recording.configurator,
         path.display()
@@ -216,7 +216,7 @@ fn print_differences(recording: &Recording, path: &Path, differences: &[Differen
         found,
     } in differences
     {
-        anstream::println!("  call {} of {node}, handler {handler}", call + 1);
+        outln!("  call {} of {node}, handler {handler}", call + 1);
         let diff = TextDiff::from_lines(recorded, found);
         let diff = diff
             .unified_diff()
@@ -224,7 +224,7 @@ fn print_differences(recording: &Recording, path: &Path, differences: &[Differen
             .header("recorded", "now")
             .to_string();
         for line in diff.lines() {
-            anstream::println!("  {line}");
+            outln!("  {line}");
         }
     }
 }

@@ -27,7 +27,7 @@ pub use self::args::{RunArgs, WatchedManifest};
 use self::components::{builder, module_sources, recorder, test_support};
 use crate::settings::{LogFormat, Settings};
 use crate::signals::StopSignals;
-use crate::terminal::{FAINT, GOOD, NAME};
+use crate::style::{FAINT, GOOD, NAME};
 use crate::{
     admin, builtin_modules, embedded, load_spinner, manifests, policy, probes, servers, telemetry,
 };
@@ -178,9 +178,7 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
         )
         .await?;
         if is_interactive {
-            anstream::println!(
-                "{FAINT}metrics and health at http://{bound}/metrics, /livez, /readyz{FAINT:#}"
-            );
+            outln!("{FAINT}metrics and health at http://{bound}/metrics, /livez, /readyz{FAINT:#}");
         }
     }
     let mut signals = StopSignals::listen()?;
@@ -212,7 +210,7 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
         }
         if is_interactive {
             let objects = counted(number, "object");
-            load_spinner::suspend(|| anstream::println!("{FAINT}{objects} applied{FAINT:#}"));
+            load_spinner::suspend(|| outln!("{FAINT}{objects} applied{FAINT:#}"));
         }
     }
     let settled = async {
@@ -258,7 +256,7 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
     };
     if is_interactive && !args.until_settled {
         load_spinner::suspend(|| {
-            anstream::println!("{FAINT}stopping; a second signal stops immediately{FAINT:#}")
+            outln!("{FAINT}stopping; a second signal stops immediately{FAINT:#}")
         });
     }
     stop.cancel();
@@ -309,14 +307,14 @@ fn announce(served: &Endpoint, settings: &Settings, is_interactive: bool) -> any
         let file = folder.join("kubeconfig");
         embedded::write_private(&file, &served.kubeconfig())?;
         if is_interactive {
-            anstream::println!(
+            outln!(
                 "{GOOD}▶{GOOD:#} the API is served at {}; try {NAME}kubectl --kubeconfig {} get clusterconfigurators{NAME:#}",
                 served.url,
                 file.display()
             );
         }
     } else if is_interactive {
-        anstream::println!(
+        outln!(
             "{GOOD}▶{GOOD:#} the API is served at {}; pass --data-dir to get a kubeconfig",
             served.url
         );

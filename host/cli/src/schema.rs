@@ -4,7 +4,6 @@ mod resource;
 pub mod settings;
 
 use std::fs;
-use std::io::{ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
@@ -89,7 +88,7 @@ impl FileKind {
     fn write(self, folder: &Path) -> Result<()> {
         let (file, json) = (folder.join(self.file_name()), self.json()?);
         fs::create_dir_all(folder)
-            .and_then(|()| fs::write(&file, json))
+            .and_then(|()| configurator_files::write(&file, json))
             .with_context(|| format!("cannot write {}", file.display()))
     }
 }
@@ -122,7 +121,7 @@ pub fn schema(args: &SchemaArgs) -> Result<ExitCode> {
     match (args.kind, &args.dir) {
         (None, None) => listing(all).print(args.output),
         (None, Some(folder)) => all.iter().try_for_each(|kind| kind.write(folder)),
-        (Some(kind), None) => print(&kind.json()?),
+        (Some(kind), None) => kind.json().map(|json| crate::output::data(&json)),
         (Some(kind), Some(folder)) => kind.write(folder),
     }?;
     Ok(ExitCode::SUCCESS)
@@ -138,14 +137,6 @@ fn listing(kinds: &[FileKind]) -> Listing<2> {
         header: ["KIND", "FILE"],
         wide_columns: 1,
         rows: kinds.iter().map(row).collect(),
-    }
-}
-
-fn print(text: &str) -> Result<()> {
-    match std::io::stdout().write_all(text.as_bytes()) {
-        // The reader closed the pipe early.
-        Err(error) if error.kind() == ErrorKind::BrokenPipe => Ok(()),
-        written => Ok(written?),
     }
 }
 
@@ -179,6 +170,6 @@ fn prepend_comment(file: &Path, module: &str, kind: FileKind) -> Result<()> {
     let schema = format!("{module}/{FOLDER}/{}", kind.file_name());
     let comment = format!("# yaml-language-server: $schema={schema}\n");
     fs::read_to_string(file)
-        .and_then(|text| fs::write(file, comment + text.as_str()))
+        .and_then(|text| configurator_files::write(file, comment + text.as_str()))
         .with_context(|| format!("cannot write {}", file.display()))
 }

@@ -12,9 +12,9 @@ use configurator_host::workloads;
 use configurator_simulator::Simulator;
 use configurator_simulator::explore::{Exploration, ExplorationReport};
 use configurator_simulator::scenario::{ConfiguratorSource, Scenario};
-use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 
-use crate::terminal::{BAD, FAINT, GOOD, WAITING};
+use crate::junit::{self, NonSuccessKind, TestCaseStatus};
+use crate::style::{BAD, FAINT, GOOD, WAITING};
 use crate::{builtin_modules, guest, load_spinner, progress};
 
 /// Run scenarios.
@@ -109,7 +109,7 @@ pub fn simulate(args: &SimulateArgs) -> anyhow::Result<ExitCode> {
         false => None,
     };
     if let Some(exploration) = &exploration {
-        anstream::println!(
+        outln!(
             "exploring with --seed {} and at most {} calls per scenario",
             exploration.seed,
             exploration.max_calls
@@ -128,7 +128,7 @@ pub fn simulate(args: &SimulateArgs) -> anyhow::Result<ExitCode> {
         .iter()
         .filter(|scenario_result| !scenario_result.failures.is_empty())
         .count();
-    anstream::println!("{} passed, {failed} failed", results.len() - failed);
+    outln!("{} passed, {failed} failed", results.len() - failed);
     Ok(if failed == 0 {
         ExitCode::SUCCESS
     } else {
@@ -276,11 +276,9 @@ fn print(result: &ScenarioResult, is_changed: bool) {
     };
     let suffix = match &**description {
         "" => String::new(),
-        suffix => format!(" {suffix}"),
+        suffix => format!(" {}", Vec::from_iter(suffix.lines()).join(" ")),
     };
-    anstream::println!(
-        "{style}{mark}{style:#} {name}{changed} {FAINT}{elapsed:.1?}{suffix}{FAINT:#}"
-    );
+    outln!("{style}{mark}{style:#} {name}{changed} {FAINT}{elapsed:.1?}{suffix}{FAINT:#}");
     if let Some(explored) = explored {
         let ExplorationReport {
             singles,
@@ -290,7 +288,7 @@ fn print(result: &ScenarioResult, is_changed: bool) {
             setup_errors,
             ..
         } = explored;
-        anstream::println!(
+        outln!(
             "  {FAINT}{} of {} worlds with one fault, {} of {} with two, {calls} calls{FAINT:#}",
             singles.worlds,
             singles.total,
@@ -298,10 +296,10 @@ fn print(result: &ScenarioResult, is_changed: bool) {
             pairs.total,
         );
         for handler in varying_handlers {
-            anstream::println!("  {WAITING}{handler}{WAITING:#}");
+            outln!("  {WAITING}{handler}{WAITING:#}");
         }
         for reason in setup_errors {
-            anstream::println!("  {WAITING}a world could not be simulated: {reason}{WAITING:#}");
+            outln!("  {WAITING}a world could not be simulated: {reason}{WAITING:#}");
         }
     }
     for failure in failures {
@@ -309,33 +307,32 @@ fn print(result: &ScenarioResult, is_changed: bool) {
             let style = match line.as_bytes().first() {
                 Some(b'+') => GOOD,
                 Some(b'-') => BAD,
-                _ => anstyle::Style::new(),
+                _ => crate::style::Style::default(),
             };
-            anstream::println!("  {style}{line}{style:#}");
+            outln!("  {style}{line}{style:#}");
         }
     }
 }
 
 fn write_junit(file: &Path, results: &[ScenarioResult]) -> anyhow::Result<()> {
-    let mut report = Report::new("configurator simulate");
-    let mut suite = TestSuite::new("scenarios");
-    for scenario_result in results {
-        let status = if scenario_result.failures.is_empty() {
-            TestCaseStatus::success()
-        } else {
-            let mut status = TestCaseStatus::non_success(NonSuccessKind::Failure);
-            let text = scenario_result.failures.join("\n");
-            status.set_message(text.lines().next().unwrap_or_default());
-            status.set_description(text);
-            status
-        };
-        let mut case = TestCase::new(scenario_result.name.clone(), status);
-        case.set_time(scenario_result.elapsed);
-        suite.add_test_case(case);
-    }
-    report.add_test_suite(suite);
-    let text = report
-        .to_string()
-        .context("cannot write the JUnit report")?;
-    std::fs::write(file, text).with_context(|| format!("cannot write {}", file.display()))
+    let entries = results.iter().map(|result| junit::Entry {
+        suite: "scenarios".into(),
+        class: None,
+        name: &result.name,
+        status: match result.failures.is_empty() {
+            true => TestCaseStatus::success(),
+            false => TestCaseStatus::non_success(NonSuccessKind::Failure),
+        },
+        message: result
+            .failures
+            .iter()
+            .flat_map(|text| text.lines())
+            .next()
+            .unwrap_or_default(),
+        details: result.failures.join("\n"),
+        elapsed: result.elapsed,
+    });
+    let text = junit::encode("configurator simulate", entries)?;
+    configurator_files::write(file, text)
+        .with_context(|| format!("cannot write {}", file.display()))
 }

@@ -96,6 +96,7 @@ impl RunObserver for Terminal {
     }
 
     fn on_run_end(&self, run: &Run, end: &RunEnd) {
+        use crate::style::{BAD, FAINT, GOOD, NAME, WAITING};
         let progress = self
             .runs
             .lock()
@@ -159,13 +160,14 @@ impl RunObserver for Terminal {
         };
         let name = &run.configurator().key;
         load_spinner::suspend(|| {
-            anstream::println!(
+            outln!(
                 "{style}{mark}{style:#} {NAME}{name}{NAME:#} {objects} {FAINT}{event}{FAINT:#}{phases}{detail}{FAINT}{elapsed}{FAINT:#}"
             )
         });
     }
 
     fn on_notice(&self, configurator: &ObjectRef, notice: &Notice) {
+        use crate::style::{BAD, FAINT, GOOD, NAME, WAITING};
         if configurator_host::workloads::is_controller(configurator)
             && !matches!(notice, Notice::Refused { .. })
         {
@@ -194,7 +196,7 @@ impl RunObserver for Terminal {
         };
         let text = Escaped(text);
         load_spinner::suspend(|| {
-            anstream::println!("{style}{mark}{style:#} {NAME}{configurator}{NAME:#} {text}")
+            outln!("{style}{mark}{style:#} {NAME}{configurator}{NAME:#} {text}")
         });
         if matches!(notice, Notice::Loading { .. }) {
             load_spinner::add(configurator);

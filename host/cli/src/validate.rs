@@ -25,7 +25,7 @@ use crate::escape::Escaped;
 use crate::manifests::{self, Manifest};
 use crate::servers;
 use crate::settings::{ByteSize, Settings};
-use crate::terminal::{BAD, FAINT, GOOD};
+use crate::style::{BAD, FAINT, GOOD};
 use crate::{guest, progress};
 
 /// The API groups whose objects the command checks.
@@ -87,12 +87,12 @@ pub fn validate(args: &ValidateArgs) -> anyhow::Result<ExitCode> {
 fn print_result(name: &str, note: &str, errors: &[String]) {
     let name = Escaped(name);
     if errors.is_empty() {
-        anstream::println!("{GOOD}✓{GOOD:#} {name}{FAINT}{note}{FAINT:#}");
+        outln!("{GOOD}✓{GOOD:#} {name}{FAINT}{note}{FAINT:#}");
         return;
     }
-    anstream::println!("{BAD}✗{BAD:#} {name}");
+    outln!("{BAD}✗{BAD:#} {name}");
     for line in errors.iter().flat_map(|error| error.lines()) {
-        anstream::println!("  {}", Escaped(line));
+        outln!("  {}", Escaped(line));
     }
 }
 
@@ -152,7 +152,7 @@ fn validate_manifests(
         let kinds = BTreeSet::from_iter(others.iter().map(|manifest| manifest.kind()));
         let kinds = Escaped(Vec::from_iter(kinds).join(", "));
         let count = counted(others.len(), "other object");
-        anstream::println!("{FAINT}{count} not checked: {kinds}{FAINT:#}");
+        outln!("{FAINT}{count} not checked: {kinds}{FAINT:#}");
     }
     Ok(invalid)
 }

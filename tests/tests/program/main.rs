@@ -24,6 +24,7 @@ mod memory;
 mod modules;
 mod offline;
 mod operating;
+mod output;
 mod plan;
 mod pod_logs;
 mod probes;

@@ -91,6 +91,38 @@ fn the_host_spawns_its_tasks_in_one_place() {
 }
 
 #[test]
+fn the_program_prints_in_one_place() {
+    // The compiler process answers its host through pipes.
+    check(
+        &["host"],
+        r"\be?print(ln)?!|\bstd(out|err)\(\)([^.]|\.[^i])|io::std(out|err)[^(]",
+        expect![[r#"
+            host/cli/src/output.rs
+            host/guest/src/compiler.rs"#]],
+    );
+    check(&["host"], r"terminal::(\{[^}]*)?[A-Z]{3}", expect!["host/cli/src/style.rs"]);
+    check(&["host"], "quick_junit", expect!["host/cli/src/junit.rs"]);
+}
+
+#[test]
+fn only_the_listed_files_open_a_file_for_writing() {
+    // Use `configurator_files`. The others take a lock, or manage a folder or a format with its own rules for links, syncs and leftovers.
+    check(
+        &["host"],
+        r"fs::(write|copy)\(|File::create|\.(write|append)\(true\)|OFlags::(WRONLY|RDWR)|NamedTempFile",
+        expect![[r#"
+            host/build/src/module.rs
+            host/cli/src/recordings/archive.rs
+            host/files/src/lib.rs
+            host/guest/src/cache.rs
+            host/modules/src/copies.rs
+            host/sinks/src/secretstore/sealing_key.rs
+            host/src/recording/ring.rs
+            host/store/src/file/storage.rs"#]],
+    );
+}
+
+#[test]
 fn only_authorization_creates_an_authorized_operation() {
     check(
         &["host"],

@@ -7,7 +7,7 @@ use configurator_host::controller::reconciler::RETRY_ANNOTATION;
 use serde_json::json;
 
 use super::{ConfiguratorArgs, patch};
-use crate::terminal::{GOOD, NAME};
+use crate::style::{GOOD, NAME};
 
 /// Asks the hosts to retry all objects that failed permanently. Does not wait for the runs.
 ///
@@ -23,7 +23,7 @@ pub fn retry(args: &ConfiguratorArgs) -> Result<ExitCode> {
         let now = jiff::Timestamp::now().to_string();
         let change = json!({"metadata": {"annotations": {RETRY_ANNOTATION: now}}});
         patch(client, &key, &change).await?;
-        anstream::println!("{GOOD}✓{GOOD:#} {NAME}{key}{NAME:#}: retry requested");
+        outln!("{GOOD}✓{GOOD:#} {NAME}{key}{NAME:#}: retry requested");
         Ok(ExitCode::SUCCESS)
     })
 }
@@ -42,7 +42,7 @@ pub fn set_suspended(args: &ConfiguratorArgs, suspend: bool) -> Result<ExitCode>
             (true, false) => "resumed",
             (false, false) => "not suspended",
         };
-        anstream::println!("{GOOD}✓{GOOD:#} {NAME}{key}{NAME:#}: {result}");
+        outln!("{GOOD}✓{GOOD:#} {NAME}{key}{NAME:#}: {result}");
         Ok(ExitCode::SUCCESS)
     })
 }

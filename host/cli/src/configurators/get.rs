@@ -13,7 +13,7 @@ use serde_json::Value;
 use super::{explain, is_forbidden};
 use crate::connection::{NamespaceArgs, ScopeArgs};
 use crate::listing::{Listing, OutputArgs, Row};
-use crate::terminal::WAITING;
+use crate::style::WAITING;
 
 /// List Configurators.
 #[derive(Args)]
@@ -41,7 +41,7 @@ pub fn get(args: &GetArgs) -> Result<ExitCode> {
             match api.list(&ListParams::default()).await {
                 Ok(list) => rows.extend(list.into_iter().map(|object| row(kind, object))),
                 Err(error) if is_forbidden(&error) && *kind == cluster => {
-                    anstream::eprintln!("{WAITING}warning:{WAITING:#} {}", explain(&error));
+                    errln!("{WAITING}warning:{WAITING:#} {}", explain(&error));
                 }
                 Err(error) => {
                     return Err(explain(&error).context(format!("cannot list {}", kind.plural)));

@@ -1,7 +1,6 @@
 //! `configurator logs`.
 
 use std::fmt;
-use std::io::{self, ErrorKind, Write as _};
 use std::process::ExitCode;
 
 use anyhow::{Result, ensure};
@@ -17,6 +16,7 @@ use serde_json::{Map, Value};
 use super::{ConfiguratorArgs, explain};
 use crate::escape::Escaped;
 use crate::host_pods::HostPodsArgs;
+use crate::output;
 
 /// Print log lines.
 #[derive(Args)]
@@ -64,7 +64,7 @@ struct Line {
 /// # Errors
 /// Fails if the command cannot read the Configurator or the Pods, if no Pod matches, or if the hosts do not log JSON.
 pub fn logs(args: &LogsArgs) -> Result<ExitCode> {
-    let printed = args.configurator.run(async |client, found| {
+    args.configurator.run(async |client, found| {
         let api = args.hosts.api(client);
         let pods = args.hosts.names(client).await?;
         let mut texts = stream::select_all(
@@ -74,7 +74,9 @@ pub fn logs(args: &LogsArgs) -> Result<ExitCode> {
         let key = found.key().to_string();
         let (mut lines, mut code) = (Vec::new(), ExitCode::SUCCESS);
         let (mut has_json, mut has_text) = (false, false);
-        while let Some((pod, text)) = texts.next().await {
+        while !output::is_stdout_broken()
+            && let Some((pod, text)) = texts.next().await
+        {
             match text.map(|text| serde_json::from_str::<Line>(&text)) {
                 Ok(Ok(line)) => {
                     has_json = true;
@@ -90,7 +92,7 @@ pub fn logs(args: &LogsArgs) -> Result<ExitCode> {
                 }
                 Ok(Err(_)) => has_text = true,
                 Err(error) => {
-                    eprintln!("warning: cannot read the log of {pod}: {}", Escaped(error));
+                    errln!("warning: cannot read the log of {pod}: {}", Escaped(error));
                     code = ExitCode::FAILURE;
                 }
             }
@@ -102,11 +104,6 @@ pub fn logs(args: &LogsArgs) -> Result<ExitCode> {
         lines.sort_by(|a, b| a.timestamp.cmp(&b.timestamp));
         lines.iter().try_for_each(|line| args.print(line))?;
         Ok(code)
-    });
-    printed.or_else(|error| match error.downcast_ref().map(io::Error::kind) {
-        // A reader such as `head` has exited.
-        Some(ErrorKind::BrokenPipe) => Ok(ExitCode::SUCCESS),
-        _ => Err(error),
     })
 }
 
@@ -139,11 +136,12 @@ impl LogsArgs {
             && has("run", &self.run)
     }
 
-    fn print(&self, line: &Line) -> io::Result<()> {
+    fn print(&self, line: &Line) -> Result<()> {
         match self.json {
-            true => writeln!(io::stdout(), "{}", serde_json::to_string(line)?),
-            false => writeln!(io::stdout(), "{}", Escaped(line)),
+            true => output::data(&(serde_json::to_string(line)? + "\n")),
+            false => outln!("{}", Escaped(line)),
         }
+        Ok(())
     }
 }
 

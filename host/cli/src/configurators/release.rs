@@ -48,16 +48,16 @@ pub fn release(args: &ReleaseArgs) -> Result<ExitCode> {
                 holder.delete_inventory(client).await?;
                 holder.release(client).await?;
             }
-            anstream::println!("{verb} {}", Escaped(format!("{} {}", holder.kind, holder.key)));
+            outln!("{verb} {}", Escaped(format!("{} {}", holder.kind, holder.key)));
             for member in holder.members(None) {
-                anstream::println!("  not deleted: {}", Escaped(member));
+                outln!("  not deleted: {}", Escaped(member));
             }
         }
         if is_deleted && others.is_empty() {
             if !args.dry_run {
                 holders::release_configurator(client, &found).await?;
             }
-            anstream::println!("{verb} the Configurator {key}");
+            outln!("{verb} the Configurator {key}");
             return Ok(ExitCode::SUCCESS);
         }
         let lists_other_kinds = found.annotations().get(KINDS_ANNOTATION).is_some_and(|kinds| *kinds != watched);
@@ -65,7 +65,7 @@ pub fn release(args: &ReleaseArgs) -> Result<ExitCode> {
             patch(client, &key, &json!({"metadata": {"annotations": {KINDS_ANNOTATION: watched}}})).await?;
         }
         if due.is_empty() {
-            anstream::println!("no deletion waits for {key}");
+            outln!("no deletion waits for {key}");
         }
         Ok(ExitCode::SUCCESS)
     })

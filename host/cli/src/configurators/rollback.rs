@@ -10,7 +10,7 @@ use kube::{Client, ResourceExt as _};
 use serde_json::json;
 
 use super::{ConfiguratorArgs, patch};
-use crate::terminal::{FAINT, NAME};
+use crate::style::{FAINT, NAME};
 
 /// Pin a Configurator to its previous module.
 #[derive(Args)]
@@ -56,7 +56,7 @@ async fn pin(client: &Client, found: &Configurator, to: Option<&str>) -> anyhow:
         "spec": {"module": {"digest": target}},
     });
     patch(client, &name, &pinned).await?;
-    anstream::println!("{NAME}{name}{NAME:#} is pinned to {target}");
-    anstream::println!("{FAINT}to follow the source again, remove spec.module.digest{FAINT:#}");
+    outln!("{NAME}{name}{NAME:#} is pinned to {target}");
+    outln!("{FAINT}to follow the source again, remove spec.module.digest{FAINT:#}");
     Ok(ExitCode::SUCCESS)
 }

@@ -10,8 +10,8 @@ use serde_json::Value;
 
 use super::ConfiguratorArgs;
 use crate::escape::Escaped;
+use crate::style::{NAME, WAITING};
 use crate::table::table;
-use crate::terminal::{NAME, WAITING};
 
 /// Show the status of a Configurator.
 #[derive(Args)]
@@ -39,12 +39,13 @@ enum Format {
 /// Fails if the command cannot read the Configurator. An unhealthy Configurator does not cause an error.
 pub fn status(args: &StatusArgs) -> Result<ExitCode> {
     args.target.run(async |_, found| {
-        let text = match args.output {
-            Format::Text => describe(&found),
-            Format::Json => serde_json::to_string_pretty(&manifest(&found)?)? + "\n",
-            Format::Yaml => configurator_yaml::to_string(&manifest(&found)?)?,
-        };
-        anstream::print!("{text}");
+        match args.output {
+            Format::Text => out!("{}", describe(&found)),
+            Format::Json => {
+                crate::output::data(&(serde_json::to_string_pretty(&manifest(&found)?)? + "\n"))
+            }
+            Format::Yaml => crate::output::data(&configurator_yaml::to_string(&manifest(&found)?)?),
+        }
         Ok(ExitCode::SUCCESS)
     })
 }

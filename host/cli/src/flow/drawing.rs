@@ -11,7 +11,7 @@ use configurator_core::machine::tree::{Node, NodeKind};
 use configurator_core::time::Timestamp;
 
 use crate::escape::Escaped;
-use crate::terminal::{BAD, FAINT, GOOD, NAME, WAITING};
+use crate::style::{BAD, FAINT, GOOD, NAME, Style, WAITING};
 
 /// The width of a progress bar, in characters.
 const BAR_WIDTH: u8 = 20;
@@ -150,7 +150,7 @@ fn draw_node(
     }
 }
 
-fn mark_of(state: Option<&NodeState>) -> (anstyle::Style, &'static str) {
+fn mark_of(state: Option<&NodeState>) -> (Style, &'static str) {
     match state {
         None => (FAINT, "·"),
         Some(state) if state.skipped.is_some() => (WAITING, "⤼"),

@@ -28,7 +28,7 @@ use self::target::Target;
 use super::connection::{NamespaceArgs, ScopeArgs};
 use super::escape::Escaped;
 use super::listing::{Listing, OutputArgs, Row};
-use super::terminal::{BAD, GOOD, NAME};
+use crate::style::{BAD, GOOD, NAME};
 
 /// The time to wait for the host to respond to a Command.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(30);
@@ -197,7 +197,7 @@ async fn dispatch(client: &Client, subcommand: &FlowCommand) -> anyhow::Result<E
         FlowCommand::Show(object) => {
             let target = Target::named(client, &object.configurator).await?;
             let found = target.get(&target.key(&object.object)?).await?;
-            anstream::print!(
+            out!(
                 "{}",
                 render(&target, &key_of(&found), &target.state(&found).await?)
             );
@@ -310,7 +310,7 @@ async fn send_command(
         .context("the Command was refused")?;
     let name = created.name_any();
     if requester_args.no_wait {
-        anstream::println!("{NAME}{namespace}/{name}{NAME:#}");
+        outln!("{NAME}{namespace}/{name}{NAME:#}");
         return Ok(ExitCode::SUCCESS);
     }
     let processed =
@@ -329,10 +329,10 @@ async fn send_command(
         .and_then(|command| command.status)
         .unwrap_or_default();
     if status.phase == Some(CommandPhase::Done) {
-        anstream::println!("{GOOD}✓{GOOD:#} {verb:?} {key}");
+        outln!("{GOOD}✓{GOOD:#} {verb:?} {key}");
         return Ok(ExitCode::SUCCESS);
     }
-    anstream::println!("{BAD}✗{BAD:#} {verb:?} {key}: {}", Escaped(&status.message));
+    outln!("{BAD}✗{BAD:#} {verb:?} {key}: {}", Escaped(&status.message));
     Ok(ExitCode::FAILURE)
 }
 

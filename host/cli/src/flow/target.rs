@@ -19,7 +19,7 @@ use kube::{Client, Resource, ResourceExt};
 use serde::de::DeserializeOwned;
 
 use crate::configurators::{explain, find, is_forbidden};
-use crate::terminal::WAITING;
+use crate::style::WAITING;
 
 /// A Configurator that has a machine, with the API resource of its objects.
 pub(super) struct Target {
@@ -189,7 +189,7 @@ where
     let mut objects = match Api::<Stored<C>>::all(client.clone()).list(&params).await {
         Ok(list) => list.into_iter().map(|stored| stored.0.into()).collect(),
         Err(error) if is_forbidden(&error) => {
-            anstream::eprintln!("{WAITING}warning:{WAITING:#} {}", explain(&error));
+            errln!("{WAITING}warning:{WAITING:#} {}", explain(&error));
             Vec::new()
         }
         Err(error) => return Err(error),

@@ -16,7 +16,7 @@ use kube::runtime::{WatchStreamExt as _, watcher};
 use super::render;
 use super::target::Target;
 use crate::escape::Escaped;
-use crate::terminal::WAITING;
+use crate::style::WAITING;
 
 /// The interval between reads of a state in a ConfigMap. Such a state changes without an event for its object.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -36,7 +36,7 @@ pub(super) async fn watch(target: &Target, key: &ObjectRef) -> Result<()> {
                 Some(Ok(Event::InitApply(newer) | Event::Apply(newer))) => (object, is_listed) = (newer, true),
                 Some(Ok(Event::InitDone)) if is_listed => {}
                 Some(Ok(Event::InitDone | Event::Delete(_))) => {
-                    anstream::println!("{key} was deleted");
+                    outln!("{key} was deleted");
                     return Ok(());
                 }
                 Some(Err(Error::InitialListFailed(error) | Error::WatchStartFailed(error))) => warn_or_fail(key, &error)?,
@@ -55,11 +55,13 @@ pub(super) async fn watch(target: &Target, key: &ObjectRef) -> Result<()> {
         };
         let text = render(target, key, state);
         if text != last_text {
-            anstream::println!("{text}");
+            out!("{text}\n");
             last_text = text;
         }
         let phase = target.mode.machine.phase(&state.phase);
-        if phase.is_some_and(|phase| phase.kind == PhaseKind::Terminal) {
+        if crate::output::is_stdout_broken()
+            || phase.is_some_and(|phase| phase.kind == PhaseKind::Terminal)
+        {
             return Ok(());
         }
     }
@@ -79,7 +81,7 @@ fn warn_or_fail(key: &ObjectRef, error: &kube::Error) -> Result<()> {
 }
 
 fn warn(key: &ObjectRef, reason: &str) {
-    anstream::eprintln!(
+    errln!(
         "{WAITING}warning:{WAITING:#} cannot watch {key}: {}; retrying",
         Escaped(reason)
     );

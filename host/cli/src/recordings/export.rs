@@ -11,6 +11,7 @@ use serde_json::json;
 
 use super::archive;
 use super::filter::FilterArgs;
+use crate::output::Stream;
 use crate::settings::Settings;
 
 /// Export recordings.
@@ -28,9 +29,8 @@ pub struct ExportArgs {
 /// # Errors
 /// Fails if the settings name no folder of recordings, or if the folder cannot be read.
 pub fn export(args: &ExportArgs) -> Result<ExitCode> {
-    let output = io::stdout().lock();
     ensure!(
-        !output.is_terminal(),
+        !io::stdout().is_terminal(),
         "cannot write an archive to a terminal; redirect the output to a file"
     );
     let settings = Settings::read(args.config.as_deref(), &json!({}))?;
@@ -39,6 +39,6 @@ pub fn export(args: &ExportArgs) -> Result<ExitCode> {
     )?;
     let mut entries = Index::read(&folder)?.entries;
     entries.retain(|entry| args.filter.matches(entry));
-    archive::pack(&folder, &entries, BufWriter::new(output))?;
+    archive::pack(&folder, &entries, BufWriter::new(Stream::Stdout))?;
     Ok(ExitCode::SUCCESS)
 }

@@ -18,7 +18,7 @@ use crate::connection::ConnectionArgs;
 use crate::escape::Escaped;
 use crate::host_pods::HostPodsArgs;
 use crate::progress;
-use crate::terminal::{BAD, GOOD};
+use crate::style::{BAD, GOOD};
 
 /// Fetch recordings.
 #[derive(Args)]
@@ -51,14 +51,14 @@ pub fn fetch(args: &FetchArgs) -> Result<ExitCode> {
         let folder = args.folder.join(&pod);
         match args.copy(&pod, &folder) {
             Ok(count) => {
-                anstream::println!(
+                outln!(
                     "{GOOD}✓{GOOD:#} {}: {}",
                     folder.display(),
                     counted(count, "recording")
                 )
             }
             Err(error) => {
-                anstream::eprintln!("{BAD}✗{BAD:#} {}", Escaped(format!("{pod}: {error:#}")));
+                errln!("{BAD}✗{BAD:#} {}", Escaped(format!("{pod}: {error:#}")));
                 code = ExitCode::FAILURE;
             }
         }

@@ -5,7 +5,6 @@ mod export;
 mod fetch;
 mod filter;
 
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
@@ -15,7 +14,7 @@ use configurator_host::recording::{Index, Recording};
 
 use self::filter::FilterArgs;
 use crate::listing::{Listing, OutputArgs, Row};
-use crate::terminal::{FAINT, NAME};
+use crate::style::{FAINT, NAME};
 
 /// Work with recordings.
 #[derive(Args)]
@@ -106,7 +105,7 @@ fn list(folder: &Path, filter: &FilterArgs, output: OutputArgs) -> anyhow::Resul
     listing.print(output)?;
     if output.is_table() {
         let (shown, total) = (listing.rows.len(), entries.len());
-        anstream::println!("{shown} of {total} recordings; {dropped} were dropped");
+        outln!("{shown} of {total} recordings; {dropped} were dropped");
     }
     Ok(ExitCode::SUCCESS)
 }
@@ -119,12 +118,13 @@ fn to_scenario(
     let scenario = Recording::read(recording)?.to_scenario(configurator);
     let text = configurator_yaml::to_string(&scenario)?;
     let Some(output) = output else {
-        print!("{text}");
+        crate::output::data(&text);
         return Ok(ExitCode::SUCCESS);
     };
-    fs::write(output, text).with_context(|| format!("cannot write {}", output.display()))?;
-    anstream::println!("{NAME}{}{NAME:#}", output.display());
-    anstream::println!(
+    configurator_files::write(output, text)
+        .with_context(|| format!("cannot write {}", output.display()))?;
+    outln!("{NAME}{}{NAME:#}", output.display());
+    outln!(
         "{FAINT}review it, then create its golden file with `configurator simulate {} --update`{FAINT:#}",
         output.display()
     );

@@ -7,7 +7,7 @@ use configurator_host::modules::oci::{Login, LoginError, Reference};
 use docker_credential::{CredentialRetrievalError, DockerCredential};
 use serde_json::{Value, json};
 
-use crate::terminal::WAITING;
+use crate::style::WAITING;
 
 /// The name under which Docker stores the login for Docker Hub.
 const DOCKER_HUB: &str = "https://index.docker.io/v1/";
@@ -86,7 +86,7 @@ fn from_helper(helper: &str, server: &str) -> Option<Login> {
         Err(_) => "failed; log in again with `docker login`",
     };
     let helper = helper.escape_debug();
-    anstream::eprintln!(
+    errln!(
         "{WAITING}warning:{WAITING:#} the credential helper docker-credential-{helper} {problem}, or pass --username"
     );
     None

@@ -11,7 +11,7 @@ use serde::Serialize;
 use tokio::sync::watch;
 
 use crate::settings::{LogFormat, Settings};
-use crate::terminal::{BAD, GOOD};
+use crate::style::{BAD, GOOD};
 use crate::{load_spinner, manifests};
 
 /// Run the host.
@@ -172,8 +172,8 @@ impl WatchedManifest {
                 Err(error) => Err(error),
             };
             load_spinner::suspend(|| match applied {
-                Ok(()) => anstream::println!("{GOOD}✓{GOOD:#} {} applied", self.file.display()),
-                Err(error) => anstream::eprintln!("{BAD}✗{BAD:#} {error:#}"),
+                Ok(()) => outln!("{GOOD}✓{GOOD:#} {} applied", self.file.display()),
+                Err(error) => errln!("{BAD}✗{BAD:#} {error:#}"),
             })
         }
         std::future::pending().await

@@ -23,10 +23,10 @@ use configurator_host::sinks::http::HttpOptions;
 use configurator_host::testplane::{FaultMode, TestSupport};
 use kube::Client;
 
-use crate::guest::default_module_cache;
 use crate::servers::RegistrySettings;
 use crate::settings::{Settings, user_folder};
 use crate::terminal::Terminal;
+use crate::user_cache;
 
 /// Returns a host builder configured from the settings.
 pub(super) fn builder(
@@ -63,7 +63,7 @@ pub(super) fn builder(
             time: Duration::from_secs(settings.compile_seconds),
         },
     });
-    guest.module_cache = settings.module_cache.clone().or_else(default_module_cache);
+    guest.module_cache = settings.module_cache.clone().or_else(user_cache::modules);
     let builder = Host::builder()
         .client(cluster)
         .guest_options(guest)

@@ -5,14 +5,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
-use anstyle::Style;
 use anyhow::bail;
 use configurator_host::resource::object_set::{
     MAX_LISTED_MEMBERS, MemberSpec, MemberStatus, ObjectSet, ObjectSetStatus,
 };
 
 use crate::escape::Escaped;
-use crate::terminal::{BAD, FAINT, GOOD, NAME, WAITING};
+use crate::style::{BAD, FAINT, GOOD, NAME, Style, WAITING};
 
 /// Renders the members in creation order, one line each, with their states.
 pub(super) fn tree(set: &ObjectSet) -> String {

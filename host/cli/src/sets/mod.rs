@@ -87,7 +87,7 @@ pub fn sets(args: &SetsArgs) -> anyhow::Result<ExitCode> {
                 drawn.collect::<anyhow::Result<String>>()?
             }
         };
-        anstream::print!("{text}");
+        out!("{text}");
         Ok(ExitCode::SUCCESS)
     })
 }

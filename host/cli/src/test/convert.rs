@@ -29,7 +29,7 @@ use super::suite::Suite;
 use crate::explain;
 use crate::input::documents;
 use crate::manifests::Manifest;
-use crate::terminal::FAINT;
+use crate::style::FAINT;
 use crate::validate::test::Checker;
 
 /// Convert tests.
@@ -66,7 +66,7 @@ pub async fn convert(args: &ConvertArgs) -> Result<u8, Exit> {
         found - files.len()
     );
     if !args.run || files.is_empty() {
-        anstream::println!("{counts}");
+        outln!("{counts}");
         return Ok(if files.is_empty() {
             Verdict::Inconclusive
         } else {
@@ -78,7 +78,7 @@ pub async fn convert(args: &ConvertArgs) -> Result<u8, Exit> {
     let suite = Suite::read(&[&*args.setup, &*files].concat(), options).map_err(Exit::usage)?;
     let runner = Runner::start(options, &suite, options.allow_faults).await?;
     let outcomes = runner.run_all(&suite.cases, options).await;
-    anstream::print!("{counts}, ");
+    out!("{counts}, ");
     let is_canceled = runner.cancel.is_cancelled();
     Ok(report::finish(&outcomes, options, is_canceled)?)
 }
@@ -112,8 +112,7 @@ fn write_all(args: &ConvertArgs) -> anyhow::Result<(usize, Vec<PathBuf>)> {
         let name = numbered
             .find(|name| names.insert(name.clone()))
             .unwrap_or_default();
-        let refuse =
-            |reason: &str| anstream::println!("{FAINT}-{FAINT:#} {name} is refused: {reason}");
+        let refuse = |reason: &str| outln!("{FAINT}-{FAINT:#} {name} is refused: {reason}");
         let converted = test.and_then(|test| {
             let defaults = configurations.for_test(&folder, format)?;
             chainsaw::convert(&test, &name, &folder, format, &defaults, &values)
@@ -138,7 +137,7 @@ fn write_all(args: &ConvertArgs) -> anyhow::Result<(usize, Vec<PathBuf>)> {
             .chain([&test.object])
             .map(configurator_yaml::to_string)
             .collect::<Result<Vec<_>, _>>()?;
-        std::fs::write(&test.file, yaml.join("---\n"))
+        configurator_files::write(&test.file, yaml.join("---\n"))
             .with_context(|| format!("cannot write {}", test.file.display()))?;
         files.push(test.file);
     }

@@ -19,7 +19,7 @@ use super::report::{Outcome, Verdict};
 use super::runner::Runner;
 use super::sandbox::{Attempt, Requests};
 use super::suite::Suite;
-use crate::terminal::{BAD, GOOD, WAITING};
+use crate::style::{BAD, GOOD, WAITING};
 
 /// The number of replays that must fail before the search reports a combination of faults.
 const REPLAYS: usize = 3;
@@ -201,7 +201,7 @@ impl Search<'_> {
         );
         std::fs::create_dir_all(&args.output)
             .and_then(|()| {
-                std::fs::write(
+                configurator_files::write(
                     &file,
                     configurator_yaml::to_string(&test).map_err(std::io::Error::other)?,
                 )

@@ -23,7 +23,10 @@ use self::report::Verdict;
 use self::runner::Runner;
 use self::suite::Suite;
 use super::explain;
-use super::terminal::BAD;
+use crate::style::BAD;
+
+/// The exit code for an error that is not the fault of a test.
+pub const ERROR_CODE: u8 = Verdict::Error.exit_code();
 
 /// The exit code for invalid arguments and unreadable files.
 const USAGE: u8 = 2;
@@ -98,7 +101,7 @@ pub fn test(args: &TestArgs) -> ExitCode {
             None => runtime.block_on(run(args)),
         });
     ExitCode::from(code.unwrap_or_else(|Exit(code, error)| {
-        anstream::eprintln!("{BAD}error:{BAD:#} {}", explain(&error));
+        errln!("{BAD}error:{BAD:#} {}", explain(&error));
         code
     }))
 }

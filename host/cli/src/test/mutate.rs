@@ -12,7 +12,7 @@ use super::report::{Outcome, Verdict};
 use super::runner::Runner;
 use super::sandbox::Attempt;
 use super::suite::Suite;
-use crate::terminal::WAITING;
+use crate::style::WAITING;
 
 /// Draws `count` mutations uniformly from the requests of all tests, and returns the exit code.
 pub async fn run(runner: &Runner, suite: &Suite, count: usize, min_score: usize) -> u8 {

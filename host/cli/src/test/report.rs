@@ -2,20 +2,21 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::Context as _;
 use configurator_host::objects::text;
-use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::case::Case;
 use super::options::Options;
 use super::sandbox::{Requests, TestRunResult};
+use crate::escape::Escaped;
 use crate::explain;
-use crate::terminal::{BAD, FAINT, GOOD, WAITING};
+use crate::junit::{self, NonSuccessKind, TestCaseStatus};
+use crate::style::{BAD, FAINT, GOOD, WAITING};
 
 /// The verdict of a test, in order of increasing severity. The most severe verdict determines the exit code.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -67,7 +68,7 @@ impl fmt::Display for Outcome {
             Verdict::Error => (BAD, "!"),
             Verdict::Failed => (BAD, "✗"),
         };
-        let (name, elapsed) = (&self.name, Duration::from_secs_f64(self.seconds));
+        let (name, elapsed) = (Escaped(&self.name), Duration::from_secs_f64(self.seconds));
         write!(
             f,
             "{style}{mark}{style:#} {name} {FAINT}{elapsed:.1?}{FAINT:#}"
@@ -151,13 +152,13 @@ impl Outcome {
             recording
                 .map(|folder| format!("replay it with: configurator replay {}", folder.display())),
         );
-        // Replace control characters, because a message may quote text from a server or a test.
-        let printable = |line: String| line.replace(char::is_control, " ");
+        // A message may quote text from a server or a test, which must not start a line.
+        let printable = |line: String| line.replace('\n', " ");
         lines.into_iter().map(printable).collect()
     }
 
-    fn to_junit(&self) -> TestCase {
-        let mut status = match self.verdict {
+    fn to_junit(&self) -> junit::Entry<'_> {
+        let status = match self.verdict {
             Verdict::Passed => TestCaseStatus::success(),
             Verdict::Skipped => TestCaseStatus::skipped(),
             Verdict::Failed => TestCaseStatus::non_success(NonSuccessKind::Failure),
@@ -165,12 +166,15 @@ impl Outcome {
                 TestCaseStatus::non_success(NonSuccessKind::Error)
             }
         };
-        status.set_message(self.message.clone());
-        status.set_description(self.details().join("\n"));
-        let mut case = TestCase::new(self.name.clone(), status);
-        case.set_classname(self.kind);
-        case.set_time(Duration::from_secs_f64(self.seconds));
-        case
+        junit::Entry {
+            suite: self.file.display().to_string(),
+            class: Some(self.kind),
+            name: &self.name,
+            status,
+            message: &self.message,
+            details: self.details().join("\n"),
+            elapsed: Duration::from_secs_f64(self.seconds),
+        }
     }
 }
 
@@ -199,7 +203,9 @@ fn diffs(status: &Value, lines: &mut Vec<String>) {
 pub fn finish(outcomes: &[Outcome], options: &Options, is_canceled: bool) -> anyhow::Result<u8> {
     type Encode = fn(&[Outcome]) -> anyhow::Result<String>;
     let reports: [(_, Encode); 3] = [
-        (&options.junit, junit),
+        (&options.junit, |outcomes| {
+            junit::encode("configurator test", outcomes.iter().map(Outcome::to_junit))
+        }),
         (&options.json, |outcomes| {
             Ok(serde_json::to_string_pretty(outcomes)?)
         }),
@@ -207,11 +213,11 @@ pub fn finish(outcomes: &[Outcome], options: &Options, is_canceled: bool) -> any
     ];
     for (file, encode) in reports {
         if let Some(file) = file {
-            std::fs::write(file, encode(outcomes)?)
+            configurator_files::write(file, encode(outcomes)?)
                 .with_context(|| format!("cannot write {}", file.display()))?;
         }
     }
-    anstream::println!("{}", summary(outcomes));
+    outln!("{}", summary(outcomes));
     let worst = outcomes.iter().map(Outcome::severity).max();
     Ok(overall_verdict(worst, is_canceled).exit_code())
 }
@@ -237,19 +243,6 @@ pub fn summary(outcomes: &[Outcome]) -> String {
             _ => format!("{count} {verdict:?}"),
         });
     Vec::from_iter(counts).join(", ").to_lowercase()
-}
-
-/// Encodes one suite for each file.
-fn junit(outcomes: &[Outcome]) -> anyhow::Result<String> {
-    let mut suites: BTreeMap<&Path, TestSuite> = BTreeMap::new();
-    for outcome in outcomes {
-        let suite = suites.entry(&outcome.file);
-        let suite = suite.or_insert_with(|| TestSuite::new(outcome.file.display().to_string()));
-        suite.add_test_case(outcome.to_junit());
-    }
-    let mut report = Report::new("configurator test");
-    report.add_test_suites(suites.into_values());
-    report.to_string().context("cannot encode the JUnit report")
 }
 
 #[cfg(test)]

@@ -16,8 +16,8 @@ use super::options::{Environment, Options};
 use super::report::{Outcome, Verdict};
 use super::sandbox::{Attempt, Recordings, Sandbox, TestRunResult};
 use super::suite::Suite;
-use crate::settings::user_folder;
 use crate::signals::StopSignals;
+use crate::user_cache;
 use crate::{manifests, simulate};
 
 /// The time between two frames of a spinner.
@@ -155,7 +155,7 @@ impl Runner {
 
     /// Prints lines above the spinners.
     pub fn print(&self, lines: &str) {
-        self.progress.suspend(|| anstream::println!("{lines}"));
+        self.progress.suspend(|| out!("{lines}\n"));
     }
 
     fn spinner(&self, name: &str) -> ProgressBar {
@@ -190,10 +190,11 @@ fn folder_name(case: &Case, used: &mut HashMap<String, u64>) -> String {
 
 /// Returns where to record a run: in the given folder, or else in the cache if the run fails.
 fn recordings(name: &str, given: Option<PathBuf>) -> Recordings {
-    match (given, user_folder("XDG_CACHE_HOME", ".cache")) {
-        (Some(folder), _) => Recordings::Always(folder.join(name)),
-        (None, Some(cache)) => Recordings::OnFailure(cache.join("recordings").join(name)),
-        (None, None) => Recordings::Never,
+    match given {
+        Some(folder) => Recordings::Always(folder.join(name)),
+        None => user_cache::writable("recordings").map_or(Recordings::Never, |folder| {
+            Recordings::OnFailure(folder.join(name))
+        }),
     }
 }
 
@@ -202,7 +203,7 @@ fn cancel_on_signal(cancel: CancellationToken) -> anyhow::Result<()> {
     let mut signals = StopSignals::listen()?;
     tokio::spawn(async move {
         signals.next().await;
-        anstream::eprintln!("canceling the tests; a second signal stops at once");
+        errln!("canceling the tests; a second signal stops at once");
         cancel.cancel();
         signals.next().await;
         std::process::exit(Verdict::Inconclusive.exit_code().into());

@@ -39,7 +39,7 @@ use super::mutation::Mutator;
 use super::options::{Environment, Options};
 use super::suite::Suite;
 use crate::builtin_modules;
-use crate::guest::default_module_cache;
+use crate::user_cache;
 
 /// The start of virtual time: 2026-01-01.
 const START: Timestamp = Timestamp::from_millis(1_767_225_600_000);
@@ -144,7 +144,7 @@ impl Sandbox {
             );
         }
         let guest = GuestRuntime::new(GuestOptions {
-            module_cache: default_module_cache(),
+            module_cache: user_cache::modules(),
             ..GuestOptions::default()
         })?;
         let secrets = options.secret.iter().map(|(name, file)| {
@@ -238,7 +238,7 @@ impl Sandbox {
             };
             let lost = runtime(false)?.block_on(backlog.write());
             if lost > 0 {
-                anstream::eprintln!(
+                errln!(
                     "the recording in {} lacks its first {lost} runs",
                     folder.display()
                 );

@@ -79,7 +79,7 @@ impl Configurations {
         Ok(match self.found.entry(file) {
             Entry::Occupied(known) => known.get().clone(),
             Entry::Vacant(missing) => {
-                anstream::eprintln!("using the configuration {}", missing.key().display());
+                errln!("using the configuration {}", missing.key().display());
                 let defaults = read(missing.key())?;
                 missing.insert(defaults).clone()
             }

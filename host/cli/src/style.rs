@@ -1,0 +1,55 @@
+//! Colors that text from users and servers cannot imitate.
+//!
+//! A [`Style`] displays as a random marker and an ANSI code. [`render`] keeps the codes that follow a marker, and escapes all others.
+
+use std::fmt::{self, Write as _};
+use std::hash::{BuildHasher as _, RandomState};
+use std::sync::LazyLock;
+
+use crate::escape::EscapedLines;
+use crate::terminal;
+
+pub const GOOD: Style = Style(terminal::GOOD);
+pub const BAD: Style = Style(terminal::BAD);
+pub const WAITING: Style = Style(terminal::WAITING);
+pub const FAINT: Style = Style(terminal::FAINT);
+pub const NAME: Style = Style(terminal::NAME);
+
+/// The marker has the form of a color code, so that it disappears wherever colors are stripped.
+static MARKER: LazyLock<String> =
+    LazyLock::new(|| format!("\x1b[{}m", RandomState::new().hash_one(())));
+
+/// A color, which `{style}` starts and `{style:#}` ends. The default is no color.
+#[derive(Clone, Copy, Default)]
+pub struct Style(anstyle::Style);
+
+impl fmt::Display for Style {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if !self.0.is_plain() {
+            f.write_str(&MARKER)?;
+        }
+        self.0.fmt(f)
+    }
+}
+
+/// Returns the text with ANSI codes for its styles, and with all other control characters escaped, except line breaks and tabs.
+pub fn render(text: &str) -> String {
+    let mut parts = text.split(MARKER.as_str());
+    let mut rendered = EscapedLines(parts.next().unwrap_or_default()).to_string();
+    for (code, rest) in parts.filter_map(|part| part.split_once('m')) {
+        let _ = write!(rendered, "{code}m{}", EscapedLines(rest));
+    }
+    rendered
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_styles_become_colors() {
+        let plain = Style::default();
+        let text = format!("\r{GOOD}m\x1b[32m{GOOD:#}{plain}\u{9b}m\n\t{plain:#}");
+        assert_eq!(render(&text), "\\r\x1b[32mm\\u{1b}[32m\x1b[0m\\u{9b}m\n\t");
+    }
+}
