@@ -1,10 +1,11 @@
 //! Logs and traces.
 
+mod environment;
+
 use std::fmt;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use anstream::{AutoStream, ColorChoice};
 use anyhow::Context as _;
 use opentelemetry::trace::TracerProvider as _;
 use opentelemetry_otlp::WithExportConfig as _;
@@ -20,8 +21,10 @@ use tracing_subscriber::layer::SubscriberExt as _;
 use tracing_subscriber::util::SubscriberInitExt as _;
 use tracing_subscriber::{EnvFilter, Layer as _};
 
+use self::environment::Endpoint;
 use crate::escape::Escaped;
 use crate::load_spinner;
+use crate::output::Stream;
 use crate::settings::{LogFormat, Settings};
 
 /// The target prefix of the exported spans, which cover runs, their calls and their requests.
@@ -38,7 +41,7 @@ impl Telemetry {
         if let Some(tracers) = self.tracers
             && let Err(error) = tracers.shutdown()
         {
-            anstream::eprintln!("cannot send the last traces: {error}");
+            errln!("cannot send the last traces: {error}");
         }
     }
 }
@@ -54,6 +57,7 @@ pub fn start(settings: &Settings) -> anyhow::Result<Telemetry> {
     })?;
     let lines = match settings.log_format {
         LogFormat::Json => tracing_subscriber::fmt::layer()
+            .with_writer(|| Stream::Stdout)
             .json()
             .flatten_event(true)
             // Each log line already includes the fields of its run.
@@ -62,16 +66,13 @@ pub fn start(settings: &Settings) -> anyhow::Result<Telemetry> {
             .boxed(),
         LogFormat::Text => tracing_subscriber::fmt::layer()
             .with_writer(|| load_spinner::Stderr)
-            .with_ansi(AutoStream::choice(&std::io::stderr()) != ColorChoice::Never)
+            .with_ansi(Stream::Stderr.has_colors())
             .fmt_fields(OneLine)
             .compact()
             .boxed(),
     };
-    let tracers = settings
-        .otlp_endpoint
-        .as_deref()
-        .map(exporter)
-        .transpose()?;
+    let endpoint = Endpoint::find(settings.otlp_endpoint.as_deref(), environment::variable)?;
+    let tracers = endpoint.as_ref().map(exporter).transpose()?;
     let traces = tracers.as_ref().map(|tracers| {
         let tracer: Tracer = tracers.tracer("configurator");
         tracing_opentelemetry::layer()
@@ -97,27 +98,21 @@ impl<'a> FormatFields<'a> for OneLine {
 }
 
 /// Creates an exporter that sends spans in batches from its own thread, using OTLP over HTTP. The exporter drops spans that it cannot send.
-fn exporter(endpoint: &str) -> anyhow::Result<SdkTracerProvider> {
-    let refusal =
-        || format!("{endpoint:?} is not a valid collector address; try http://127.0.0.1:4318");
-    anyhow::ensure!(
-        endpoint.starts_with("http://") || endpoint.starts_with("https://"),
-        refusal()
-    );
+fn exporter(endpoint: &Endpoint) -> anyhow::Result<SdkTracerProvider> {
     // The exporter's client panics if the process has not installed a TLS provider.
     let _ = rustls::crypto::ring::default_provider().install_default();
     let exporter = opentelemetry_otlp::SpanExporter::builder()
         .with_http()
-        .with_endpoint(format!("{}/v1/traces", endpoint.trim_end_matches('/')))
+        .with_endpoint(&endpoint.url)
         .build()
-        .with_context(refusal)?;
+        .context("cannot start the export of traces")?;
     let exporter = Collector {
         exporter,
-        endpoint: endpoint.to_owned(),
+        endpoint: endpoint.shown.clone(),
         is_unavailable: AtomicBool::new(false),
     };
     let resource = Resource::builder()
-        .with_service_name("configurator")
+        .with_service_name(environment::service_name())
         .build();
     Ok(SdkTracerProvider::builder()
         .with_batch_exporter(exporter)

@@ -104,7 +104,7 @@ fn an_invalid_collector_address_is_refused() -> Result<()> {
         (
             "http://no place",
             expect![[r#"
-            error: "http://no place" is not a valid collector address; try http://127.0.0.1:4318: invalid exporter configuration: endpoint: invalid endpoint 'http://no place/v1/traces': invalid uri character
+            error: "http://no place" is not a valid collector address; try http://127.0.0.1:4318
         "#]],
         ),
     ];
@@ -117,5 +117,38 @@ fn an_invalid_collector_address_is_refused() -> Result<()> {
         !sandbox.path("data").exists(),
         "the data folder must not be created"
     );
+    Ok(())
+}
+
+#[test]
+fn the_standard_variables_configure_the_export() -> Result<()> {
+    for compression in ["none", "gzip"] {
+        let (sandbox, server) = (Sandbox::new()?, Server::start()?);
+        let mut host = sandbox
+            .host("-f pod-config.yaml -f shop.yaml --until-settled")
+            .env(
+                "OTEL_EXPORTER_OTLP_ENDPOINT",
+                format!("http://{}", server.address),
+            )
+            .env("OTEL_EXPORTER_OTLP_HEADERS", "x-team=blue")
+            .env("OTEL_EXPORTER_OTLP_COMPRESSION", compression)
+            .env("OTEL_SERVICE_NAME", "blue-hosts")
+            .env("OTEL_RESOURCE_ATTRIBUTES", "service.name=other,zone=zone-7")
+            .start()?;
+        let mut sent = Vec::new();
+        while !host.has_exited()? {
+            if let Some(request) = server.try_next()? {
+                sent.extend([request.head.as_bytes(), &request.body].concat());
+                request.respond("200 OK")?;
+            }
+        }
+        let expected: &[&str] = match compression {
+            "gzip" => &["content-encoding: gzip"],
+            _ => &["POST /v1/traces ", "x-team: blue", "blue-hosts", "zone-7"],
+        };
+        for text in expected {
+            assert!(contains(&sent, text), "{text} was not sent");
+        }
+    }
     Ok(())
 }

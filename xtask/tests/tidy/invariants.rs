@@ -100,7 +100,11 @@ fn the_program_prints_in_one_place() {
             host/cli/src/output.rs
             host/guest/src/compiler.rs"#]],
     );
-    check(&["host"], r"terminal::(\{[^}]*)?[A-Z]{3}", expect!["host/cli/src/style.rs"]);
+    check(
+        &["host"],
+        r"terminal::(\{[^}]*)?[A-Z]{3}",
+        expect!["host/cli/src/style.rs"],
+    );
     check(&["host"], "quick_junit", expect!["host/cli/src/junit.rs"]);
 }
 
