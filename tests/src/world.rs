@@ -55,6 +55,7 @@ pub struct World {
     /// The timeout of [`until`](Self::until). Default: [`WAIT_TIMEOUT`].
     pub wait_timeout: Duration,
     metrics: Arc<Metrics>,
+    liveness_check: Box<dyn Fn() -> Vec<String> + Send + Sync>,
     report: watch::Receiver<HostReport>,
     stop: CancellationToken,
     tasks: Tasks,
@@ -162,6 +163,7 @@ impl World {
         let report = host.report();
         let metrics = host.metrics();
         let previewer = host.previewer();
+        let liveness_check = Box::new(host.liveness_check());
         let tasks = host.tasks();
         let stop = CancellationToken::new();
         let running = tokio::spawn(host.run(stop.clone().cancelled_owned()));
@@ -173,6 +175,7 @@ impl World {
             previewer,
             wait_timeout: WAIT_TIMEOUT,
             metrics,
+            liveness_check,
             report,
             stop,
             tasks,
@@ -313,6 +316,12 @@ impl World {
     #[must_use]
     pub fn report(&self) -> HostReport {
         self.report.borrow().clone()
+    }
+
+    /// Returns the names of the host's loops that make no progress.
+    #[must_use]
+    pub fn stalled_loops(&self) -> Vec<String> {
+        (self.liveness_check)()
     }
 
     /// Returns the lines of a metric.

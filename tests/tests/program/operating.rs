@@ -261,6 +261,26 @@ fn a_host_looks_up_its_context_only_in_the_kubeconfig_that_it_was_given() -> Res
 }
 
 #[test]
+fn the_proxy_from_the_environment_applies_unless_no_proxy_names_the_server() -> Result<()> {
+    let sandbox = Sandbox::new()?;
+    for (no_proxy, expected) in [
+        ("127.0.0.1", "GET http://0.0.0.0:"),
+        ("other, 0.0.0.0/8", "GET /"),
+    ] {
+        // One listener is both the proxy and the server. Unlike a loopback address, 0.0.0.0 is not exempt from proxies.
+        let server = crate::web::Server::start()?;
+        sandbox.write_kubeconfig(&format!("http://0.0.0.0:{}", server.address.port()))?;
+        let _command = isolated_program(&sandbox, "get --kubeconfig kubeconfig")
+            .env("HTTP_PROXY", server.address.to_string())
+            .env("NO_PROXY", no_proxy)
+            .start()?;
+        let head = server.next()?.head;
+        assert!(head.starts_with(expected), "{head}");
+    }
+    Ok(())
+}
+
+#[test]
 fn doctor_explains_how_to_fix_each_problem() -> Result<()> {
     let cluster = start(&[READER])?;
     let doctor = |program: Program| {

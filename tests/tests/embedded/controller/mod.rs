@@ -1,5 +1,6 @@
 //! Controller behavior for objects and runs that the scenarios in virtual time do not cover.
 
+mod access;
 mod failures;
 mod finalizers;
 mod fixture;

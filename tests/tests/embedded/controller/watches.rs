@@ -30,7 +30,7 @@ const LONG: Duration = Duration::from_secs(100);
 #[derive(Clone)]
 struct FaultyApi {
     servers: Servers,
-    /// True while the API refuses new watches in the namespace `two`.
+    /// True while the API refuses new lists and watches in the namespace `two`.
     refuses: watch::Sender<bool>,
     /// True while new watches omit all objects, like a cache that lags behind.
     lags: watch::Sender<bool>,
