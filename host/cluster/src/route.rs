@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use configurator_network::{proxy_rules, tls};
+use configurator_network::{Trust, proxy_rules, tls};
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use http::Uri;
@@ -103,13 +103,16 @@ impl Route {
     fn tls(&self) -> Result<ClientConfig, AccessError> {
         const UNUSABLE: &str =
             "cannot use the certificate authority, which must be a certificate in PEM";
-        let mut config = Config::new(Uri::default());
-        config.accept_invalid_certs = self.is_insecure;
-        // An empty list keeps kube from loading the authorities of the system.
-        config.root_cert = (self.is_insecure || self.authorities.is_some()).then(Vec::new);
-        let mut client = config.rustls_client_config().map_err(|error| {
-            AccessError::caused("cannot load the system's certificate authorities", &error)
-        })?;
+        let mut client = if self.is_insecure {
+            let mut config = Config::new(Uri::default());
+            // An empty list keeps kube from loading the authorities of the system.
+            (config.accept_invalid_certs, config.root_cert) = (true, Some(Vec::new()));
+            let client = config.rustls_client_config();
+            client.map_err(|error| AccessError::caused("cannot set up TLS", &error))?
+        } else {
+            let client = Trust::file_or_system(None).into_config();
+            client.map_err(|error| AccessError::caused("cannot set up TLS", &error))?
+        };
         if let Some(roots) = self.authorities.clone().filter(|_| !self.is_insecure) {
             let roots = Vec::from_iter(roots.into_iter().map(CertificateDer::from));
             let mut store = RootCertStore::empty();
