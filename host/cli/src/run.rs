@@ -152,7 +152,7 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
         Some(recorder) => host.recorder(recorder),
         None => host,
     };
-    let host = match servers::sharding(settings, &client) {
+    let host = match servers::sharding(settings, client.default_namespace()) {
         Some(sharding) => host.sharding(sharding),
         None => host,
     };

@@ -10,7 +10,6 @@ use configurator_host::network::InternalHost;
 use configurator_host::scope::HostScope;
 use configurator_host::shards::Sharding;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
-use kube::Client;
 use kube::core::Selector;
 use serde::{Deserialize, Serialize};
 
@@ -153,12 +152,12 @@ pub fn scope(settings: &Settings) -> anyhow::Result<HostScope> {
 }
 
 /// Returns the sharding configuration, if the settings enable sharding.
-pub fn sharding(settings: &Settings, client: &Client) -> Option<Sharding> {
+pub fn sharding(settings: &Settings, default_namespace: &str) -> Option<Sharding> {
     let given = &settings.sharding;
     let shards = given.shards?;
     let namespace = given.namespace.as_deref();
     let host = given.host.clone().unwrap_or_else(default_host_name);
-    let mut sharding = Sharding::new(namespace.unwrap_or(client.default_namespace()), &host);
+    let mut sharding = Sharding::new(namespace.unwrap_or(default_namespace), &host);
     sharding.shards = shards;
     if let Some(name) = &given.name {
         sharding.name.clone_from(name);

@@ -46,15 +46,26 @@ impl Telemetry {
     }
 }
 
+/// Fails for the same settings as [`start`], but starts nothing.
+pub fn check(settings: &Settings) -> anyhow::Result<()> {
+    log_filter(settings)?;
+    Endpoint::find(settings.otlp_endpoint.as_deref(), environment::variable)?;
+    Ok(())
+}
+
+fn log_filter(settings: &Settings) -> anyhow::Result<EnvFilter> {
+    let filter = settings.log_filter();
+    EnvFilter::try_new(filter).with_context(|| {
+        format!("{filter:?} is not a valid log filter; try info,configurator=debug")
+    })
+}
+
 /// Starts logging and tracing according to the settings. Do not call this function on an async runtime thread.
 ///
 /// # Errors
 /// Fails if the log filter or the collector address is invalid.
 pub fn start(settings: &Settings) -> anyhow::Result<Telemetry> {
-    let filter = settings.log_filter();
-    let filter = EnvFilter::try_new(filter).with_context(|| {
-        format!("{filter:?} is not a valid log filter; try info,configurator=debug")
-    })?;
+    let filter = log_filter(settings)?;
     let lines = match settings.log_format {
         LogFormat::Json => tracing_subscriber::fmt::layer()
             .with_writer(|| Stream::Stdout)

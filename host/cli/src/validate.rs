@@ -2,6 +2,7 @@
 
 mod api;
 mod rules;
+mod settings;
 pub(crate) mod test;
 
 use std::collections::BTreeSet;
@@ -23,8 +24,7 @@ pub use self::rules::check;
 use self::rules::{Rules, schema_errors};
 use crate::escape::Escaped;
 use crate::manifests::{self, Manifest};
-use crate::servers;
-use crate::settings::{ByteSize, Settings};
+use crate::settings::ByteSize;
 use crate::style::{BAD, FAINT, GOOD};
 use crate::{guest, progress};
 
@@ -58,13 +58,7 @@ pub fn validate(args: &ValidateArgs) -> anyhow::Result<ExitCode> {
     let mut invalid = 0;
     let mut guest_memory = None;
     if let Some(file) = &args.config {
-        let no_flags = serde_json::Map::new();
-        let settings = Settings::read(Some(file), &no_flags);
-        let checked = settings.and_then(|settings| {
-            servers::check(&settings)?;
-            Ok(settings)
-        });
-        let errors = match checked {
+        let errors = match settings::check(file) {
             Ok(settings) => {
                 guest_memory = settings.guest_memory;
                 Vec::new()

@@ -71,7 +71,10 @@ impl Sharding {
     }
 
     /// Validates the settings.
-    fn check(&self) -> Result<(), ShardingError> {
+    ///
+    /// # Errors
+    /// Fails at the first invalid setting.
+    pub fn check(&self) -> Result<(), ShardingError> {
         if !(1..=MAX_SHARDS).contains(&self.shards) {
             return Err(ShardingError::Shards(self.shards));
         }

@@ -229,3 +229,28 @@ fn run_and_validate_refuse_the_same_files_for_the_same_reason() -> Result<()> {
     }
     Ok(())
 }
+
+#[test]
+fn run_and_validate_refuse_the_same_settings() -> Result<()> {
+    let sandbox = Sandbox::new()?;
+    for text in [
+        "log = 'info,='",
+        "otlp_endpoint = 'no url'",
+        "parallel_calls = 0",
+        "guest_memory = '1k'",
+        "policy = 'shop.yaml'",
+        "etcd = {endpoints = 'https://127.0.0.1:1', cert = 'a.pem'}",
+        "vault = {address = 'no url', auth = {method = 'token', token = 'a'}}",
+    ] {
+        sandbox.write("a.toml", text)?;
+        let validated = sandbox.program("validate", "--config a.toml").fails()?;
+        let ran = sandbox
+            .program("run", "--config a.toml --until-settled")
+            .fails()?;
+        assert!(
+            ran.contains(validated.lines().nth(1).unwrap().trim()),
+            "{ran}{validated}"
+        );
+    }
+    Ok(())
+}
