@@ -117,6 +117,7 @@ fn only_the_listed_files_open_a_file_for_writing() {
         expect![[r#"
             host/build/src/module.rs
             host/cli/src/recordings/archive.rs
+            host/cluster/src/login/saved_tokens.rs
             host/files/src/lib.rs
             host/guest/src/cache.rs
             host/modules/src/copies.rs
