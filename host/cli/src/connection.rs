@@ -3,11 +3,19 @@
 use std::env;
 use std::path::PathBuf;
 use std::process::Command;
+use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use clap::Args;
 use configurator_host::cluster::{self, ConfigSource};
+use http::{Request, Response, StatusCode, header};
+use kube::client::Body;
 use kube::{Client, Config};
+
+/// The number of times that a command repeats a throttled request.
+const MAX_RETRIES: usize = 10;
+/// The longest `Retry-After` that a command waits for.
+const MAX_RETRY_AFTER: Duration = Duration::from_secs(30);
 
 /// The cluster that a command connects to.
 #[derive(Args, Clone, Default)]
@@ -98,7 +106,7 @@ impl NamespaceArgs {
         if let Some(namespace) = self.namespace.clone().filter(|name| !name.is_empty()) {
             source.set_namespace(namespace);
         }
-        Ok(cluster::connect_to(source)?.client)
+        Ok(waiting_when_throttled(cluster::connect_to(source)?.client))
     }
 
     /// Connects to the cluster and runs a command on the current thread.
@@ -121,4 +129,33 @@ impl ScopeArgs {
             false => client.default_namespace(),
         }
     }
+}
+
+/// Returns a client that waits and repeats a request after a 429 with `Retry-After`. An API server also gives that response while it fills
+/// the cache of a new kind.
+fn waiting_when_throttled(client: Client) -> Client {
+    let namespace = client.default_namespace().to_owned();
+    let service = tower::service_fn(move |request: Request<Body>| send(client.clone(), request));
+    Client::new(service, namespace)
+}
+
+async fn send(client: Client, request: Request<Body>) -> kube::Result<Response<Body>> {
+    let (head, body) = request.into_parts();
+    let body = body.collect_bytes().await?;
+    let copy = || Request::from_parts(head.clone(), Body::from(body.clone()));
+    for _ in 0..MAX_RETRIES {
+        let response = client.send(copy()).await?;
+        let Some(delay) = retry_after(&response) else {
+            return Ok(response);
+        };
+        tokio::time::sleep(delay).await;
+    }
+    client.send(copy()).await
+}
+
+fn retry_after(response: &Response<Body>) -> Option<Duration> {
+    let seconds = response.headers().get(header::RETRY_AFTER)?.to_str().ok()?;
+    let delay = Duration::from_secs(seconds.parse().ok()?);
+    (response.status() == StatusCode::TOO_MANY_REQUESTS && delay <= MAX_RETRY_AFTER)
+        .then_some(delay)
 }

@@ -281,6 +281,21 @@ fn the_proxy_from_the_environment_applies_unless_no_proxy_names_the_server() -> 
 }
 
 #[test]
+fn a_command_repeats_a_throttled_request() -> Result<()> {
+    let (sandbox, server) = (Sandbox::new()?, crate::web::Server::start()?);
+    sandbox.write_kubeconfig(&format!("http://{}", server.address))?;
+    let _command = isolated_program(&sandbox, "get --kubeconfig kubeconfig").start()?;
+    let mut heads = std::collections::BTreeSet::new();
+    loop {
+        let request = server.next()?;
+        if !heads.insert(request.head.clone()) {
+            return Ok(());
+        }
+        request.respond("429 Too Many Requests\r\nretry-after: 0")?;
+    }
+}
+
+#[test]
 fn doctor_explains_how_to_fix_each_problem() -> Result<()> {
     let cluster = start(&[READER])?;
     let doctor = |program: Program| {
