@@ -178,14 +178,16 @@ pub fn file(path: &str) -> PathBuf {
     guests::workspace().join(path)
 }
 
-/// Returns the output of `configurator rbac`.
+/// Returns the standard output of `configurator rbac`.
 #[track_caller]
 pub fn rbac(files: &[&Path], flags: &str) -> String {
     let mut program = Program::new("rbac").args(flags);
     for file in files {
         program = program.arg("-f").arg(file);
     }
-    program.succeeds().unwrap()
+    let output = program.output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+    String::from_utf8(output.stdout).unwrap()
 }
 
 /// Compares a committed file with its generated content.
