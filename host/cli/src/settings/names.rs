@@ -221,6 +221,7 @@ mod tests {
             registries.ca
             registries.plain_http
             registries.internal_hosts
+            registries.proxy_hosts
             module_copies
             record
             max_recordings_size
