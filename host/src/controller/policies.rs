@@ -10,7 +10,7 @@ use configurator_core::ceiling::Ceiling;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::result::SinkResponse;
 use configurator_core::service_account::ServiceAccount;
-use futures::StreamExt as _;
+use futures::{FutureExt as _, StreamExt as _};
 use kube::ResourceExt as _;
 use kube::api::Api;
 use kube::core::{Selector, SelectorExt as _};
@@ -330,9 +330,12 @@ pub(crate) async fn run(host: Arc<HostContext>) {
         ..
     } = &*host;
     let api: Api<Stored<ConfiguratorPolicy>> = Api::all(client.clone());
-    let mut events = watch_kind(api, watcher::Config::default())
-        .backoff(WatchBackoff::new(*seed))
-        .boxed();
+    let open = || {
+        watch_kind(api.clone(), watcher::Config::default())
+            .backoff(WatchBackoff::new(*seed))
+            .boxed()
+    };
+    let mut events = open();
     let mut namespaces = namespaces.subscribe();
     let mut listing = BTreeMap::new();
     let mut parsed: Option<BTreeMap<String, ParsedPolicy>> = None;
@@ -362,8 +365,9 @@ pub(crate) async fn run(host: Arc<HostContext>) {
                     if !std::mem::replace(&mut has_failed, true) {
                         tracing::warn!(error, "the ConfiguratorPolicies cannot be watched; the host retries");
                     }
-                    if is_access_denied(&failure) {
-                        parsed = None;
+                    // A resumed watch would deliver only the policies that change, and a part of the policies allows too much.
+                    if is_access_denied(&failure) && parsed.take().is_some() {
+                        events = when_permitted(api.clone(), open()).flatten_stream().boxed();
                     }
                     if parsed.is_none() {
                         policies.snapshot.send_modify(|snapshot| {
@@ -377,6 +381,24 @@ pub(crate) async fn run(host: Arc<HostContext>) {
         let all = namespaces.borrow_and_update().clone();
         if let (Some(parsed), Some(all)) = (&parsed, all) {
             policies.publish(parsed, &all);
+        }
+    }
+}
+
+/// Returns `events` as soon as the host may watch the policies.
+async fn when_permitted<S>(api: Api<Stored<ConfiguratorPolicy>>, events: S) -> S {
+    const INTERVAL: std::time::Duration = std::time::Duration::from_secs(10);
+    let url = format!("{}?watch=true&timeoutSeconds=1", api.resource_url());
+    let client = api.into_client();
+    loop {
+        tokio::time::sleep(INTERVAL).await;
+        if let Ok(request) = http::Request::get(&url).body(kube::client::Body::empty())
+            && client
+                .send(request)
+                .await
+                .is_ok_and(|response| response.status().is_success())
+        {
+            return events;
         }
     }
 }

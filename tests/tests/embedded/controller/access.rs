@@ -69,8 +69,17 @@ async fn a_host_is_alive_while_requests_time_out_but_not_while_a_loop_hangs() ->
 
 #[tokio::test(start_paused = true)]
 async fn the_policies_stay_in_force_after_a_401() -> Result<()> {
+    a_tenant_runs_after_a_refused_watch(401).await
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_policies_are_listed_again_after_a_403() -> Result<()> {
+    a_tenant_runs_after_a_refused_watch(403).await
+}
+
+async fn a_tenant_runs_after_a_refused_watch(status: u16) -> Result<()> {
     let is_watch = |uri: &str| uri.contains("/configuratorpolicies?") && uri.contains("watch=true");
-    let (world, switch) = start(is_watch, (Duration::ZERO, 401)).await?;
+    let (world, switch) = start(is_watch, (Duration::ZERO, status)).await?;
     sleep(LONG).await;
     switch.send_replace(None);
     let mut tenant = scripted("tenant", json!({"requests": [put("put", "done")]}));
