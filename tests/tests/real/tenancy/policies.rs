@@ -199,9 +199,9 @@ async fn check_policy_limits(servers: Servers) -> Result<()> {
         .apply(&policy("a", json!({"capabilities": all})))
         .await?;
     until_message(&world, "Running").await?;
-    let invalid = json!({"capabilities": all, "limits": {"deadline": "-1s"}});
+    let invalid = json!({"capabilities": all, "limits": {"memory": "64m"}});
     world.apply(&policy("a", invalid)).await?;
-    check(&world, "invalid", expect!["PolicyDenied: the ConfiguratorPolicy a is invalid: spec.limits.deadline: must not be negative"]).await?;
+    check(&world, "invalid", expect![[r#"PolicyDenied: the ConfiguratorPolicy a is invalid: spec.limits.memory: "64m" is not a number of bytes such as 64Mi"#]]).await?;
 
     // No policy selects the namespace any more.
     world
