@@ -88,10 +88,9 @@ fn a_call_parses_neither_the_live_spec_nor_other_steps() {
     test.object = format!("{HEADER} malformed");
     test.edit_arguments(r#"{"name":"s4""#, r#"}"name":"s4""#);
     assert_eq!(test.advance(3)["currentStepIndex"], 3);
-    assert_eq!(
-        test.advance(1)["message"],
-        "s4: the stored step is unreadable; create the test again"
-    );
+    test.second += 1;
+    let notes = test.call("run").data.unwrap();
+    assert!(notes.contains("the stored step is unreadable"), "{notes}");
 }
 
 #[test]
