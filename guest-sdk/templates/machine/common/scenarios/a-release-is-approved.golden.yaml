@@ -26,6 +26,23 @@ end:
     spec:
       version: "1.4.0"
     status:
+      conditions:
+      - lastTransitionTime: "2026-01-31T09:00:08Z"
+        message: ""
+        reason: Succeeded
+        status: "True"
+        type: Ready
+      - lastTransitionTime: "2026-01-31T09:00:08Z"
+        message: ""
+        reason: Succeeded
+        status: "False"
+        type: Reconciling
+      - lastTransitionTime: "2026-01-31T08:00:00Z"
+        message: ""
+        reason: Succeeded
+        status: "False"
+        type: Stalled
+      observedGeneration: 1
       phase: Released
       state:
         Releasing:
