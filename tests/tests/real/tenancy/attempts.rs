@@ -194,7 +194,9 @@ macro_rules! attempts {
         #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
         async fn teams_are_isolated_on_real_servers() -> Result<()> {
             let plane = ControlPlane::start(&ControlPlaneOptions { audit: false, ..ControlPlaneOptions::default() }).await?;
-            let world = start_with_teams(plane.info().servers().await?).await?;
+            let mut world = start_with_teams(plane.info().servers().await?).await?;
+            // An attempt is done once the whole host has settled, so it may wait for all other attempts.
+            world.wait_timeout *= 5;
             let attempts: [BoxFuture<'_, Result<()>>; _] = [
                 $(check(&world, stringify!($name), $attempt, $expected).boxed(),)*
                 $(check_swapped(&world, stringify!($name), $attempt, $expected).boxed(),)*
