@@ -12,17 +12,20 @@ use tokio::sync::{mpsc, watch};
 pub use self::builder::{
     BuildError, DEFAULT_PARTITION_GRACE, DEFAULT_STATE_RETENTION, HostBuilder,
 };
-use crate::controller::host_context::HostContext;
-use crate::controller::parking::Prober;
-pub use crate::controller::policies::DefaultPolicy;
-use crate::controller::report::HostReport;
-use crate::controller::supervisor::Supervisor;
-use crate::controller::{namespaces, partitions, policies, rbac_changes};
+use crate::configurator::supervisor::Supervisor;
 use crate::events;
+use crate::host_context::HostContext;
 use crate::metrics::Metrics;
+use crate::parking::Prober;
 use crate::preview::Previewer;
+use crate::report::HostReport;
 use crate::shards::Election;
 use crate::tasks::{TaskKind, Tasks};
+use crate::tenancy::namespaces;
+use crate::tenancy::partitions;
+use crate::tenancy::policies;
+pub use crate::tenancy::policies::DefaultPolicy;
+use crate::tenancy::rbac_changes;
 
 /// A host that has not started yet.
 pub struct Host {

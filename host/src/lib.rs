@@ -14,20 +14,32 @@ pub mod permissions;
 pub mod scope;
 
 pub mod call_mode;
-pub mod controller;
+pub mod configurator;
 pub mod declarative;
+pub mod deletion;
 mod dry_run;
 pub mod executor;
+mod host_context;
 mod idempotency;
 pub mod ledger;
+pub mod machine;
+mod mailbox;
+mod object_watches;
+mod parameters;
+pub mod parking;
 pub mod preview;
 mod random_keys;
 mod readiness;
 pub mod recording;
 pub mod redaction;
+pub mod report;
+pub mod rollout;
+pub mod run;
 pub mod seal;
 mod sets;
 pub mod shards;
+pub mod tenancy;
+pub mod worker;
 
 pub mod events;
 pub mod manifest_files;
@@ -37,3 +49,8 @@ pub mod suspect_requests;
 pub mod testplane;
 mod watched;
 pub mod workloads;
+
+#[deprecated(
+    note = "import from `configurator`, `deletion`, `machine`, `run`, `tenancy` or the root"
+)]
+pub mod controller;

@@ -7,8 +7,8 @@ use axum::Router;
 use axum::http::{StatusCode, header};
 use axum::response::IntoResponse;
 use axum::routing::get;
-use configurator_host::controller::report::HostReport;
 use configurator_host::metrics::Metrics;
+use configurator_host::report::HostReport;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 

@@ -15,9 +15,9 @@ use configurator_core::backoff::DEFAULT_MAX_RETRY_AFTER;
 use configurator_core::handler::DEFAULT_MAX_STATUS_SIZE;
 use configurator_guest::code_size::CodeLimits;
 use configurator_guest::options::GuestOptions;
-use configurator_host::controller::pending::CommandLimits;
 use configurator_host::declaration::{format_bytes, parse_bytes};
 use configurator_host::host::{DEFAULT_PARTITION_GRACE, DEFAULT_STATE_RETENTION};
+use configurator_host::machine::pending::CommandLimits;
 use configurator_host::network::{
     DEFAULT_IDLE_CONNECTIONS, DEFAULT_IDLE_TIMEOUT, DEFAULT_SERVERS, InternalHost,
 };

@@ -13,7 +13,7 @@ use clap::Args;
 use configurator_core::count::counted;
 use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::GuestRuntime;
-use configurator_host::controller::reconciler::{check_memory, check_module};
+use configurator_host::configurator::reconciler::{check_memory, check_module};
 use configurator_host::declaration::{self, FlowSet};
 use configurator_host::modules::{ModuleDirectory, ModulePolicies, ModuleSource as _};
 use configurator_host::objects::text;

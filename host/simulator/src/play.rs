@@ -151,7 +151,7 @@ struct World<'a> {
 struct RunningHost {
     stop: CancellationToken,
     task: tokio::task::JoinHandle<()>,
-    report: tokio::sync::watch::Receiver<configurator_host::controller::report::HostReport>,
+    report: tokio::sync::watch::Receiver<configurator_host::report::HostReport>,
 }
 
 impl<'a> World<'a> {

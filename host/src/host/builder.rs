@@ -23,26 +23,19 @@ use super::Host;
 use crate::call_mode::CallMode;
 use crate::clock::{Clock, SharedClock, SystemClock};
 use crate::cluster::{self, Cluster};
-use crate::controller::host_context::HostContext;
-use crate::controller::namespace_changes::NamespaceChanges;
-use crate::controller::namespaces::Namespaces;
-use crate::controller::object_watches::ObjectWatches;
-use crate::controller::parking::{Availability, Prober};
-use crate::controller::pending::CommandLimits;
-use crate::controller::permissions::MAX_REVIEWS;
-use crate::controller::policies::{DefaultPolicy, Policies};
-use crate::controller::quota_usage::QuotaUsage;
-use crate::controller::report::HostReport;
-use crate::controller::requesters::Requesters;
-use crate::controller::run_rates::RunRates;
 use crate::declarative::DeclarativeRequests;
 use crate::events::Publisher;
 use crate::executor::Executor;
+use crate::host_context::HostContext;
+use crate::machine::pending::CommandLimits;
 use crate::metrics::Metrics;
 use crate::modules::{ModuleDirectory, ModuleSource, PanicGuard, PolicyCheckedSource};
+use crate::object_watches::ObjectWatches;
 use crate::observer::{NoObserver, RunObserver, SharedObserver};
+use crate::parking::{Availability, Prober};
 use crate::random_keys::RandomKeys;
 use crate::recording::Recorder;
+use crate::report::HostReport;
 use crate::scope::HostScope;
 use crate::seal::{HostKey, StateKey};
 use crate::shards::{ClaimClient, Sharding, ShardingError, Shards};
@@ -60,6 +53,13 @@ use crate::sinks::secretstore::{
 };
 use crate::sinks::{Sink, Sinks};
 use crate::tasks::Tasks;
+use crate::tenancy::namespace_changes::NamespaceChanges;
+use crate::tenancy::namespaces::Namespaces;
+use crate::tenancy::permissions::MAX_REVIEWS;
+use crate::tenancy::policies::{DefaultPolicy, Policies};
+use crate::tenancy::quota_usage::QuotaUsage;
+use crate::tenancy::requesters::Requesters;
+use crate::tenancy::run_rates::RunRates;
 
 /// The reason why building a host failed.
 #[derive(Debug, thiserror::Error)]

@@ -18,8 +18,8 @@ use configurator_schema::cel::Condition;
 use super::Approximation;
 use super::owners::Owner;
 use super::runner::{Runner, StopReason};
-use crate::controller::missing_handler;
-use crate::controller::state_store::{LoadedState, StateStore};
+use crate::machine::state_store::{LoadedState, StateStore};
+use crate::machine::turn::missing_handler;
 use crate::watched::is_marked_cancelled;
 
 /// The maximum number of events in one preview. A handler that polls would otherwise loop, because it never sees the effect of its writes.

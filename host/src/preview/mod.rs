@@ -29,9 +29,9 @@ pub use self::report::{OwnerPreview, Preview};
 pub use self::request::{DEFAULT_LIMIT, DEFAULT_TIMEOUT_SECONDS, PreviewRequest, Subject};
 use self::runner::Runner;
 use crate::cluster::impersonation::{acting_as, acting_as_user};
-use crate::controller::host_context::HostContext;
-use crate::controller::reconciler::preview::{PreviewConfigurator, load};
+use crate::configurator::reconciler::preview::{PreviewConfigurator, load};
 pub use crate::dry_run::change::{Approximation, Change, ChangeAction, FieldChange};
+use crate::host_context::HostContext;
 use crate::{objects, resource};
 
 /// The number of owners that the host previews concurrently. Each sends one request at a time.

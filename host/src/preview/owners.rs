@@ -11,7 +11,7 @@ use kube::{Client, ResourceExt as _};
 use serde_json::{Value, json};
 
 use super::{PreviewError, Subject};
-use crate::controller::reconciler::preview::PreviewConfigurator;
+use crate::configurator::reconciler::preview::PreviewConfigurator;
 use crate::dry_run::dry_run_client;
 use crate::objects::{self, text};
 use crate::resource::key_of;

@@ -18,16 +18,16 @@ use tokio::sync::mpsc;
 use super::owners::{Origin, Owner};
 use super::{Approximation, ChangeAction, OwnerPreview, machine};
 use crate::call_mode::CallMode;
-use crate::controller::finalizer::finalizer_name;
-use crate::controller::host_context::HostContext;
-use crate::controller::reconciler::preview::PreviewConfigurator;
+use crate::configurator::reconciler::preview::PreviewConfigurator;
 use crate::declarative::DeclarativeRequests;
+use crate::deletion::finalizer::finalizer_name;
 use crate::dry_run::{
     AttributingSink, ConfigOverlay, DryRunKubernetes, Journal, SecretOverlay, UnsentSink, diff,
     dry_run_client,
 };
 use crate::events::{HostEvent, Publisher};
 use crate::executor::{Executor, IdempotencyKeys, ReadyConditions, SendContext};
+use crate::host_context::HostContext;
 use crate::metrics::Metrics;
 use crate::seal::HostKey;
 use crate::sets::{InventoryStore, ServedKinds, SetRun, Sets, Stores};

@@ -161,10 +161,10 @@ fn only_the_listed_files_branch_on_the_kind_of_a_fault() {
             host/simulator/src/explore/injection.rs
             host/sinks/src/kubernetes/discovery.rs
             host/sinks/src/kubernetes/verbs.rs
-            host/src/controller/permissions.rs
-            host/src/controller/reconciler/release.rs
-            host/src/controller/status/obstacles.rs
-            host/src/controller/worker/failures.rs
+            host/src/tenancy/permissions.rs
+            host/src/configurator/reconciler/release.rs
+            host/src/configurator/status/obstacles.rs
+            host/src/worker/failures.rs
             host/src/executor/graph.rs
             host/src/idempotency.rs
             host/src/preview/runner.rs

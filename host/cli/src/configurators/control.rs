@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use anyhow::{Result, ensure};
-use configurator_host::controller::reconciler::RETRY_ANNOTATION;
+use configurator_host::configurator::reconciler::RETRY_ANNOTATION;
 use serde_json::json;
 
 use super::{ConfiguratorArgs, patch};

@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 use anyhow::{Result, ensure};
 use clap::Args;
-use configurator_host::controller::holders::{self, Holder, KINDS_ANNOTATION, kind_name};
+use configurator_host::deletion::holders::{self, Holder, KINDS_ANNOTATION, kind_name};
 use kube::ResourceExt as _;
 use serde_json::json;
 

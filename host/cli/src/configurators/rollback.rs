@@ -4,8 +4,8 @@ use std::process::ExitCode;
 
 use anyhow::bail;
 use clap::Args;
-use configurator_host::controller::canary::ROLLBACK_ANNOTATION;
 use configurator_host::resource::Configurator;
+use configurator_host::rollout::canary::ROLLBACK_ANNOTATION;
 use kube::{Client, ResourceExt as _};
 use serde_json::json;
 

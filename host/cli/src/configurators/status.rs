@@ -116,7 +116,7 @@ fn describe(configurator: &Configurator) -> String {
 fn summary(status: &ConfiguratorStatus) -> Vec<[String; 2]> {
     let retrying = match status.retrying.len() {
         0 => String::new(),
-        listed @ configurator_host::controller::worker::MAX_LISTED.. => {
+        listed @ configurator_host::worker::MAX_LISTED.. => {
             format!("{listed} or more retrying, ")
         }
         listed => format!("{listed} retrying, "),

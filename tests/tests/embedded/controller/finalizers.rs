@@ -7,7 +7,7 @@ use anyhow::{Context as _, Result, ensure};
 use configurator_apiserver::{ApiServer, ApiServerOptions};
 use configurator_core::document::Document;
 use configurator_core::request::ObjectRef;
-use configurator_host::controller::finalizer::Finalizer;
+use configurator_host::deletion::finalizer::Finalizer;
 use configurator_host::resource::ClusterConfigurator;
 use configurator_store::Store;
 use configurator_tests::world::{StoreLocation, World};

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use anyhow::Result;
-use configurator_host::controller::pending::CommandLimits;
+use configurator_host::machine::pending::CommandLimits;
 use configurator_host::resource::command::{CommandPhase, RequesterStatus};
 use configurator_tests::machine::definition;
 use configurator_tests::world::{StoreLocation, World};

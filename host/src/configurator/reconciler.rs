@@ -1,0 +1,466 @@
+//! Keeps one Configurator running. The reconciler loads its module, writes its status, and replaces its worker when the Configurator
+//! changes.
+//!
+//! A *claim* is a Lease that records which group of hosts runs a Configurator. A *refusal* is the reason why the host does not run a
+//! Configurator's newest generation.
+
+mod account;
+mod check;
+mod claim;
+mod events;
+mod handlers;
+mod load;
+mod modules;
+mod notices;
+mod policy;
+pub(crate) mod preview;
+mod quotas;
+mod release;
+mod reload;
+mod remaining_sets;
+mod replace;
+mod rollout;
+mod source;
+mod terminating;
+
+use std::sync::Arc;
+
+use configurator_core::time::Timestamp;
+use configurator_guest::module::Module;
+use futures::future::BoxFuture;
+use kube::ResourceExt as _;
+use tokio::sync::watch;
+use tokio_util::sync::CancellationToken;
+
+pub use self::load::check_memory;
+pub use self::modules::check_module;
+use self::reload::LoadResult;
+use super::status::ObservedState;
+use super::status_reporter::{HostStatuses, StatusReporter};
+use crate::declaration::{self, FlowSet};
+use crate::deletion::sweep::{remove_records, retire_records};
+use crate::events::{HostEvent, Subject};
+use crate::host_context::HostContext;
+use crate::modules::SourceError;
+use crate::observer::Notice;
+use crate::parameters::ParameterSources;
+use crate::report::Reporter;
+use crate::resource::{self, SetsDeletionSpec};
+use crate::rollout::canary::{Canary, ROLLBACK_ANNOTATION};
+use crate::shards::{ClaimFault, ConfiguratorClaim, Shards};
+use crate::tasks::{TaskKind, Tasks};
+use crate::tenancy::namespace_changes::NamespaceReceiver;
+use crate::tenancy::permissions::{
+    PermissionReview, PermissionVerdict, ReviewOutcome, may_wait_for_permissions,
+};
+use crate::tenancy::policies::{NamespacePolicy, PolicyChanges};
+use crate::worker::WorkerHandle;
+
+/// The annotation that requests a retry. When its value changes, the host immediately retries every object that has failed permanently.
+pub const RETRY_ANNOTATION: &str = "configurator.dev/retry";
+
+/// The Configurator resource that a reconciler keeps running.
+pub type ResourceReceiver = watch::Receiver<Arc<resource::Configurator>>;
+
+/// A handle that shows whether a reconciler is still running.
+#[derive(Debug)]
+pub struct ReconcilerHandle(watch::Receiver<()>);
+
+impl ReconcilerHandle {
+    /// Returns whether the reconciler has ended.
+    #[must_use]
+    pub fn is_finished(&self) -> bool {
+        self.0.has_changed().is_err()
+    }
+
+    /// Waits until the reconciler has ended.
+    pub async fn join(mut self) {
+        while self.0.changed().await.is_ok() {}
+    }
+}
+
+pub(crate) struct Reconciler {
+    host: Arc<HostContext>,
+    tasks: Tasks,
+    desired: ResourceReceiver,
+    /// The signal that the resource has left the scope of the host.
+    leaving: CancellationToken,
+    reporter: Reporter,
+    worker: Option<WorkerHandle>,
+    permissions: PermissionReview,
+    observed: ObservedState,
+    status_reporter: StatusReporter,
+    recheck_at: Option<Timestamp>,
+    canary: Option<Canary>,
+    /// The time of the next decision about the canary.
+    decide_at: Option<Timestamp>,
+    /// The digest of the last canary that was promoted, and the module that it replaced. Another host may still roll the canary back.
+    promoted: Option<(String, Arc<Module>)>,
+    /// The fetch and check of a module, if one is in progress. The current worker keeps running meanwhile.
+    loading: Option<BoxFuture<'static, LoadResult>>,
+    /// The version that the module's source reported at the last fetch.
+    source_version: Option<String>,
+    /// The time of the next poll of the source.
+    poll_source_at: Option<Timestamp>,
+    source_poll: Option<BoxFuture<'static, Result<Option<String>, SourceError>>>,
+    failures: u32,
+    last_retry_request: Option<String>,
+    /// The digest of the last requested rollback, which applies to all objects at once.
+    requested_rollback: Option<String>,
+    /// The kinds whose objects may have the finalizer, from this generation or earlier ones.
+    finalized_kinds: std::collections::BTreeSet<String>,
+    /// The namespaces that are being deleted, and that may wait for the finalizer.
+    terminating: terminating::Terminating,
+    /// The set deletion policy that the host last reported in an Event while the Configurator is being deleted.
+    reported_sets_policy: Option<SetsDeletionSpec>,
+    flows: watch::Receiver<Option<Arc<FlowSet>>>,
+    /// The change count of the flows at the last check.
+    flow_changes: u64,
+    /// Changes to the policies for the Configurator's namespace. `None` for a ClusterConfigurator.
+    policies: Option<PolicyChanges>,
+    /// The namespace policy at the last load.
+    policy: Arc<NamespacePolicy>,
+    /// The external sources of the Configurator's parameters.
+    parameters: Option<ParameterSources>,
+    /// Changes to the permissions of the Configurator's ServiceAccount. `None` if the Configurator acts as the host.
+    rbac: Option<NamespaceReceiver>,
+    /// Changes to the quota usage in the Configurator's namespace. `None` for a ClusterConfigurator.
+    usage: Option<NamespaceReceiver>,
+    /// The claim of this Configurator. `None` if sharding is disabled.
+    claim: Option<ConfiguratorClaim>,
+    /// The claim attempt in progress.
+    claiming: Option<BoxFuture<'static, Result<(), ClaimFault>>>,
+    /// The time of the next claim attempt.
+    retry_claim_at: Option<Timestamp>,
+    /// The error of the last claim attempt. The reconciler logs a repeated error only once.
+    last_claim_error: Option<String>,
+    /// True if, at the last check, older Configurators had used up the Configurator quota.
+    is_over_quota: bool,
+}
+
+/// The reason why a reconciler ends.
+enum StopReason {
+    /// The host is draining.
+    Drained,
+    /// The resource was deleted.
+    Deleted,
+    /// The resource is no longer in the scope of the host.
+    OutOfScope,
+}
+
+impl Reconciler {
+    pub(crate) fn new(
+        host: Arc<HostContext>,
+        tasks: Tasks,
+        desired: ResourceReceiver,
+        host_statuses: HostStatuses,
+        reporter: Reporter,
+        leaving: CancellationToken,
+    ) -> Self {
+        let observed = restore_observed_state(&desired.borrow());
+        let permissions = PermissionReview::new(
+            host.client.clone(),
+            host.reviews.clone(),
+            host.clock.clone(),
+            host.seed,
+        );
+        let claim = host.shards.as_ref().map(Shards::configurator_claim);
+        let status_reporter =
+            StatusReporter::new(&host, &desired.borrow(), host_statuses, claim.clone());
+        let flows = host.flows.subscribe();
+        let namespace = desired.borrow().key().namespace;
+        let is_namespaced = !namespace.is_empty();
+        Self {
+            policies: is_namespaced.then(|| host.policies.changes()),
+            policy: host.policies.of(&namespace),
+            rbac: is_namespaced.then(|| host.rbac_changes.subscribe(&namespace)),
+            usage: is_namespaced.then(|| host.quota_usage.subscribe(&namespace)),
+            is_over_quota: false,
+            terminating: terminating::Terminating::new(&host),
+            claim,
+            claiming: None,
+            retry_claim_at: None,
+            last_claim_error: None,
+            parameters: None,
+            flows,
+            flow_changes: 0,
+            host,
+            tasks,
+            desired,
+            leaving,
+            reporter,
+            worker: None,
+            permissions,
+            observed,
+            status_reporter,
+            recheck_at: None,
+            canary: None,
+            decide_at: None,
+            promoted: None,
+            loading: None,
+            source_version: None,
+            poll_source_at: None,
+            source_poll: None,
+            failures: 0,
+            last_retry_request: None,
+            requested_rollback: None,
+            finalized_kinds: std::collections::BTreeSet::new(),
+            reported_sets_policy: None,
+        }
+    }
+
+    /// Runs until the host drains, or until the Configurator is deleted or leaves the host's scope. The supervisor signals a deletion by
+    /// dropping the sender of `desired`.
+    ///
+    /// The future that handles each event is boxed, so that an idle reconciler stays small.
+    pub(crate) async fn run(mut self: Box<Self>) {
+        let name = format!("the reconciler of {}", self.desired.borrow().key());
+        let heartbeat = self.tasks.liveness().heartbeat(name);
+        heartbeat.step(self.initialize()).await;
+        let shards = self.host.shards.as_ref();
+        let mut changes = shards.map(|shards| shards.changes());
+        let reason = loop {
+            let event = match self.next(&mut changes).await {
+                Ok(event) => event.or_else(|| self.due()),
+                Err(reason) => break reason,
+            };
+            if let Some(event) = event {
+                heartbeat.step(self.handle(event)).await;
+            }
+        };
+        match reason {
+            StopReason::Deleted => Box::pin(self.end()).await,
+            StopReason::OutOfScope => Box::pin(self.leave()).await,
+            StopReason::Drained => {
+                if let Some(worker) = self.worker.take() {
+                    worker.stop().await;
+                }
+                Box::pin(self.status_reporter.remove_host_entry()).await;
+            }
+        }
+    }
+
+    async fn initialize(&mut self) {
+        let resource = self.desired.borrow_and_update().clone();
+        self.flows.mark_unchanged();
+        self.take_flow_change(&resource);
+        self.last_retry_request = resource.annotations().get(RETRY_ANNOTATION).cloned();
+        self.take_rollback_request(&resource);
+        self.claim_if_due();
+        self.reconcile(&resource).await;
+        self.publish_status_unless_loading().await;
+    }
+
+    /// Returns the Flow and ClusterFlow resources.
+    fn shared_flows(&self) -> Arc<FlowSet> {
+        self.flows.borrow().clone().unwrap_or_default()
+    }
+
+    /// Returns whether the flows available to the Configurator have changed since the last call.
+    fn take_flow_change(&mut self, resource: &resource::Configurator) -> bool {
+        let changes = self.shared_flows().changes(&resource.key().namespace);
+        std::mem::replace(&mut self.flow_changes, changes) != changes
+    }
+
+    /// Returns whether a change of flows requires a reload. That is the case if the current flows yield a different machine than the
+    /// running one, or if a pending load or a refusal may be based on outdated flows.
+    fn needs_reload_for_flows(&self, resource: &resource::Configurator) -> bool {
+        if resource.spec.machine.is_none() || resource.metadata.deletion_timestamp.is_some() {
+            return false;
+        }
+        if self.loading.is_some() || self.observed.refusal.is_some() {
+            return true;
+        }
+        let current = declaration::check(resource, &self.shared_flows());
+        let running = self
+            .worker
+            .as_ref()
+            .map(|worker| &worker.configurator.machine);
+        match (current, running) {
+            (Ok(current), Some(running)) => current.machine != *running,
+            _ => true,
+        }
+    }
+
+    /// Retries permanently failed objects if the retry annotation has a new value.
+    fn retry(&mut self, resource: &resource::Configurator) {
+        let requested = resource.annotations().get(RETRY_ANNOTATION).cloned();
+        if requested == self.last_retry_request || requested.is_none() {
+            return;
+        }
+        self.last_retry_request = requested;
+        if let Some(worker) = &self.worker {
+            worker.retry();
+        }
+    }
+
+    /// Returns whether a user has just requested a rollback, which applies to all objects at once. The requested module may already be
+    /// pinned and running as the canary.
+    fn take_rollback_request(&mut self, resource: &resource::Configurator) -> bool {
+        let requested = resource.annotations().get(ROLLBACK_ANNOTATION).cloned();
+        let is_new = requested.is_some() && requested != self.requested_rollback;
+        self.requested_rollback = requested;
+        is_new && resource.metadata.deletion_timestamp.is_none()
+    }
+
+    /// Reports the permissions that the cluster denies. Once the cluster grants a missing permission, retries the objects that waited for
+    /// it.
+    fn on_reviewed(&mut self, reviewed: ReviewOutcome) {
+        self.observed.permitted = self.permissions.verdict().cloned();
+        self.observed.lacks_access = self.permissions.lacks_access();
+        if reviewed.has_granted
+            && may_wait_for_permissions(&self.observed.report)
+            && let Some(worker) = &self.worker
+        {
+            worker.retry();
+        }
+        if let Some(verdict @ PermissionVerdict::Refused { .. }) = self.permissions.verdict()
+            && reviewed.has_changed
+        {
+            let resource = self.desired.borrow().clone();
+            let (_, _, message) = verdict.condition();
+            tracing::warn!(configurator = %resource.key(), "{message}");
+            self.publish_warning(&resource, "PermissionsDenied", message);
+        }
+    }
+
+    /// Publishes a warning Event about the Configurator.
+    fn publish_warning(&self, resource: &resource::Configurator, reason: &str, message: String) {
+        let uid = resource.uid().unwrap_or_default();
+        let subject = Subject::configurator(&resource.key(), &uid);
+        let event = HostEvent::warning(subject, reason, message);
+        self.host.publisher.publish(event);
+    }
+
+    /// Stops the worker of a deleted Configurator and removes its records, which are no longer needed.
+    async fn end(mut self: Box<Self>) {
+        let uid = self.desired.borrow().uid().unwrap_or_default();
+        let key = self.desired.borrow().key();
+        if let Some(worker) = self.worker.take() {
+            worker.stop().await;
+        }
+        let is_machine = self.desired.borrow().spec.machine.is_some();
+        let removing = async {
+            remove_records(&self.host, &uid).await?;
+            match is_machine {
+                true => retire_records(&self.host, &key).await,
+                false => Ok(()),
+            }
+        };
+        let removed = removing.await;
+        self.release_claim(&uid).await;
+        if let Err(fault) = removed {
+            tracing::warn!(configurator = %key, %fault, "the records of the Configurator could not be removed; the host retries at its next start");
+        }
+        self.announce(&Notice::Stopped);
+        tracing::info!(configurator = %key, "stopped");
+    }
+
+    async fn reconcile(&mut self, resource: &Arc<resource::Configurator>) {
+        self.recheck_at = None;
+        let generation = resource.metadata.generation.unwrap_or_default();
+        if let Some(kinds) = crate::deletion::holders::finalized_kinds(resource)
+            .filter(|_| release::has_own_finalizer(resource))
+        {
+            self.finalized_kinds = kinds;
+        }
+        // `kubectl replace` removes the finalizer.
+        if let Some(kind) = self.finalized_kind() {
+            self.guard(kind).await;
+        }
+        self.follow_terminating_namespaces();
+        // A Configurator that is being deleted keeps running until its sets are gone, because the host deletes their members with their
+        // owners.
+        if resource.metadata.deletion_timestamp.is_some() && !self.is_blocked(resource).await {
+            self.observed.generation = generation;
+            self.loading = None;
+            self.source_poll = None;
+            self.release(resource).await;
+            return;
+        }
+        let is_same = |(running, _): &(i64, String)| *running == generation;
+        let is_running =
+            self.observed.running.as_ref().is_some_and(is_same) && self.worker.is_some();
+        if is_running && self.observed.refusal.is_none() {
+            // Any load in progress belongs to this generation, because a change at the source triggered it.
+            self.observed.generation = generation;
+        } else {
+            self.load(resource);
+        }
+    }
+
+    /// Writes the status, unless a load in progress is about to change it.
+    async fn publish_status_unless_loading(&mut self) {
+        if self.loading.is_none() {
+            self.write_status().await;
+        }
+    }
+
+    /// Writes the status. A Configurator that is being deleted gets one only while something blocks its deletion.
+    async fn write_status(&mut self) {
+        let resource = self.desired.borrow().clone();
+        self.observed.is_deleting = resource.metadata.deletion_timestamp.is_some();
+        self.observed.release_command =
+            release::has_own_finalizer(&resource).then(|| release::command(&resource.key()));
+        let is_up_to_date =
+            |other: &resource::HostStatus| other.observed_generation >= self.observed.generation;
+        if self.observed.is_deleting {
+            self.status_reporter.remove_host_entry().await;
+            if self.observed.unreleased.is_none() {
+                return;
+            }
+        } else if self.worker.is_some()
+            && self.loading.is_none()
+            && self.observed.refusal.is_none()
+            && self.observed.generation == resource.metadata.generation.unwrap_or_default()
+            && self.status_reporter.is_status_writer()
+            && self.status_reporter.other_hosts().iter().all(is_up_to_date)
+        {
+            Box::pin(self.release_stale_finalizers(self.finalized_kind())).await;
+        }
+        self.status_reporter
+            .publish(&resource, &self.observed)
+            .await;
+    }
+}
+
+/// Restores the state that another host, or this host before a restart, left in the status.
+fn restore_observed_state(resource: &resource::Configurator) -> ObservedState {
+    let status = resource.status.clone().unwrap_or_default();
+    ObservedState {
+        stable: status.module_digest,
+        previous: status.previous_module_digest,
+        rolled_back: status.rolled_back,
+        ..ObservedState::default()
+    }
+}
+
+/// Starts a reconciler once its predecessor has ended. When `leaving` is canceled, the reconciler ends its runs and releases the claim.
+pub(crate) fn start(
+    host: &Arc<HostContext>,
+    tasks: &Tasks,
+    desired: ResourceReceiver,
+    host_statuses: HostStatuses,
+    reporter: Reporter,
+    leaving: CancellationToken,
+    predecessor: Option<ReconcilerHandle>,
+) -> ReconcilerHandle {
+    let (alive, receiver) = watch::channel(());
+    // A future stores its arguments twice, so pass a box.
+    let reconciler = Box::new(Reconciler::new(
+        host.clone(),
+        tasks.clone(),
+        desired,
+        host_statuses,
+        reporter,
+        leaving,
+    ));
+    tasks.spawn(TaskKind::Worker, async move {
+        if let Some(predecessor) = predecessor {
+            predecessor.join().await;
+        }
+        reconciler.run().await;
+        drop(alive);
+    });
+    ReconcilerHandle(receiver)
+}

@@ -1,0 +1,77 @@
+//! Checks that a Configurator can act as its ServiceAccount, and that the ServiceAccount has the permissions needed at startup.
+
+use configurator_core::configurator::Configurator;
+
+use crate::cluster::impersonation::{self, ImpersonationError, acting_as};
+use crate::configurator::status::Refusal;
+use crate::host_context::HostContext;
+use crate::objects;
+use crate::permissions::{Permissions, WatchedResource};
+use crate::resource::ConfiguratorSpec;
+use crate::tenancy::permissions::is_allowed;
+
+/// Checks that the API server accepts the impersonation, and that the ServiceAccount may read the module and the parameters.
+pub(super) async fn check_account(
+    host: &HostContext,
+    configurator: &Configurator,
+    spec: &ConfiguratorSpec,
+) -> Result<(), Refusal> {
+    let Some(account) = &configurator.service_account else {
+        return Ok(());
+    };
+    let client = acting_as(&host.client, Some(account));
+    impersonation::check(&client, account).await.map_err(
+        |ImpersonationError { is_denial, reason }| {
+            let message = format!("the host cannot act as the {account}; it retries: {reason}");
+            Refusal {
+                is_denial,
+                ..Refusal::temporary("CannotImpersonate", message)
+            }
+        },
+    )?;
+    let mut permissions = Permissions::default();
+    permissions.grant_modules(spec);
+    permissions.grant_parameters(&spec.parameters_from);
+    check_permissions(host, configurator, &permissions).await
+}
+
+/// Checks that the ServiceAccount may list and watch the watched objects.
+pub(super) async fn check_watching(
+    host: &HostContext,
+    configurator: &Configurator,
+    watched: &WatchedResource,
+) -> Result<(), Refusal> {
+    let mut permissions = Permissions::default();
+    permissions.grant_reads(configurator, watched);
+    check_permissions(host, configurator, &permissions).await
+}
+
+async fn check_permissions(
+    host: &HostContext,
+    configurator: &Configurator,
+    permissions: &Permissions,
+) -> Result<(), Refusal> {
+    let Some(account) = &configurator.service_account else {
+        return Ok(());
+    };
+    let client = acting_as(&host.client, Some(account));
+    for permission in permissions.to_list() {
+        match is_allowed(&client, &permission).await {
+            Ok(true) => {}
+            Ok(false) => {
+                let message = format!(
+                    "the {account} may not {permission}: grant the permission with a Role and a RoleBinding; the host retries"
+                );
+                return Err(Refusal::denied("ServiceAccountForbidden", message));
+            }
+            Err(error) => {
+                let message = format!(
+                    "cannot check whether the {account} may {permission}; the host retries: {}",
+                    objects::describe_error(&error)
+                );
+                return Err(Refusal::temporary("CheckFailed", message));
+            }
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,93 @@
+//! Checks a Configurator before the host fetches anything on its behalf.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use configurator_core::configurator::Configurator;
+use configurator_core::document::Document;
+use configurator_core::partition::Partition;
+use kube::Client;
+
+use super::account::check_account;
+use super::load::check_memory;
+use super::policy::check_policy;
+use super::quotas::check_configurators;
+use super::remaining_sets::check_sets;
+use crate::cluster::impersonation::acting_as;
+use crate::configurator::status::Refusal;
+use crate::declaration::{self, FlowSet};
+use crate::host_context::HostContext;
+use crate::objects;
+use crate::parameters::SourcedParameters;
+use crate::resource;
+use crate::sinks::partitions::namespace_uid;
+use crate::tenancy::policies::NamespacePolicy;
+
+/// A Configurator whose policies and ServiceAccount allow fetching its module.
+pub(super) struct CheckedConfigurator {
+    pub(super) configurator: Configurator,
+    pub(super) policy: Arc<NamespacePolicy>,
+    /// The client that reads and watches as the ServiceAccount.
+    pub(super) client: Client,
+    /// The parameters from other objects, if there are any.
+    pub(super) parameters: Option<SourcedParameters>,
+}
+
+/// Checks the declaration, the namespace's policies, the Configurator quota, the ServiceAccount and any remaining desired sets. Then reads
+/// the parameters.
+pub(super) async fn check(
+    host: &HostContext,
+    flows: &FlowSet,
+    resource: &resource::Configurator,
+) -> Result<CheckedConfigurator, Refusal> {
+    let key = resource.key();
+    let mut configurator = declaration::check(resource, flows)
+        .map_err(|error| Refusal::new("Invalid", error.to_string()))?;
+    configurator.retry.max_retry_after = host.max_retry_after;
+    configurator.retry.recovers = host.recovers;
+    if !host.recovers && configurator.deletion.timeout == Duration::MAX {
+        configurator.deletion.timeout = Duration::from_mins(10);
+    }
+    configurator.limits.status_size = host.max_status_size;
+    let policy = host.policies.wait_for(&key.namespace).await;
+    check_policy(&policy, &mut configurator, resource)?;
+    check_configurators(host, &policy, resource).await?;
+    check_account(host, &configurator, &resource.spec).await?;
+    check_sets(host, resource).await?;
+    if !key.namespace.is_empty() {
+        let uid = namespace_uid(&host.client, &key.namespace).await;
+        let uid = uid.map_err(|error| {
+            Refusal::temporary(
+                "NamespaceUnknown",
+                format!(
+                    "the host cannot read the namespace {} and will retry: {}",
+                    key.namespace,
+                    objects::describe_error(&error)
+                ),
+            )
+        })?;
+        if uid != policy.uid {
+            let message = format!(
+                "the namespace {} has just been recreated; the host retries",
+                key.namespace
+            );
+            return Err(Refusal::denied("NamespaceUnknown", message));
+        }
+        configurator.partition = Partition::of_namespace(&key.namespace, &uid);
+    }
+    let sources = &resource.spec.parameters_from;
+    let client = acting_as(&host.client, configurator.service_account.as_ref());
+    let sourced = SourcedParameters::read(&client, &policy.ceiling, sources).await?;
+    if !sources.is_empty() {
+        configurator.secrets = sourced.secrets();
+        configurator.parameters = Document::of(&sourced.merged_under(&resource.spec.parameters))
+            .map_err(|error| Refusal::new("Invalid", format!("spec.parametersFrom: {error}")))?;
+    }
+    check_memory(&configurator, host.guest.memory().limit())?;
+    Ok(CheckedConfigurator {
+        configurator,
+        policy,
+        client,
+        parameters: (!sources.is_empty()).then_some(sourced),
+    })
+}

@@ -1,0 +1,279 @@
+//! Waits for the events of a reconciler and dispatches them.
+
+use std::pin::pin;
+use std::time::Duration;
+
+use configurator_core::time::Timestamp;
+use futures::future::BoxFuture;
+use tokio::sync::watch;
+
+use super::reload::LoadResult;
+use super::{Reconciler, StopReason};
+use crate::clock::sleep_until;
+use crate::modules::SourceError;
+use crate::parameters::ParameterSources;
+use crate::shards::{ClaimFault, changed};
+use crate::tasks::if_some;
+use crate::tenancy::namespace_changes::NamespaceReceiver;
+use crate::tenancy::permissions::ReviewOutcome;
+use crate::tenancy::policies::PolicyChanges;
+use crate::worker::{WorkerHandle, WorkerReport};
+
+/// The delay between an RBAC change and the next check of a refused Configurator. RBAC changes often arrive in bursts.
+const RBAC_DEBOUNCE: Duration = Duration::from_millis(500);
+
+/// The next event for the reconciler.
+pub(super) enum ReconcilerEvent {
+    /// The resource has changed.
+    Desired,
+    /// Flow or ClusterFlow resources have changed.
+    Flows,
+    /// The policies for namespaces have changed.
+    Policies,
+    /// A source of the Configurator's parameters has changed.
+    Parameters,
+    /// The quota usage in the Configurator's namespace has changed.
+    Usage,
+    /// The permissions of the Configurator's ServiceAccount may have changed.
+    Rbac,
+    /// A permission review has ended.
+    Reviewed(ReviewOutcome),
+    /// The worker has sent a report.
+    Report(WorkerReport),
+    /// The shards of this host or the state of the claim have changed.
+    Shards,
+    /// A claim attempt has ended.
+    Claimed(Result<(), ClaimFault>),
+    /// The next claim attempt is due.
+    ClaimDue,
+    /// Another host has updated its entry in the status.
+    HostStatuses,
+    /// A status write is due.
+    StatusDue,
+    /// The next poll of the module's source is due.
+    SourceDue,
+    /// A decision about the canary is due.
+    CanaryDecisionDue,
+    /// The source has responded to a poll.
+    Version(Result<Option<String>, SourceError>),
+    /// The host has fetched and checked a module.
+    Loaded(Box<LoadResult>),
+    /// A retry of the refused Configurator is due.
+    RecheckDue,
+    /// The deletion of a namespace has started or ended.
+    Namespaces,
+    /// A check of the namespaces that are being deleted is due.
+    NamespacesDue,
+}
+
+impl Reconciler {
+    /// Waits for the next event. Returns `None` when a deadline is reached.
+    pub(super) async fn next(
+        &mut self,
+        changes: &mut Option<watch::Receiver<()>>,
+    ) -> Result<Option<ReconcilerEvent>, StopReason> {
+        let due = pin!(sleep_until(self.host.clock.clone(), self.next_deadline()));
+        // `select!` stores its futures twice, and a reconciler waits here nearly all the time. Passing references saves memory.
+        let drained = pin!(self.tasks.drain_token().cancelled());
+        let leaving = pin!(self.leaving.cancelled());
+        let desired = pin!(self.desired.changed());
+        let namespaces = pin!(self.terminating.names.changed());
+        let flows = pin!(self.flows.changed());
+        let policies = pin!(if_some(self.policies.as_mut().map(PolicyChanges::next)));
+        let parameters = self.parameters.as_mut().map(ParameterSources::changed);
+        let parameters = pin!(if_some(parameters));
+        let rbac = pin!(if_some(self.rbac.as_mut().map(NamespaceReceiver::changed)));
+        let usage = pin!(if_some(self.usage.as_mut().map(NamespaceReceiver::changed)));
+        let permissions = pin!(self.permissions.next());
+        let report = pin!(next_report(self.worker.as_mut()));
+        let shards = pin!(changed(changes.as_mut()));
+        let host_statuses = pin!(self.status_reporter.host_statuses_changed());
+        let event = tokio::select! {
+            biased;
+            () = drained => return Err(StopReason::Drained),
+            () = leaving => return Err(StopReason::OutOfScope),
+            changed = desired => match changed {
+                Ok(()) => ReconcilerEvent::Desired,
+                // The supervisor may cancel a token and drop the sender after this `select!` has polled the tokens.
+                Err(_) if self.tasks.drain_token().is_cancelled() => return Err(StopReason::Drained),
+                Err(_) if self.leaving.is_cancelled() => return Err(StopReason::OutOfScope),
+                Err(_) => return Err(StopReason::Deleted),
+            },
+            Ok(()) = flows => ReconcilerEvent::Flows,
+            Ok(()) = namespaces => ReconcilerEvent::Namespaces,
+            () = policies => ReconcilerEvent::Policies,
+            () = parameters => ReconcilerEvent::Parameters,
+            () = rbac => ReconcilerEvent::Rbac,
+            () = usage => ReconcilerEvent::Usage,
+            reviewed = permissions => ReconcilerEvent::Reviewed(reviewed),
+            report = report => ReconcilerEvent::Report(report),
+            () = shards => ReconcilerEvent::Shards,
+            claimed = take_output(&mut self.claiming) => ReconcilerEvent::Claimed(claimed),
+            () = host_statuses => ReconcilerEvent::HostStatuses,
+            version = take_output(&mut self.source_poll) => ReconcilerEvent::Version(version),
+            result = take_output(&mut self.loading) => ReconcilerEvent::Loaded(Box::new(result)),
+            () = due => return Ok(None),
+        };
+        Ok(Some(event))
+    }
+
+    /// Returns each timer's deadline and event. The order decides between equal deadlines.
+    fn deadlines(&self) -> [(Option<Timestamp>, ReconcilerEvent); 6] {
+        [
+            (self.retry_claim_at, ReconcilerEvent::ClaimDue),
+            (self.status_reporter.due(), ReconcilerEvent::StatusDue),
+            (self.poll_source_at, ReconcilerEvent::SourceDue),
+            (self.decide_at, ReconcilerEvent::CanaryDecisionDue),
+            (
+                self.terminating.next_deadline(),
+                ReconcilerEvent::NamespacesDue,
+            ),
+            (self.recheck_at, ReconcilerEvent::RecheckDue),
+        ]
+    }
+
+    fn next_deadline(&self) -> Option<Timestamp> {
+        self.deadlines().into_iter().filter_map(|(at, _)| at).min()
+    }
+
+    /// Returns the event that has been due for the longest time, so that a frequent timer cannot starve the others.
+    pub(super) fn due(&self) -> Option<ReconcilerEvent> {
+        let now = self.host.clock.now();
+        let deadlines = self.deadlines().into_iter();
+        let due = deadlines.filter(|(at, _)| at.is_some_and(|at| at <= now));
+        due.min_by_key(|(at, _)| *at).map(|(_, event)| event)
+    }
+
+    pub(super) async fn handle(&mut self, event: ReconcilerEvent) {
+        match event {
+            ReconcilerEvent::Desired => {
+                let resource = self.desired.borrow_and_update().clone();
+                self.failures = 0;
+                self.retry(&resource);
+                let is_rollback = self.take_rollback_request(&resource);
+                self.reconcile(&resource).await;
+                // This replaces any load in progress that would start a canary.
+                if is_rollback {
+                    self.load(&resource);
+                }
+                self.publish_status_unless_loading().await;
+            }
+            ReconcilerEvent::Flows => {
+                let resource = self.desired.borrow().clone();
+                if self.take_flow_change(&resource) && self.needs_reload_for_flows(&resource) {
+                    self.recheck_at = None;
+                    self.load(&resource);
+                    self.publish_status_unless_loading().await;
+                }
+            }
+            ReconcilerEvent::Policies => {
+                let resource = self.desired.borrow().clone();
+                let policy = self.host.policies.of(&resource.key().namespace);
+                if policy != self.policy && resource.metadata.deletion_timestamp.is_none() {
+                    self.failures = 0;
+                    self.load(&resource);
+                    // New runs use the new policy, so failed objects may now succeed.
+                    if let Some(worker) = &self.worker {
+                        worker.retry();
+                    }
+                }
+            }
+            ReconcilerEvent::Parameters => {
+                let resource = self.desired.borrow().clone();
+                if resource.metadata.deletion_timestamp.is_none() {
+                    self.failures = 0;
+                    self.load(&resource);
+                }
+            }
+            ReconcilerEvent::Usage => {
+                let resource = self.desired.borrow().clone();
+                let was_over = self.is_over_quota;
+                let is_deleted = resource.metadata.deletion_timestamp.is_some();
+                if !is_deleted
+                    && (self.update_quota_state(&resource) != was_over
+                        || self.has_too_many_objects(&resource))
+                {
+                    self.failures = 0;
+                    self.load(&resource);
+                }
+            }
+            ReconcilerEvent::Rbac => {
+                self.permissions.schedule_review();
+                // The missing permission may have been granted.
+                let now = self.host.clock.now();
+                self.recheck_at = self.recheck_at.map(|due| due.min(now.after(RBAC_DEBOUNCE)));
+            }
+            ReconcilerEvent::Reviewed(reviewed) => {
+                self.on_reviewed(reviewed);
+                // An API server authorizes a watch only when the watch starts, so the host must stop the worker itself. The reload does
+                // that.
+                if self.permissions.is_watch_denied() {
+                    let resource = self.desired.borrow().clone();
+                    self.load(&resource);
+                }
+                self.write_status().await;
+            }
+            ReconcilerEvent::Report(report) => {
+                self.permissions.observe_report(&report);
+                self.observed.report = report;
+                self.status_reporter.schedule_write();
+                // Until the worker has listed the objects, the count from load time applies.
+                if self.policy.quotas.objects.is_some() && self.observed.report.is_listed {
+                    let resource = self.desired.borrow().clone();
+                    let usage = &self.host.quota_usage;
+                    usage.set_objects(&resource.key(), &resource.metadata, self.objects());
+                }
+            }
+            ReconcilerEvent::Shards => {
+                self.claim_if_due();
+                self.status_reporter.schedule_write();
+            }
+            ReconcilerEvent::Claimed(claimed) => self.on_claimed(claimed),
+            ReconcilerEvent::Namespaces => self.follow_terminating_namespaces(),
+            ReconcilerEvent::NamespacesDue => Box::pin(self.check_terminating_namespace()).await,
+            ReconcilerEvent::ClaimDue => self.try_claim(),
+            ReconcilerEvent::HostStatuses => {
+                self.follow_other_hosts();
+                self.status_reporter.schedule_write();
+            }
+            ReconcilerEvent::StatusDue => self.write_status().await,
+            ReconcilerEvent::SourceDue => self.poll_source(),
+            ReconcilerEvent::CanaryDecisionDue => self.decide_canary(),
+            ReconcilerEvent::Version(version) => self.on_version(version),
+            ReconcilerEvent::Loaded(result) => {
+                let was_running = self.worker.is_some();
+                // This future is larger than all the others, so it gets its own box.
+                Box::pin(self.on_loaded(*result)).await;
+                // A newly started worker is about to report its objects, so one status write covers both the load and that report.
+                match self.worker.is_some() && !was_running {
+                    true => self.status_reporter.schedule_write(),
+                    false => self.write_status().await,
+                }
+            }
+            ReconcilerEvent::RecheckDue => {
+                let resource = self.desired.borrow().clone();
+                self.reconcile(&resource).await;
+                self.publish_status_unless_loading().await;
+            }
+        }
+    }
+}
+
+/// Waits for the future in progress and clears it. Stays pending if `in_flight` is `None`.
+async fn take_output<T>(in_flight: &mut Option<BoxFuture<'static, T>>) -> T {
+    let Some(future) = in_flight else {
+        return std::future::pending().await;
+    };
+    let output = future.await;
+    *in_flight = None;
+    output
+}
+
+async fn next_report(worker: Option<&mut WorkerHandle>) -> WorkerReport {
+    if let Some(worker) = worker
+        && worker.report.changed().await.is_ok()
+    {
+        return worker.report.borrow_and_update().clone();
+    }
+    std::future::pending().await
+}

@@ -1,0 +1,191 @@
+//! Fetches, compiles and checks the modules of a Configurator.
+//!
+//! A *refusal* is the reason why the host does not run a Configurator's newest generation.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use configurator_core::configurator::Configurator;
+use configurator_core::module::RunModule;
+use configurator_guest::bytes::ModuleBytes;
+use configurator_guest::digest::Digest;
+use configurator_guest::module::Module;
+use configurator_guest::owner::owner_of;
+
+use super::handlers::check_handlers;
+use crate::call_mode::CallMode;
+use crate::configurator::status::Refusal;
+use crate::host_context::HostContext;
+use crate::modules::{FetchedModule, PolicyError, PolicyOwner, SourceError};
+use crate::recording::Recorder;
+use crate::resource::{ConfiguratorSpec, DeclaredModule};
+use crate::tenancy::policies::NamespacePolicy;
+
+/// Loads modules on behalf of one Configurator.
+pub(super) struct ModuleLoader<'a> {
+    pub(super) host: &'a HostContext,
+    pub(super) policy: &'a NamespacePolicy,
+    pub(super) configurator: &'a Configurator,
+    pub(super) recorder: Option<&'a Arc<Recorder>>,
+}
+
+/// The modules of a Configurator.
+pub(super) struct LoadedModules {
+    pub(super) main: Arc<Module>,
+    pub(super) additional: BTreeMap<String, RunModule>,
+    /// The reason for using a stored copy of an earlier version of any of the modules. `None` if the host uses no such copy.
+    pub(super) fallback_reason: Option<String>,
+}
+
+impl ModuleLoader<'_> {
+    /// Loads all modules. `main` replaces the source of the main module.
+    pub(super) async fn load_all(
+        &self,
+        spec: &ConfiguratorSpec,
+        main: Option<ModuleBytes>,
+    ) -> Result<LoadedModules, Refusal> {
+        let (
+            FetchedModule {
+                bytes,
+                stale_reason: mut fallback_reason,
+            },
+            source,
+        ) = match main {
+            Some(bytes) => (bytes.into(), "the given module".to_owned()),
+            None => (
+                self.fetch(spec.main_module()).await?,
+                spec.module.display_name(),
+            ),
+        };
+        let main = self.compile(spec.main_module(), bytes, &source).await?;
+        let mut additional = BTreeMap::new();
+        for (key, spec) in &spec.modules {
+            let declared = DeclaredModule {
+                key: Some(key),
+                spec,
+            };
+            let with_key = |refusal: Refusal| Refusal {
+                message: format!("the module {key:?}: {}", refusal.message),
+                ..refusal
+            };
+            let fetched = self.fetch(declared).await.map_err(with_key)?;
+            fallback_reason = fallback_reason.or(fetched.stale_reason);
+            let module = self
+                .compile(declared, fetched.bytes, &spec.display_name())
+                .await
+                .map_err(with_key)?;
+            additional.insert(
+                key.clone(),
+                RunModule::new(&module.digest().to_string(), module),
+            );
+        }
+        Ok(LoadedModules {
+            main,
+            additional,
+            fallback_reason,
+        })
+    }
+
+    async fn fetch(&self, declared: DeclaredModule<'_>) -> Result<FetchedModule, Refusal> {
+        let fetched = self
+            .host
+            .modules
+            .fetch(declared.spec, &self.policy.modules)
+            .await;
+        let fetched = fetched.map_err(|error| fetch_refusal(declared, &error))?;
+        // Compiling a module also calls it, so check the digest first.
+        check_digest(declared, fetched.bytes.digest())?;
+        Ok(fetched)
+    }
+
+    async fn compile(
+        &self,
+        declared: DeclaredModule<'_>,
+        bytes: ModuleBytes,
+        source: &str,
+    ) -> Result<Arc<Module>, Refusal> {
+        if let Some(recorder) = self.recorder {
+            recorder.store_module(bytes.clone()).await;
+        }
+        let guest = &self.host.guest;
+        let loaded = match &self.host.call_mode {
+            CallMode::Parallel => {
+                guest
+                    .load_for(owner_of(&self.configurator.limits), bytes, source)
+                    .await
+            }
+            CallMode::Inline | CallMode::Charged(_) => guest.load_blocking(bytes, source),
+        };
+        let module = loaded.map_err(|error| Refusal::new("ModuleInvalid", error.to_string()))?;
+        check_handlers(
+            self.configurator,
+            Some(&self.policy.ceiling),
+            declared.key,
+            &module,
+        )?;
+        Ok(module)
+    }
+}
+
+/// Checks that the module is the pinned one and has the handlers that the Configurator names.
+pub fn check_module(
+    declared: DeclaredModule<'_>,
+    configurator: &Configurator,
+    module: &Module,
+) -> Result<(), Refusal> {
+    check_digest(declared, module.digest())?;
+    check_handlers(configurator, None, declared.key, module)
+}
+
+fn check_digest(declared: DeclaredModule<'_>, digest: &Digest) -> Result<(), Refusal> {
+    match &declared.spec.digest {
+        Some(pinned) if *pinned != digest.to_string() => {
+            let message = format!(
+                "{}.digest is {pinned}, but the module has {digest}; update the digest, or restore the pinned module",
+                declared.path()
+            );
+            Err(Refusal::temporary("DigestMismatch", message))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Converts a fetch error into a refusal. A denial by a namespace policy also stops an earlier generation.
+fn fetch_refusal(declared: DeclaredModule<'_>, error: &SourceError) -> Refusal {
+    let message = match error {
+        SourceError::Policy(PolicyError::Reference { .. }) => {
+            format!("{}.{error}", declared.path())
+        }
+        _ => error.to_string(),
+    };
+    match error {
+        SourceError::Policy(error) if *error.owner() != PolicyOwner::Host => {
+            Refusal::denied("PolicyDenied", message)
+        }
+        _ => Refusal::temporary("ModuleNotFound", message),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use expect_test::expect;
+    use serde_json::json;
+
+    use super::*;
+    use crate::resource::ModuleSpec;
+
+    #[test]
+    fn a_denied_reference_names_the_field_of_its_module() {
+        let spec = json!({"configMap": {"namespace": "n", "name": "m", "key": "k"}});
+        let spec: ModuleSpec = serde_json::from_value(spec).unwrap();
+        let error = SourceError::Policy(PolicyError::Reference {
+            field: "configMap",
+            missing: "no rule".to_owned(),
+        });
+        let message = |key| fetch_refusal(DeclaredModule { key, spec: &spec }, &error).message;
+        expect!["spec.module.configMap: the policy of this host has no rule"]
+            .assert_eq(&message(None));
+        expect!["spec.modules.dns.configMap: the policy of this host has no rule"]
+            .assert_eq(&message(Some("dns")));
+    }
+}

@@ -1,0 +1,41 @@
+//! Checks a Configurator against the policies for its namespace.
+
+use configurator_core::configurator::Configurator;
+
+use crate::configurator::status::Refusal;
+use crate::resource;
+use crate::tenancy::policies::NamespacePolicy;
+
+/// Checks the Configurator against the policies for its namespace, and sets its ServiceAccount and its weight.
+pub(super) fn check_policy(
+    policy: &NamespacePolicy,
+    configurator: &mut Configurator,
+    resource: &resource::Configurator,
+) -> Result<(), Refusal> {
+    let denied = |message: String| Refusal::denied("PolicyDenied", message);
+    if let Some(reason) = &policy.denied {
+        return Err(denied(reason.clone()));
+    }
+    configurator.service_account = policy
+        .account_of(resource)
+        .map_err(|error| Refusal::new("Invalid", error.to_string()))?;
+    if let Some(account) = &configurator.service_account
+        && let Some(name) = policy.forbids_account(&account.name)
+    {
+        return Err(denied(format!(
+            "the ConfiguratorPolicy {name} does not let Configurators act as the {account}: set spec.serviceAccountName to another one"
+        )));
+    }
+    configurator.limits.weight = policy.weight;
+    let limits = policy.limits.check(configurator);
+    limits.map_err(|error| denied(error.to_string()))?;
+    for module in resource.spec.all_modules() {
+        for (_, plural, object) in module.spec.references() {
+            policy
+                .ceiling
+                .check(|rules| rules.check_reference(plural, &object))
+                .map_err(|fault| denied(format!("{}: {}", module.path(), fault.message)))?;
+        }
+    }
+    Ok(())
+}

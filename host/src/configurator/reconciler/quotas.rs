@@ -1,0 +1,120 @@
+//! Checks a Configurator against the quotas of its namespace.
+
+use configurator_core::configurator::Configurator;
+use kube::api::{ApiResource, ListParams};
+
+use super::Reconciler;
+use crate::cluster::impersonation::acting_as;
+use crate::configurator::status::Refusal;
+use crate::host_context::HostContext;
+use crate::objects;
+use crate::resource;
+use crate::tenancy::policies::NamespacePolicy;
+
+/// The refusal reason for an exhausted quota.
+pub(super) const QUOTA_EXCEEDED: &str = "QuotaExceeded";
+/// The page size for counting objects.
+const PAGE_SIZE: u32 = 500;
+
+/// Checks the namespace's Configurator quota.
+pub(super) async fn check_configurators(
+    host: &HostContext,
+    policy: &NamespacePolicy,
+    resource: &resource::Configurator,
+) -> Result<(), Refusal> {
+    let Some(quota) = policy.quotas.configurators else {
+        return Ok(());
+    };
+    host.quota_usage.wait_until_listed().await;
+    match policy.exceeds_configurators(&host.quota_usage, resource) {
+        false => Ok(()),
+        true => Err(Refusal::denied(
+            QUOTA_EXCEEDED,
+            format!(
+                "the quota of Configurators in the namespace is {quota}, and older Configurators have used it up: delete one of them, or ask an administrator of the cluster for a higher quota"
+            ),
+        )),
+    }
+}
+
+/// Checks the namespace's object quota. Counts the objects that the Configurator selects, and stops at most one page beyond the remaining
+/// quota.
+pub(super) async fn check_objects(
+    host: &HostContext,
+    policy: &NamespacePolicy,
+    resource: &resource::Configurator,
+    configurator: &Configurator,
+    kind: &ApiResource,
+) -> Result<(), Refusal> {
+    let Some(remaining) = policy.remaining_objects(&host.quota_usage, resource) else {
+        return Ok(());
+    };
+    let key = resource.key();
+    let client = acting_as(&host.client, configurator.service_account.as_ref());
+    let api = objects::api_for(client, kind, &key.namespace);
+    let watch = &configurator.watch;
+    let mut params = ListParams::default()
+        .limit(PAGE_SIZE)
+        .labels(&watch.label_selector)
+        .fields(&watch.field_selector);
+    let mut objects = 0_u64;
+    let usage = &host.quota_usage;
+    loop {
+        let page = api.list_metadata(&params).await.map_err(|error| {
+            Refusal::temporary(
+                "WatchFailed",
+                format!(
+                    "the objects cannot be listed; the host retries: {}",
+                    objects::describe_error(&error)
+                ),
+            )
+        })?;
+        objects = objects.saturating_add(page.items.len() as u64);
+        if objects > remaining {
+            // Record the count, so that newer Configurators do not take the remaining quota.
+            usage.set_objects(&key, &resource.metadata, objects);
+            let quota = policy.quotas.objects.unwrap_or_default();
+            return Err(Refusal::denied(
+                QUOTA_EXCEEDED,
+                format!(
+                    "the quota of watched objects in the namespace is {quota}. Older Configurators leave room for {remaining}, and \
+                     spec.watch selects more objects than that; select fewer objects, or ask a cluster administrator for a higher quota"
+                ),
+            ));
+        }
+        match objects::next_page(params, &page.metadata) {
+            Some(next) => params = next,
+            None => {
+                usage.set_objects(&key, &resource.metadata, objects);
+                return Ok(());
+            }
+        }
+    }
+}
+
+impl Reconciler {
+    /// Checks whether older Configurators use up the Configurator quota. Records and returns the result.
+    pub(super) fn update_quota_state(&mut self, resource: &resource::Configurator) -> bool {
+        let usage = &self.host.quota_usage;
+        self.is_over_quota = self.policy.exceeds_configurators(usage, resource);
+        self.is_over_quota
+    }
+
+    /// Returns whether the Configurator is running with more objects than the remaining quota allows. Returns false during a load, which
+    /// checks the quota itself.
+    pub(super) fn has_too_many_objects(&self, resource: &resource::Configurator) -> bool {
+        let remaining = self
+            .policy
+            .remaining_objects(&self.host.quota_usage, resource);
+        let has_more = remaining.is_some_and(|remaining| self.objects() > remaining);
+        self.worker.is_some() && self.loading.is_none() && has_more
+    }
+
+    /// Returns the number of the Configurator's objects on all hosts.
+    pub(super) fn objects(&self) -> u64 {
+        let local = self.observed.report.counts.objects as u64;
+        let others = self.status_reporter.other_hosts();
+        let others = others.iter().map(|other| other.counts.objects);
+        others.fold(local, u64::saturating_add)
+    }
+}

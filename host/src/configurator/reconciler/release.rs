@@ -1,0 +1,274 @@
+//! Removes the finalizers that a Configurator placed on its objects. A finalizer on the Configurator itself delays its deletion until the
+//! removal is complete.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use configurator_core::configurator::DeletionDetection;
+use configurator_core::fault::{Fault, FaultKind};
+use configurator_core::field_manager;
+use configurator_core::request::ObjectRef;
+use configurator_core::service_account::ServiceAccount;
+use kube::api::{ApiResource, Patch, PatchParams};
+use kube::{Client, ResourceExt as _};
+use serde_json::json;
+
+use super::Reconciler;
+use super::remaining_sets::remaining_set;
+use crate::cluster::impersonation::acting_as;
+use crate::deletion::finalizer::Finalizer;
+use crate::deletion::holders::{self, Holder, KINDS_ANNOTATION, OWN_FINALIZER, kind_name};
+use crate::objects;
+use crate::report::ReconcilerReport;
+use crate::resource;
+use crate::resource::SetsDeletionSpec;
+use crate::resource::object_set::ObjectSet;
+
+/// The delay before the host retries a failed removal of finalizers.
+const RELEASE_RETRY_DELAY: Duration = Duration::from_secs(5);
+/// The interval for checking whether other hosts still run a Configurator that is being deleted.
+const HOSTS_POLL_INTERVAL: Duration = Duration::from_secs(1);
+
+/// The interval for checking whether a Configurator that is being deleted still has desired sets.
+const SETS_POLL_INTERVAL: Duration = Duration::from_secs(2);
+
+impl Reconciler {
+    /// Returns the kind on whose objects the running generation places finalizers.
+    pub(super) fn finalized_kind(&self) -> Option<String> {
+        let worker = self.worker.as_ref().filter(|worker| {
+            worker.configurator.deletion.detection == DeletionDetection::Finalizer
+        })?;
+        Some(kind_name(
+            &worker.resource.api_version,
+            &worker.resource.kind,
+        ))
+    }
+
+    /// Puts the host's finalizer on the Configurator, with the list of kinds that it guards, unless both are there.
+    pub(super) async fn guard(&mut self, kind: String) {
+        self.finalized_kinds.insert(kind);
+        let resource = self.desired.borrow().clone();
+        let is_guarded = has_own_finalizer(&resource)
+            && holders::finalized_kinds(&resource).as_ref() == Some(&self.finalized_kinds);
+        if !is_guarded
+            && resource.metadata.deletion_timestamp.is_none()
+            && let Err(error) =
+                add_own_finalizer(&self.host.client, &resource.key(), &self.finalized_kinds).await
+        {
+            tracing::warn!(configurator = %resource.key(), %error, "cannot add the finalizer to the Configurator; the host retries");
+            self.recheck_at = Some(self.host.clock.now().after(RELEASE_RETRY_DELAY));
+        }
+    }
+
+    /// Removes the finalizers that earlier generations placed on other kinds than the `current` one.
+    pub(super) async fn release_stale_finalizers(&mut self, current: Option<String>) {
+        let resource = self.desired.borrow().clone();
+        let mut stale = self.finalized_kinds.clone();
+        stale.retain(|kind| Some(kind) != current.as_ref());
+        self.observed.unreleased = None;
+        if stale.is_empty() || !has_own_finalizer(&resource) {
+            return;
+        }
+        if self
+            .release_kinds(&resource, stale, current.is_none())
+            .await
+        {
+            self.finalized_kinds.clear();
+            if let Some(kind) = current {
+                self.guard(kind).await;
+            }
+        }
+    }
+
+    /// Removes the finalizer from every object of these kinds, and then, with `is_last`, from the Configurator. Returns whether that worked,
+    /// and schedules another attempt otherwise.
+    async fn release_kinds(
+        &mut self,
+        resource: &resource::Configurator,
+        kinds: BTreeSet<String>,
+        is_last: bool,
+    ) -> bool {
+        let (host, key) = (self.host.clone(), resource.key());
+        let account = host
+            .policies
+            .of(&key.namespace)
+            .account_of(resource)
+            .ok()
+            .flatten();
+        let releasing = async {
+            for kind in &kinds {
+                if let Some(kind) = holders::find_kind(&host.client, kind, &key.namespace).await? {
+                    release_kind(&host.client, account.as_ref(), &key, kind).await?;
+                }
+            }
+            match is_last {
+                true => holders::release_configurator(&host.client, resource).await,
+                false => Ok(()),
+            }
+        };
+        let Err(fault) = releasing.await else {
+            self.observed.unreleased = None;
+            return true;
+        };
+        tracing::warn!(configurator = %key, %fault, "the finalizers could not be removed; the host retries");
+        self.observed.unreleased = Some(format!(
+            "the host cannot remove its finalizers: {}",
+            fault.message
+        ));
+        self.recheck_at = Some(host.clock.now().after(RELEASE_RETRY_DELAY));
+        false
+    }
+
+    /// Returns whether the deletion of a Configurator must wait because it still has sets, or objects that go with its namespace. In that
+    /// case, schedules another check.
+    pub(super) async fn is_blocked(&mut self, resource: &resource::Configurator) -> bool {
+        let found = match remaining_set(&self.host.client, resource).await {
+            Ok(found) => found,
+            Err(error) => {
+                let error = objects::describe_error(&error);
+                tracing::warn!(configurator = %resource.key(), error, "the ObjectSets cannot be listed; the host retries");
+                self.observed.unreleased =
+                    Some(format!("the ObjectSets cannot be listed: {error}"));
+                self.recheck_at = Some(self.host.clock.now().after(SETS_POLL_INTERVAL));
+                return true;
+            }
+        };
+        self.observed.unreleased = None;
+        let (host, namespace) = (self.host.clone(), resource.key().namespace);
+        if let Some(found) = &found {
+            self.report_remaining_sets(resource, found);
+        } else if has_own_finalizer(resource)
+            && super::terminating::is_terminating(&host, &namespace).await
+            && let Some(holder) = Holder::find(&host.client, resource, &namespace)
+                .await
+                .unwrap_or_default()
+                .first()
+        {
+            self.observed.unreleased = Some(format!(
+                "the cleanup of the {} {} has not ended",
+                holder.kind, holder.key
+            ));
+        }
+        let is_blocked = self.observed.unreleased.is_some();
+        if is_blocked {
+            self.recheck_at = Some(host.clock.now().after(SETS_POLL_INTERVAL));
+        }
+        is_blocked
+    }
+
+    /// Publishes an Event that explains why the deletion is blocked, once for each value of `spec.deletion.sets`.
+    fn report_remaining_sets(&mut self, resource: &resource::Configurator, set: &ObjectSet) {
+        let policy = resource.spec.deletion.sets;
+
+        let owner = &set.spec.owner;
+        let condition = match policy {
+            _ if resource.spec.sets.is_none() => {
+                "it stays until you restore spec.sets and the sets are deleted"
+            }
+            SetsDeletionSpec::Block => {
+                "it stays until their owners are deleted, or spec.deletion.sets is Delete or Orphan"
+            }
+            SetsDeletionSpec::Delete => "it stays until their members are deleted",
+            SetsDeletionSpec::Orphan => "it stays until the host has released their members",
+        };
+        let message = format!(
+            "the Configurator is being deleted and still has sets, such as the set of {owner}: {condition}"
+        );
+        self.observed.unreleased = Some(message.clone());
+        if !self.status_reporter.is_status_writer()
+            || self.reported_sets_policy.replace(policy) == Some(policy)
+        {
+            return;
+        }
+        tracing::info!(configurator = %resource.key(), "{message}");
+        self.publish_warning(resource, "SetsRemain", message);
+    }
+
+    /// Releases a Configurator that is being deleted. Removes the finalizers from its objects, and then from the Configurator itself.
+    pub(super) async fn release(&mut self, resource: &resource::Configurator) {
+        if let Some(worker) = self.worker.take() {
+            worker.stop().await;
+        }
+        self.observed.running = None;
+        self.permissions.stop();
+        self.reporter.publish(ReconcilerReport {
+            is_bootstrapped: true,
+            is_settled: false,
+            has_stalled_poll: false,
+        });
+        self.status_reporter.remove_host_entry().await;
+        if !has_own_finalizer(resource) {
+            return;
+        }
+        // Another host may still add finalizers. In a namespace that is being deleted, it may have lost the permission to sign off.
+        let awaits_hosts = !self.status_reporter.other_hosts().is_empty()
+            && !super::terminating::is_terminating(&self.host, &resource.key().namespace).await;
+        if !self.status_reporter.is_status_writer() || awaits_hosts {
+            self.recheck_at = Some(self.host.clock.now().after(HOSTS_POLL_INTERVAL));
+            return;
+        }
+        let mut kinds = self.finalized_kinds.clone();
+        if kinds.is_empty() {
+            kinds.insert(kind_name(
+                &resource.spec.watch.api_version,
+                &resource.spec.watch.kind,
+            ));
+        }
+        self.release_kinds(resource, kinds, true).await;
+    }
+}
+
+/// Removes the finalizer as the Configurator's ServiceAccount, and falls back to the host's identity. When a namespace is deleted, the
+/// ServiceAccount can lose its permissions first.
+async fn release_kind(
+    host: &Client,
+    account: Option<&ServiceAccount>,
+    configurator: &ObjectRef,
+    kind: ApiResource,
+) -> Result<(), Fault> {
+    let release = |client: Client| {
+        let finalizer = Finalizer::new(client, kind.clone(), configurator);
+        async move { finalizer.release_all().await }
+    };
+    match release(acting_as(host, account)).await {
+        Err(fault) if account.is_some() && fault.kind == FaultKind::ResourcePermission => {
+            release(host.clone()).await
+        }
+        released => released,
+    }
+}
+
+/// Returns the command that removes the finalizers of a Configurator. The slash tells a ClusterConfigurator from a namesake.
+pub(super) fn command(key: &ObjectRef) -> String {
+    format!("configurator release {}/{}", key.namespace, key.name)
+}
+
+/// Returns whether the Configurator has the host's finalizer.
+pub(super) fn has_own_finalizer(resource: &resource::Configurator) -> bool {
+    resource
+        .finalizers()
+        .iter()
+        .any(|finalizer| finalizer == OWN_FINALIZER)
+}
+
+async fn add_own_finalizer(
+    client: &Client,
+    key: &ObjectRef,
+    kinds: &BTreeSet<String>,
+) -> Result<(), kube::Error> {
+    let kinds = Vec::from_iter(kinds.iter().map(String::as_str)).join(",");
+    let kind = resource::kind_of(key);
+    let body = json!({
+        "apiVersion": kind.api_version,
+        "kind": kind.kind,
+        "metadata": {"name": key.name, "finalizers": [OWN_FINALIZER], "annotations": {KINDS_ANNOTATION: kinds}},
+    });
+    objects::api_for(client.clone(), &kind, &key.namespace)
+        .patch(
+            &key.name,
+            &PatchParams::apply(field_manager::HOST).force(),
+            &Patch::Apply(&body),
+        )
+        .await
+        .map(drop)
+}

@@ -1,0 +1,193 @@
+//! Loads a Configurator in the background, and then runs or refuses it.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use configurator_core::backoff::jittered;
+use futures::FutureExt as _;
+
+use super::check::check;
+use super::load::{LoadedConfigurator, load};
+use super::quotas::QUOTA_EXCEEDED;
+use super::{Reconciler, source};
+use crate::configurator::status::Refusal;
+use crate::modules::SourceError;
+use crate::observer::Notice;
+use crate::report::ReconcilerReport;
+use crate::resource::{self, ModeStatus};
+use crate::tasks::in_background;
+
+/// The longest delay before the next check for a missing module or kind.
+const MAX_RECHECK_DELAY: Duration = Duration::from_secs(15);
+/// The longest delay before the next pull of a refused module, as for the kubelet's pulls of images.
+const MAX_PULL_DELAY: Duration = Duration::from_secs(300);
+
+/// The result of fetching and checking the module of a resource.
+pub(super) struct LoadResult {
+    resource: Arc<resource::Configurator>,
+    /// The version that the source reported before the fetch. A change during the fetch therefore triggers another fetch.
+    version: Result<Option<String>, SourceError>,
+    loaded: Result<LoadedConfigurator, Refusal>,
+}
+
+impl Reconciler {
+    /// Starts to fetch and check the module while the worker keeps running. Replaces any load in progress.
+    pub(super) fn load(&mut self, resource: &Arc<resource::Configurator>) {
+        self.source_poll = None;
+        self.policy = self.host.policies.of(&resource.key().namespace);
+        self.update_quota_state(resource);
+        let (host, flows) = (self.host.clone(), self.shared_flows());
+        let resource = resource.clone();
+        // A running worker already has the stable module, so the host need not fetch it.
+        let stable_digest = self
+            .observed
+            .stable
+            .clone()
+            .filter(|_| self.worker.is_none());
+        let loading = async move {
+            // The host sends no request on behalf of a Configurator that is not allowed to run.
+            let checked = match check(&host, &flows, &resource).await {
+                Ok(checked) => checked,
+                Err(refusal) => {
+                    return LoadResult {
+                        resource,
+                        version: Ok(None),
+                        loaded: Err(refusal),
+                    };
+                }
+            };
+            let modules = &checked.policy.modules;
+            let version = source::version(&*host.modules, &resource.spec, modules).await;
+            let loaded = load(&host, checked, &resource, stable_digest).await;
+            LoadResult {
+                resource,
+                version,
+                loaded,
+            }
+        };
+        self.loading = Some(in_background(loading.boxed()));
+        self.status_reporter.schedule_write();
+    }
+
+    /// Runs the loaded Configurator. If only the module changed, the worker keeps running. If the host refuses the loaded Configurator, the
+    /// current worker continues, unless an external rule forbids the Configurator.
+    pub(super) async fn on_loaded(&mut self, result: LoadResult) {
+        let LoadResult {
+            resource,
+            version,
+            loaded,
+        } = result;
+        let key = resource.key();
+        self.observed.generation = resource.metadata.generation.unwrap_or_default();
+        self.observed.mode = Some(match resource.spec.machine {
+            None => ModeStatus::Chain,
+            Some(_) => ModeStatus::Machine,
+        });
+        // The host does not poll a source that reports no versions.
+        self.poll_source_at = None;
+        if !matches!(version, Ok(None)) {
+            self.schedule_source_poll();
+        }
+        self.source_version = version.ok().flatten();
+        match loaded.and_then(|loaded| self.attach_stable_module(&resource, loaded)) {
+            Ok(mut loaded) => {
+                self.parameters = loaded.parameters.take();
+                self.failures = 0;
+                self.observed.refusal = None;
+                // The version of a stored copy is unknown, so the host fetches the module again as soon as the source responds.
+                if loaded.fallback_reason.is_some() {
+                    self.source_version = None;
+                }
+                self.report_source_error(loaded.fallback_reason.clone());
+                self.roll_out(&resource, loaded).await;
+            }
+            Err(refusal) => {
+                if refusal.is_denial
+                    && let Some(worker) = self.worker.take()
+                {
+                    worker.stop().await;
+                    self.observed.running = None;
+                    self.permissions.stop();
+                }
+                if refusal.is_denial && refusal.reason != QUOTA_EXCEEDED {
+                    let usage = &self.host.quota_usage;
+                    usage.set_objects(&key, &resource.metadata, 0);
+                }
+                if refusal.may_change {
+                    let previous = self.observed.refusal.as_ref();
+                    if previous.is_some_and(|previous| previous.reason != refusal.reason) {
+                        self.failures = 0;
+                    }
+                    self.failures = self.failures.saturating_add(1);
+                    let wait = recheck_delay(refusal.reason, self.failures, self.source_interval());
+                    let wait = jittered(wait, self.host.seed ^ u64::from(self.failures));
+                    self.recheck_at = Some(self.host.clock.now().after(wait));
+                }
+                if self.observed.refusal.as_ref() != Some(&refusal) {
+                    self.report_refusal(&resource, &refusal);
+                }
+                self.observed.refusal = Some(refusal);
+                if self.worker.is_none() {
+                    self.reporter.publish(ReconcilerReport {
+                        is_bootstrapped: true,
+                        is_settled: true,
+                        has_stalled_poll: false,
+                    });
+                }
+            }
+        }
+    }
+
+    /// Reports a refusal in the log, to the observer, and in an Event.
+    fn report_refusal(&self, resource: &resource::Configurator, refusal: &Refusal) {
+        let Refusal {
+            reason,
+            message,
+            may_change,
+            is_denial: _,
+        } = refusal;
+        let key = resource.key();
+        tracing::warn!(configurator = %key, reason, "{message}");
+        let notice = if *may_change {
+            Notice::Waiting {
+                message: message.clone(),
+            }
+        } else {
+            Notice::Refused {
+                reason: (*reason).to_owned(),
+                message: message.clone(),
+            }
+        };
+        self.announce(&notice);
+        self.publish_warning(resource, reason, message.clone());
+    }
+}
+
+/// Returns the delay before the next load after consecutive refusals. Refusals of the module back off up to the interval of its source.
+fn recheck_delay(reason: &str, failures: u32, interval: Duration) -> Duration {
+    let limit = match reason {
+        "ModuleNotFound" | "DigestMismatch" | "PolicyDenied" => {
+            interval.clamp(MAX_RECHECK_DELAY, MAX_PULL_DELAY)
+        }
+        _ => MAX_RECHECK_DELAY,
+    };
+    Duration::from_secs(2_u64.saturating_pow(failures)).min(limit)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_refused_module_backs_off_up_to_its_interval() {
+        let delays = |reason, interval| {
+            [1, 5, u32::MAX].map(|failures| {
+                recheck_delay(reason, failures, Duration::from_secs(interval)).as_secs()
+            })
+        };
+        assert_eq!(delays("ModuleNotFound", 1), [2, 15, 15]);
+        assert_eq!(delays("ModuleNotFound", 60), [2, 32, 60]);
+        assert_eq!(delays("ModuleNotFound", 3600), [2, 32, 300]);
+        assert_eq!(delays(QUOTA_EXCEEDED, 3600), [2, 15, 15]);
+    }
+}

@@ -1,0 +1,178 @@
+//! Replaces the running worker. A *worker* watches the objects of one Configurator and starts their runs.
+
+use std::sync::Arc;
+
+use configurator_core::configurator::{Configurator, DeletionDetection};
+
+use super::Reconciler;
+use super::load::{LoadedConfigurator, recorder};
+use super::release::has_own_finalizer;
+use crate::cluster::identification::identified;
+use crate::cluster::impersonation::acting_as;
+use crate::deletion::finalizer::Finalizer;
+use crate::idempotency::Effects;
+use crate::ledger::Ledger;
+use crate::machine::state_store::StateStore;
+use crate::machine::turn::MachineContext;
+use crate::object_watches::ObjectWatches;
+use crate::observer::Notice;
+use crate::report::ReconcilerReport;
+use crate::resource;
+use crate::rollout::Rollout;
+use crate::rollout::pinned_modules::PinnedModules;
+use crate::run::driver::RunContext;
+use crate::sets::{InventoryStore, ServedKinds, Sets};
+use crate::suspect_requests::SuspectRequests;
+use crate::worker::{self, WorkerParts, WorkerReport, needs_ledger};
+
+impl Reconciler {
+    /// Returns whether the running Configurator differs from `loaded` at most in its module.
+    pub(super) fn is_same_except_module(&self, loaded: &LoadedConfigurator) -> bool {
+        let Some(worker) = &self.worker else {
+            return false;
+        };
+        let running = &worker.configurator;
+        loaded.resource == worker.resource
+            && **running
+                == Configurator {
+                    generation: running.generation,
+                    ..loaded.configurator.clone()
+                }
+    }
+
+    /// Replaces the worker. The old worker ends before the new one starts, so that an object is never in two runs at once.
+    ///
+    /// `declared` is the resource that `loaded` came from. A newer resource has not passed the checks, and may name a foreign module.
+    pub(super) async fn replace(
+        &mut self,
+        declared: &resource::Configurator,
+        loaded: LoadedConfigurator,
+    ) {
+        let LoadedConfigurator {
+            configurator,
+            module,
+            resource,
+            watched,
+            related,
+            namespaces,
+            ..
+        } = loaded;
+        let is_namespaced = watched.is_namespaced;
+        if let Some(worker) = self.worker.take() {
+            worker.stop().await;
+        }
+        let key = configurator.key.clone();
+        let digest = module.digest().to_string();
+        let by_finalizer = configurator.deletion.detection == DeletionDetection::Finalizer;
+        let kind = crate::deletion::holders::kind_name(&resource.api_version, &resource.kind);
+        if by_finalizer {
+            self.guard(kind.clone()).await;
+        } else if self.finalized_kinds.is_empty() && has_own_finalizer(declared) {
+            self.finalized_kinds.insert(kind.clone());
+        }
+        if self.host.shards.is_none() && declared.metadata.deletion_timestamp.is_none() {
+            self.release_stale_finalizers(by_finalizer.then_some(kind))
+                .await;
+        }
+        let host = &self.host;
+        let ledger = needs_ledger(&configurator)
+            .then(|| Ledger::new(host.config_store.clone(), &configurator.uid));
+        let client = acting_as(&host.client, configurator.service_account.as_ref());
+        let (client, object_watches) = match host.identifies_requests {
+            true => (identified(client, key.clone()), ObjectWatches::default()),
+            false => (client, host.object_watches.clone()),
+        };
+        let finalizer =
+            by_finalizer.then(|| Box::new(Finalizer::new(client.clone(), resource.clone(), &key)));
+        let configurator = Arc::new(configurator);
+        let sets = configurator.sets.is_some().then(|| {
+            let inventories = InventoryStore::new(
+                host.client.clone(),
+                host.config_store.clone(),
+                host.state_key.clone(),
+                &configurator,
+            );
+            let kinds = ServedKinds::new(host.client.clone());
+            let metrics = host.metrics.sets_of(&key);
+            let stores = host.stores_of(&configurator);
+            let reruns = configurator.reruns_on_member_change();
+            Arc::new(Sets::new(inventories, kinds, stores, metrics, reruns))
+        });
+        let store = StateStore::new(
+            client.clone(),
+            resource.clone(),
+            &configurator,
+            host.config_store.clone(),
+            host.state_key.clone(),
+        );
+        let recorder = recorder(host, &configurator);
+        let pinned_modules = PinnedModules::new(host, declared, recorder.clone());
+        let rolled_back = self.observed.rolled_back.as_ref();
+        let rolled_back = rolled_back.map(|rolled_back| rolled_back.digest.clone());
+        let context = Arc::new(RunContext {
+            machine: store.map(|store| Arc::new(MachineContext::new(store, pinned_modules))),
+            guest: host.guest.clone(),
+            call_mode: host.call_mode.clone(),
+            random_keys: host.random_keys.clone(),
+            rollout: Arc::new(Rollout::new(module, rolled_back)),
+            executor: host.executor.clone(),
+            responses: host.response_budget.clone(),
+            suspects: SuspectRequests::new(configurator.concurrency),
+            clock: host.clock.clone(),
+            client,
+            host_client: host.client.clone(),
+            resource,
+            effects: Effects::new(
+                host.config_store.clone(),
+                host.state_key.clone(),
+                &configurator,
+                host.clock.clone(),
+            ),
+            ledger,
+            finalizer,
+            sets,
+            retrying: crate::run::progress::Retrying::default(),
+            own_fields: crate::run::own_fields::OwnFields::new(&key),
+            publisher: host.publisher.clone(),
+            recorder,
+            observer: host.observer.clone(),
+            metrics: host.metrics.clone(),
+        });
+        let before = self.observed.stable.replace(digest.clone());
+        if before.as_ref().is_some_and(|before| *before != digest) {
+            self.observed.previous = before;
+        }
+        self.observed.running = Some((configurator.generation, digest.clone()));
+        self.observed.is_suspended = configurator.suspend;
+        self.observed.report = WorkerReport::default();
+        if self.host.unreviewed.as_ref() != Some(&configurator.key) {
+            self.permissions.start(configurator.clone(), watched);
+        }
+        self.reporter.publish(ReconcilerReport::default());
+        tracing::info!(
+            configurator = %key,
+            digest,
+            generation = configurator.generation,
+            "started"
+        );
+        self.worker = Some(worker::start(WorkerParts {
+            configurator,
+            policies: host.policies.clone(),
+            run_rates: host.run_rates.clone(),
+            context,
+            is_namespaced,
+            related,
+            namespaces: namespaces.map(Box::new),
+            object_watches,
+            declarative: host.declarative.clone(),
+            availability: host.availability.clone(),
+            command_limits: host.command_limits,
+            requesters: host.requesters.clone(),
+            tasks: self.tasks.clone(),
+            seed: host.seed,
+            claim: self.claim.clone(),
+            reporter: self.reporter.clone(),
+        }));
+        self.announce(&Notice::Started { digest });
+    }
+}

@@ -1,0 +1,187 @@
+//! Lets the deletion of a namespace end when it has taken away what the cleanup of its objects needs.
+//!
+//! Kubernetes deletes the Roles, the ServiceAccounts and the watched objects of a namespace in no particular order. If the Configurator can
+//! no longer work there, the host removes its finalizers under its own identity, and reports each skipped cleanup outside the namespace.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use configurator_core::backoff::doubled;
+use configurator_core::request::ObjectRef;
+use configurator_core::time::Timestamp;
+use k8s_openapi::api::core::v1::Namespace;
+use kube::Api;
+use tokio::sync::watch;
+
+use super::Reconciler;
+use super::release::has_own_finalizer;
+use crate::deletion::holders::Holder;
+use crate::events::{HostEvent, Subject};
+use crate::host_context::HostContext;
+
+/// The interval of the first checks of a namespace. It doubles after every fourth check.
+const FIRST_INTERVAL: Duration = Duration::from_secs(4);
+
+const MAX_INTERVAL: Duration = Duration::from_mins(1);
+
+/// The namespaces that are being deleted, as far as they concern one Configurator.
+pub(super) struct Terminating {
+    pub(super) names: watch::Receiver<BTreeSet<String>>,
+    checks: BTreeMap<String, Checks>,
+}
+
+#[derive(Default, Clone, Copy)]
+struct Checks {
+    /// The time of the next check, or `None` if the namespace has no holders.
+    due: Option<Timestamp>,
+    count: u32,
+    /// True if the last check found a cause. The host acts when two checks in a row do, which lets cleanups in progress end.
+    was_stuck: bool,
+}
+
+impl Terminating {
+    pub(super) fn new(host: &HostContext) -> Self {
+        Self {
+            names: host.namespaces.terminating(),
+            checks: BTreeMap::new(),
+        }
+    }
+
+    pub(super) fn next_deadline(&self) -> Option<Timestamp> {
+        self.checks.values().filter_map(|checks| checks.due).min()
+    }
+}
+
+/// Asks the API whether a namespace is being deleted.
+pub(super) async fn is_terminating(host: &HostContext, namespace: &str) -> bool {
+    let api: Api<Namespace> = Api::all(host.client.clone());
+    !namespace.is_empty()
+        && api
+            .get_metadata(namespace)
+            .await
+            .is_ok_and(|found| found.metadata.deletion_timestamp.is_some())
+}
+
+impl Reconciler {
+    /// Schedules the first check of each namespace whose deletion has started.
+    pub(super) fn follow_terminating_namespaces(&mut self) {
+        let resource = self.desired.borrow().clone();
+        let own = resource.key().namespace;
+        let Terminating { names, checks } = &mut self.terminating;
+        let names = names.borrow_and_update();
+        checks.retain(|name, _| names.contains(name));
+        let first = Checks {
+            due: Some(self.host.clock.now().after(FIRST_INTERVAL)),
+            ..Checks::default()
+        };
+        for name in names
+            .iter()
+            .filter(|name| has_own_finalizer(&resource) && (own.is_empty() || own == **name))
+        {
+            checks.entry(name.clone()).or_insert(first);
+        }
+    }
+
+    /// Checks the namespace that is due.
+    pub(super) async fn check_terminating_namespace(&mut self) {
+        let due = self.terminating.next_deadline();
+        let Some((namespace, &(mut checks))) = self
+            .terminating
+            .checks
+            .iter()
+            .find(|(_, checks)| checks.due == due)
+        else {
+            return;
+        };
+        let namespace = namespace.clone();
+        let has_holders = !self.status_reporter.is_status_writer()
+            || self
+                .release_if_stuck(&namespace, &mut checks.was_stuck)
+                .await;
+        checks.count = checks.count.saturating_add(1);
+        // A run can still add a finalizer until Kubernetes starts to delete the contents, a few seconds after the request.
+        checks.due = (has_holders || checks.count < 3).then(|| {
+            self.host
+                .clock
+                .now()
+                .after(doubled(FIRST_INTERVAL, checks.count / 4, MAX_INTERVAL))
+        });
+        self.terminating.checks.insert(namespace, checks);
+    }
+
+    /// Releases the deleted objects of a namespace if their cleanup cannot run. Returns whether the namespace may have holders.
+    async fn release_if_stuck(&mut self, namespace: &str, was_stuck: &mut bool) -> bool {
+        let (host, resource) = (self.host.clone(), self.desired.borrow().clone());
+        let key = resource.key();
+        let holders = Holder::find(&host.client, &resource, namespace).await;
+        let cause = match (&holders, &self.observed.refusal) {
+            (Ok(holders), _) if holders.is_empty() => return false,
+            (Err(fault), _) if fault.kind.is_outage() => None,
+            (Ok(holders), _) if holders.iter().all(Holder::is_forgotten) => {
+                Some("the owner lost its finalizer and is gone".to_owned())
+            }
+            // A ClusterConfigurator outlives the namespace, and can be repaired.
+            (_, Some(refusal)) if self.worker.is_none() && !key.namespace.is_empty() => {
+                Some(refusal.message.clone())
+            }
+            _ => {
+                let refused = self
+                    .permissions
+                    .first_refusal_in(namespace.to_owned())
+                    .await;
+                refused.map(|permission| format!("the cluster refuses to {permission}"))
+            }
+        };
+        let (true, Some(cause)) = (std::mem::replace(was_stuck, cause.is_some()), cause) else {
+            return true;
+        };
+        if !is_terminating(&host, namespace).await {
+            return true;
+        }
+        let releasing = async {
+            for holder in holders? {
+                if holder.is_deleted() {
+                    holder.release(&host.client).await?;
+                    let remaining = match holder.members(Some(namespace)).join(", ") {
+                        members if members.is_empty() => members,
+                        members => format!("; these members may remain: {members}"),
+                    };
+                    let message = format!(
+                        "{key} skipped the cleanup of the {} {}: {cause}{remaining}",
+                        holder.kind, holder.key
+                    );
+                    report(&host, namespace, "CleanupSkipped", message);
+                }
+            }
+            Ok::<(), configurator_core::fault::Fault>(())
+        };
+        if let Err(fault) = releasing.await {
+            let message = format!(
+                "{key} cannot remove its finalizers; apply the output of `configurator rbac`, or run `{}`: {fault}",
+                super::release::command(&key)
+            );
+            report(&host, namespace, "FinalizersRemain", message);
+        }
+        true
+    }
+}
+
+/// Logs a warning, and publishes it as an Event about the Namespace. Such an Event is stored outside that namespace.
+fn report(host: &HostContext, namespace: &str, reason: &str, message: String) {
+    tracing::warn!(namespace, reason, "{message}");
+    let uid = host
+        .namespaces
+        .known()
+        .and_then(|known| Some(known.get(namespace)?.uid.clone()));
+    let subject = Subject {
+        api_version: "v1".to_owned(),
+        kind: "Namespace".to_owned(),
+        key: ObjectRef {
+            namespace: String::new(),
+            name: namespace.to_owned(),
+        },
+        uid: uid.unwrap_or_default(),
+    };
+    host.publisher
+        .publish(HostEvent::warning(subject, reason, message).distinct());
+}

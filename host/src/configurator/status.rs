@@ -1,0 +1,601 @@
+//! The status of a Configurator: conditions, counts and failures.
+
+mod obstacles;
+mod published;
+
+use configurator_core::field_manager;
+use configurator_core::request::ObjectRef;
+use configurator_core::time::Timestamp;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
+use kube::Client;
+use kube::api::{Patch, PatchParams};
+use kube::core::Request;
+use serde::Serialize;
+use serde_json::json;
+
+pub use self::published::{PublishedStatus, Transition, transitions};
+use crate::objects::{self, WrittenObject};
+use crate::resource::{
+    self, CanaryStatus, ConfiguratorStatus, CountsStatus, DegradedStatus, DelayStatus,
+    FailureStatus, HostCanaryStatus, HostStatus, ModeStatus, RolledBackStatus,
+};
+use crate::tenancy::permissions::PermissionVerdict;
+use crate::worker::{MAX_LISTED, WorkerReport};
+
+/// The maximum size of a list of objects in a status, in bytes. Servers reject objects above about 1.5 MiB.
+const MAX_LIST_SIZE: usize = 64 << 10;
+
+/// The maximum combined size of all hosts' object lists, in bytes.
+const MAX_HOST_LISTS_SIZE: usize = 512 << 10;
+
+/// The number of digits of a short digest.
+const SHORT_DIGEST: usize = 12;
+
+/// Names of conditions.
+pub mod conditions {
+    /// The newest generation runs, and its objects are listed.
+    pub const READY: &str = "Ready";
+    /// The host is working toward running the newest generation.
+    pub const RECONCILING: &str = "Reconciling";
+    /// The newest generation cannot run until a user changes the Configurator or the rule that forbids it.
+    pub const STALLED: &str = "Stalled";
+    /// The host has fetched and checked the module of this generation, and has read its description.
+    pub const MODULE_LOADED: &str = "ModuleLoaded";
+    /// Every object that existed at startup has settled, which means that it no longer delays the host's readiness.
+    pub const BOOTSTRAPPED: &str = "Bootstrapped";
+    /// Something is wrong, but the Configurator keeps running.
+    pub const DEGRADED: &str = "Degraded";
+    /// The cluster grants the permissions that the Configurator needs.
+    pub const PERMITTED: &str = "Permitted";
+    /// All condition names.
+    pub const ALL: [&str; 7] = [
+        READY,
+        RECONCILING,
+        STALLED,
+        MODULE_LOADED,
+        BOOTSTRAPPED,
+        DEGRADED,
+        PERMITTED,
+    ];
+}
+
+/// The reason why the newest generation of a Configurator does not run.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Refusal {
+    /// The reason, in CamelCase.
+    pub reason: &'static str,
+    /// A description of the problem and how to fix it.
+    pub message: String,
+    /// True if the cause may disappear without a change to the Configurator. The host then retries.
+    pub may_change: bool,
+    /// True if an external rule forbids the Configurator, so that an earlier generation must stop as well.
+    pub is_denial: bool,
+}
+
+impl Refusal {
+    /// Creates a refusal that only a change to the Configurator resolves.
+    pub(crate) fn new(reason: &'static str, message: String) -> Self {
+        Self {
+            reason,
+            message,
+            may_change: false,
+            is_denial: false,
+        }
+    }
+
+    /// Creates a temporary refusal. The host retries, and an earlier generation keeps running.
+    pub(crate) fn temporary(reason: &'static str, message: String) -> Self {
+        Self {
+            may_change: true,
+            ..Self::new(reason, message)
+        }
+    }
+
+    /// Creates a refusal for a Configurator that an external rule forbids. The host stops an earlier generation, and retries.
+    pub(crate) fn denied(reason: &'static str, message: String) -> Self {
+        Self {
+            is_denial: true,
+            ..Self::temporary(reason, message)
+        }
+    }
+
+    /// Returns whether the refusal lasts until a user changes something. The host still retries if the fix may be outside the Configurator.
+    fn is_final(&self) -> bool {
+        self.is_denial || !self.may_change
+    }
+}
+
+/// The observed state of a Configurator, from which the host builds its status.
+#[derive(Debug, Clone, Default)]
+pub struct ObservedState {
+    /// The newest generation.
+    pub generation: i64,
+    /// The mode of the newest generation: chain or machine.
+    pub mode: Option<ModeStatus>,
+    /// The generation that runs, with its module's digest.
+    pub running: Option<(i64, String)>,
+    /// True if the Configurator is suspended, so that no new runs start.
+    pub is_suspended: bool,
+    /// The reason why the newest generation does not run.
+    pub refusal: Option<Refusal>,
+    /// The digest of the stable module, or of the module that was stable before the host started.
+    pub stable: Option<String>,
+    /// The digest of the previous module.
+    pub previous: Option<String>,
+    /// The canary, with its progress on all hosts.
+    pub canary: Option<CanaryStatus>,
+    /// The progress of the canary on this host.
+    pub local_canary: Option<HostCanaryStatus>,
+    /// The canary that was rolled back last.
+    pub rolled_back: Option<RolledBackStatus>,
+    /// The reason why the running module may be older than the module at its source.
+    pub source_error: Option<String>,
+    /// The worker's latest report.
+    pub report: WorkerReport,
+    /// The result of the latest permission review.
+    pub permitted: Option<PermissionVerdict>,
+    /// True if the cluster refuses a permission on the watched objects themselves.
+    pub lacks_access: bool,
+    /// True if the Configurator is being deleted.
+    pub is_deleting: bool,
+    /// The reason why finalizers remain that the host should remove.
+    pub unreleased: Option<String>,
+    /// The command that removes the Configurator's finalizers, if it places any.
+    pub release_command: Option<String>,
+}
+
+impl ObservedState {
+    /// Returns the refusal that keeps the newest generation from running. Returns `None` if the host refused only a newer module of the
+    /// running generation, because that generation continues with its current module.
+    fn blocking_refusal(&self) -> Option<&Refusal> {
+        let runs_newest = self
+            .running
+            .as_ref()
+            .is_some_and(|(generation, _)| *generation == self.generation);
+        self.refusal.as_ref().filter(|_| !runs_newest)
+    }
+}
+
+/// Builds the status from this host's state and from the reports of the `others`, the hosts that share the objects. Unchanged conditions
+/// keep their transition times from `before`.
+#[must_use]
+pub fn status_of(
+    state: &ObservedState,
+    others: &[HostStatus],
+    before: &[Transition],
+    now: Timestamp,
+) -> ConfiguratorStatus {
+    let conditions = [
+        (conditions::READY, ready_condition(ready(state, others))),
+        (
+            conditions::RECONCILING,
+            boolean_condition(reconciling(state, others)),
+        ),
+        (conditions::STALLED, boolean_condition(stalled(state))),
+        (
+            conditions::MODULE_LOADED,
+            boolean_condition(module_loaded(state)),
+        ),
+        (
+            conditions::BOOTSTRAPPED,
+            boolean_condition(bootstrapped(state, others)),
+        ),
+        (
+            conditions::DEGRADED,
+            boolean_condition(degraded(state, others)),
+        ),
+        (conditions::PERMITTED, permitted(state)),
+    ];
+    let conditions = conditions
+        .into_iter()
+        .map(|(name, (status, reason, message))| {
+            let message = obstacles::with_way_out(state, (name, status), message);
+            let since = Transition::of(before, name, status);
+            let since = since.cloned().unwrap_or_else(|| to_kubernetes_time(now));
+            Condition {
+                type_: name.to_owned(),
+                status: status.to_owned(),
+                reason: reason.to_owned(),
+                message,
+                observed_generation: Some(state.generation),
+                last_transition_time: since,
+            }
+        })
+        .collect();
+    let digest = module_digest(state);
+    ConfiguratorStatus {
+        observed_generation: Some(state.generation),
+        mode: state.mode,
+        module: digest.as_deref().map(short_digest),
+        module_digest: digest,
+        previous_module_digest: state.previous.clone(),
+        canary: state.canary.clone(),
+        rolled_back: state.rolled_back.clone(),
+        conditions,
+        counts: Some(counts(state, others)),
+        failures: failures(state, others),
+        retrying: obstacles::retrying(state, others),
+        delayed: delayed(state, others),
+        hosts: Vec::new(),
+    }
+}
+
+/// Builds this host's entry in the status. `hosts` is the number of hosts that share the objects.
+#[must_use]
+pub fn host_status(state: &ObservedState, name: &str, shards: u16, hosts: usize) -> HostStatus {
+    // Each host has three lists.
+    let max_bytes = MAX_HOST_LISTS_SIZE / hosts.max(1) / 3;
+    let report = &state.report;
+    let refusal = state.refusal.as_ref();
+    let refusal = refusal.map(|refusal| (true, refusal.reason, refusal.message.clone()));
+    let (is_degraded, reason, message) = refusal.unwrap_or_else(|| degraded(state, &[]));
+    HostStatus {
+        name: name.to_owned(),
+        observed_generation: state.generation,
+        shards,
+        is_listed: report.is_listed,
+        is_bootstrapped: report.is_bootstrapped,
+        counts: counts(state, &[]),
+        degraded: is_degraded.then(|| DegradedStatus {
+            reason: reason.to_owned(),
+            message,
+        }),
+        module_digest: module_digest(state),
+        canary: state.local_canary.clone(),
+        rolled_back: state.rolled_back.clone(),
+        failures: newest(report.failures.clone(), |failure| &failure.time, max_bytes),
+        retrying: newest(report.retrying.clone(), |failure| &failure.time, max_bytes),
+        delayed: newest(report.delayed.clone(), |delay| &delay.time, max_bytes),
+    }
+}
+
+/// Returns the digest of the stable module. While nothing runs, returns the digest of the module that ran before the host started, so that
+/// a canary can use it as the stable module.
+fn module_digest(state: &ObservedState) -> Option<String> {
+    let running = state.running.as_ref().map(|(_, digest)| digest);
+    running.or(state.stable.as_ref()).cloned()
+}
+
+/// Returns the first digits of a digest.
+fn short_digest(digest: &str) -> String {
+    let digits = digest.rsplit(':').next().unwrap_or_default();
+    digits.chars().take(SHORT_DIGEST).collect()
+}
+
+fn counts(state: &ObservedState, others: &[HostStatus]) -> CountsStatus {
+    let local = state.report.counts;
+    let mut counts = CountsStatus {
+        objects: local.objects as u64,
+        failed: local.failed as u64,
+        delayed: local.delayed as u64,
+    };
+    for other in others {
+        counts.objects = counts.objects.saturating_add(other.counts.objects);
+        counts.failed = counts.failed.saturating_add(other.counts.failed);
+        counts.delayed = counts.delayed.saturating_add(other.counts.delayed);
+    }
+    counts
+}
+
+fn failures(state: &ObservedState, others: &[HostStatus]) -> Vec<FailureStatus> {
+    let others = others.iter().flat_map(|other| &other.failures);
+    let all = state.report.failures.iter().chain(others).cloned();
+    newest(all.collect(), |failure| &failure.time, MAX_LIST_SIZE)
+}
+
+fn delayed(state: &ObservedState, others: &[HostStatus]) -> Vec<DelayStatus> {
+    let others = others.iter().flat_map(|other| &other.delayed);
+    let all = state.report.delayed.iter().chain(others).cloned();
+    newest(all.collect(), |delay| &delay.time, MAX_LIST_SIZE)
+}
+
+/// Returns the newest items, oldest first: at most [`MAX_LISTED`], and no more than fit into `max_bytes` bytes.
+fn newest<T: Serialize>(
+    mut all: Vec<T>,
+    time: impl Fn(&T) -> &str,
+    mut max_bytes: usize,
+) -> Vec<T> {
+    all.sort_by(|item, other| time(item).cmp(time(other)));
+    let mut fits = |item: &&T| {
+        let size = serde_json::to_vec(item).map_or(0, |text| text.len());
+        let remaining = max_bytes.checked_sub(size);
+        max_bytes = remaining.unwrap_or_default();
+        remaining.is_some()
+    };
+    let kept = all.iter().rev().take(MAX_LISTED);
+    let kept = kept.take_while(|item| fits(item)).count();
+    all.split_off(all.len().saturating_sub(kept))
+}
+
+fn ready(state: &ObservedState, others: &[HostStatus]) -> (bool, &'static str, String) {
+    if let Some((reason, message)) = obstacles::to_readiness(state) {
+        return (false, reason, message);
+    }
+    match (&state.running, state.blocking_refusal()) {
+        (None, Some(refusal)) => (false, refusal.reason, refusal.message.clone()),
+        (None, None) => (false, "Loading", "the module is being loaded".into()),
+        (Some(_), _) if !state.report.is_listed => match &state.report.watch_error {
+            Some(error) => (false, "WatchFailed", error.clone()),
+            None => (
+                false,
+                "Listing",
+                "the watched objects are being listed".into(),
+            ),
+        },
+        (Some(_), _) if others.iter().any(|other| !other.is_listed) => (
+            false,
+            "Listing",
+            "the watched objects are being listed by other hosts".into(),
+        ),
+        (Some((generation, _)), Some(refusal)) => (
+            false,
+            "RunningPrevious",
+            format!(
+                "generation {generation} continues to run, because the newest one cannot: {}",
+                refusal.reason
+            ),
+        ),
+        (Some(_), None) if state.is_suspended => (
+            false,
+            "Suspended",
+            "spec.suspend is true: no new runs start".into(),
+        ),
+        (Some(_), None) => (true, "Running", "runs start when objects change".into()),
+    }
+}
+
+/// Converts the `Ready` condition like [`boolean_condition`], but returns `Unknown` while the module is loading or the objects are being
+/// listed.
+fn ready_condition(
+    (is_ready, reason, message): (bool, &'static str, String),
+) -> (&'static str, &'static str, String) {
+    match reason {
+        "Loading" | "Listing" => ("Unknown", reason, message),
+        _ => boolean_condition((is_ready, reason, message)),
+    }
+}
+
+fn reconciling(state: &ObservedState, others: &[HostStatus]) -> (bool, &'static str, String) {
+    if let Some(refusal) = state.blocking_refusal() {
+        return match refusal.is_final() {
+            false => (true, refusal.reason, refusal.message.clone()),
+            true => (false, "Stalled", String::new()),
+        };
+    }
+    match ready(state, others) {
+        (false, reason, message) if reason != "Suspended" => (true, reason, message),
+        _ => (false, "AsExpected", String::new()),
+    }
+}
+
+fn stalled(state: &ObservedState) -> (bool, &'static str, String) {
+    match state.blocking_refusal() {
+        Some(refusal) if refusal.is_final() => (true, refusal.reason, refusal.message.clone()),
+        _ => (false, "AsExpected", String::new()),
+    }
+}
+
+fn module_loaded(state: &ObservedState) -> (bool, &'static str, String) {
+    match (&state.refusal, &state.running) {
+        (Some(refusal), Some((generation, _))) => (
+            false,
+            refusal.reason,
+            format!(
+                "{}; generation {generation} continues to run",
+                refusal.message
+            ),
+        ),
+        (Some(refusal), None) => (false, refusal.reason, refusal.message.clone()),
+        (None, Some((_, digest))) if state.rolled_back.is_some() => {
+            let message = state.rolled_back.as_ref().map(|item| item.message.as_str());
+            let message = message.unwrap_or_default();
+            (
+                false,
+                "RolledBack",
+                format!("{message}; {digest} continues to run"),
+            )
+        }
+        (None, Some((_, digest))) => match &state.source_error {
+            None => (true, "Loaded", format!("{digest} is loaded")),
+            Some(error) => (
+                true,
+                "SourceUnavailable",
+                format!("{digest} is loaded, but may be stale: {error}"),
+            ),
+        },
+        (None, None) => (false, "Loading", "the module is being loaded".into()),
+    }
+}
+
+fn bootstrapped(state: &ObservedState, others: &[HostStatus]) -> (bool, &'static str, String) {
+    if state.report.is_bootstrapped && others.iter().all(|other| other.is_bootstrapped) {
+        (
+            true,
+            "Settled",
+            "every object that existed at start has been processed".into(),
+        )
+    } else {
+        (
+            false,
+            "Settling",
+            "not every object that existed at start has been processed".into(),
+        )
+    }
+}
+
+fn degraded(state: &ObservedState, others: &[HostStatus]) -> (bool, &'static str, String) {
+    let report = &state.report;
+    if let (Some(refusal), Some(_)) = (&state.refusal, &state.running) {
+        return (true, refusal.reason, refusal.message.clone());
+    }
+    if let Some(rolled_back) = &state.rolled_back {
+        return (true, "RolledBack", rolled_back.message.clone());
+    }
+    if let Some((sink, cause)) = report.parked.first_key_value() {
+        return (
+            true,
+            "SinkUnavailable",
+            format!("runs are parked until the {sink} sink is available again: {cause}"),
+        );
+    }
+    match counts(state, others).failed {
+        0 => {}
+        1 => {
+            let message = "1 object has failed; see status.failures";
+            return (true, "ObjectsFailed", message.into());
+        }
+        number => {
+            let message = format!("{number} objects have failed; see status.failures");
+            return (true, "ObjectsFailed", message);
+        }
+    }
+    if let Some(newest) = obstacles::retrying(state, others).pop() {
+        return (
+            true,
+            "ObjectsRetrying",
+            format!(
+                "the last attempt for {} has failed; see status.retrying",
+                newest.name
+            ),
+        );
+    }
+    if let Some(cause) = &state.unreleased {
+        return (true, "FinalizersRemain", cause.clone());
+    }
+    match counts(state, others).delayed {
+        0 => {}
+        1 => {
+            let message = "a server has refused 1 object for now; see status.delayed";
+            return (true, "ObjectsDelayed", message.into());
+        }
+        number => {
+            let message =
+                format!("servers have refused {number} objects for now; see status.delayed");
+            return (true, "ObjectsDelayed", message);
+        }
+    }
+    if let Some(object) = report.looping.first() {
+        let changing = match report.looping.len() - 1 {
+            0 => format!("{object} keeps"),
+            1 => format!("{object} and 1 other keep"),
+            others => format!("{object} and {others} others keep"),
+        };
+        let message = format!(
+            "{changing} changing because each run causes another change; the host delays these runs"
+        );
+        return (true, "HotLoop", message);
+    }
+    if let Some(error) = &report.watch_error {
+        return (true, "WatchFailed", error.clone());
+    }
+    if let Some((host, degraded)) = others
+        .iter()
+        .find_map(|other| Some((&other.name, other.degraded.as_ref()?)))
+    {
+        let message = format!("on host {host}: {}: {}", degraded.reason, degraded.message);
+        return (true, "HostDegraded", message);
+    }
+    (false, "AsExpected", String::new())
+}
+
+fn permitted(state: &ObservedState) -> (&'static str, &'static str, String) {
+    match &state.permitted {
+        Some(verdict) => verdict.condition(),
+        None => (
+            "Unknown",
+            "Checking",
+            "the host checks the permissions when the Configurator runs".into(),
+        ),
+    }
+}
+
+/// Converts the boolean of a condition into `True` or `False`.
+fn boolean_condition(
+    (is_true, reason, message): (bool, &'static str, String),
+) -> (&'static str, &'static str, String) {
+    (if is_true { "True" } else { "False" }, reason, message)
+}
+
+pub(crate) fn to_kubernetes_time(now: Timestamp) -> Time {
+    Time(
+        k8s_openapi::jiff::Timestamp::from_second(now.as_millis().div_euclid(1000))
+            .unwrap_or_default(),
+    )
+}
+
+/// Writes the status by server-side apply.
+///
+/// # Errors
+/// Fails if the API request fails.
+pub async fn write(
+    client: &Client,
+    key: &ObjectRef,
+    status: &ConfiguratorStatus,
+) -> Result<(), kube::Error> {
+    apply(client, key, field_manager::HOST, &json!(status)).await
+}
+
+/// Writes a host's entry in the status, or removes the entry if `status` is `None`. Succeeds if the Configurator was deleted.
+///
+/// # Errors
+/// Fails if the API request fails.
+pub async fn write_host(
+    client: &Client,
+    key: &ObjectRef,
+    host: &str,
+    status: Option<&HostStatus>,
+) -> Result<(), kube::Error> {
+    let manager = format!("{}/{host}", field_manager::HOST);
+    let status = status.map_or_else(|| json!({}), |status| json!({"hosts": [status]}));
+    match apply(client, key, &manager, &status).await {
+        Err(kube::Error::Api(refused)) if refused.code == 404 => Ok(()),
+        applied => applied,
+    }
+}
+
+/// Applies a status. Leaves out `retrying` if the installed CustomResourceDefinition is from a release without that field.
+async fn apply(
+    client: &Client,
+    key: &ObjectRef,
+    manager: &str,
+    status: &serde_json::Value,
+) -> Result<(), kube::Error> {
+    match send(client, key, manager, status).await {
+        Err(kube::Error::Api(refused))
+            if refused.message.contains(".retrying: field not declared") =>
+        {
+            let mut status = status.clone();
+            for pointer in ["", "/hosts/0"] {
+                if let Some(serde_json::Value::Object(fields)) = status.pointer_mut(pointer) {
+                    fields.remove("retrying");
+                }
+            }
+            send(client, key, manager, &status).await
+        }
+        applied => applied,
+    }
+}
+
+async fn send(
+    client: &Client,
+    key: &ObjectRef,
+    manager: &str,
+    status: &serde_json::Value,
+) -> Result<(), kube::Error> {
+    let kind = resource::kind_of(key);
+    let body = json!({
+        "apiVersion": kind.api_version,
+        "kind": kind.kind,
+        "metadata": {"name": key.name},
+        "status": status,
+    });
+    let params = PatchParams::apply(manager).force();
+    let objects = objects::api_for(client.clone(), &kind, &key.namespace);
+    let patch = Patch::Apply(&body);
+    let request = Request::new(objects.resource_url());
+    let request = request.patch_subresource("status", &key.name, &params, &patch);
+    WrittenObject::send(client, request).await.map(drop)
+}
+
+#[cfg(test)]
+mod tests;

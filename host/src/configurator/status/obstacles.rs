@@ -1,0 +1,68 @@
+//! What keeps a Configurator from working or its objects from being deleted, as its conditions describe it.
+
+use configurator_core::fault::FaultKind;
+
+use super::conditions::{DEGRADED, READY};
+use super::{MAX_LIST_SIZE, ObservedState, newest};
+use crate::resource::{FailureStatus, HostStatus};
+use crate::tenancy::permissions::PermissionVerdict;
+
+/// The parts of a watch error that show a refusal, as opposed to an outage.
+const WATCH_REFUSALS: [&str; 3] = [
+    " is forbidden: ",
+    "404 page not found",
+    "could not find the requested resource",
+];
+
+/// Returns the reason and the message for a Configurator that is not ready, although its newest generation may run.
+pub(super) fn to_readiness(state: &ObservedState) -> Option<(&'static str, String)> {
+    if let (true, Some(cause)) = (state.is_deleting, &state.unreleased) {
+        return Some(("DeletionBlocked", cause.clone()));
+    }
+    if state.running.is_none() || state.blocking_refusal().is_some() || state.is_suspended {
+        return None;
+    }
+    if let Some(error) = &state.report.watch_error
+        && WATCH_REFUSALS.iter().any(|part| error.contains(part))
+    {
+        return Some(("WatchFailed", error.clone()));
+    }
+    let Some(verdict @ PermissionVerdict::Refused { .. }) = &state.permitted else {
+        return None;
+    };
+    // Capabilities may declare more than the handlers use.
+    let is_needed = state.lacks_access
+        || state
+            .report
+            .failures
+            .iter()
+            .any(|failed| failed.kind == FaultKind::ResourcePermission.name());
+    is_needed.then(|| ("PermissionsDenied", verdict.condition().2))
+}
+
+/// Adds the command that ends deletions to the message of a condition that may hold them up.
+pub(super) fn with_way_out(
+    state: &ObservedState,
+    condition: (&str, &str),
+    message: String,
+) -> String {
+    match (&state.release_command, condition) {
+        (Some(command), (READY, "False") | (DEGRADED, "True")) => format!(
+            "{message}. If this holds up a deletion, `{command}` ends it without the cleanup"
+        ),
+        _ => message,
+    }
+}
+
+pub(super) fn retrying(state: &ObservedState, others: &[HostStatus]) -> Vec<FailureStatus> {
+    let all = state
+        .report
+        .retrying
+        .iter()
+        .chain(others.iter().flat_map(|other| &other.retrying));
+    newest(
+        all.cloned().collect(),
+        |failure| &failure.time,
+        MAX_LIST_SIZE,
+    )
+}

@@ -1,0 +1,187 @@
+//! Writes the status of a Configurator. Each host writes its own entry, and one host writes the combined status.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use configurator_core::request::ObjectRef;
+use configurator_core::time::Timestamp;
+use kube::{Client, ResourceExt as _};
+use tokio::sync::watch;
+
+use super::status::{self, ObservedState, PublishedStatus, transitions};
+use crate::clock::SharedClock;
+use crate::host_context::HostContext;
+use crate::resource::{Configurator, HostStatus};
+use crate::shards::{ConfiguratorClaim, Shards};
+
+/// The delay before a scheduled status write.
+const INTERVAL: Duration = Duration::from_secs(1);
+/// The delay before the host retries a failed write.
+const RETRY_DELAY: Duration = Duration::from_secs(5);
+
+/// The status entries of the hosts that share the objects.
+pub type HostStatuses = watch::Receiver<Vec<HostStatus>>;
+
+pub(crate) struct StatusReporter {
+    client: Client,
+    clock: SharedClock,
+    shards: Option<Arc<Shards>>,
+    claim: Option<ConfiguratorClaim>,
+    key: ObjectRef,
+    uid: String,
+    host_statuses: HostStatuses,
+    /// The last published combined status.
+    written: Option<PublishedStatus>,
+    /// The last published entry of this host.
+    host_entry: Option<Box<HostStatus>>,
+    due: Option<Timestamp>,
+}
+
+impl StatusReporter {
+    pub(crate) fn new(
+        host: &HostContext,
+        configurator: &Configurator,
+        host_statuses: HostStatuses,
+        claim: Option<ConfiguratorClaim>,
+    ) -> Self {
+        Self {
+            client: host.client.clone(),
+            clock: host.clock.clone(),
+            shards: host.shards.clone(),
+            claim,
+            key: configurator.key(),
+            uid: configurator.uid().unwrap_or_default(),
+            host_statuses,
+            written: configurator.status.as_ref().map(PublishedStatus::new),
+            host_entry: None,
+            due: None,
+        }
+    }
+
+    /// Returns when the next status write is due.
+    pub(crate) fn due(&self) -> Option<Timestamp> {
+        self.due
+    }
+
+    /// Schedules a status write. Further changes within the interval join the same write.
+    pub(crate) fn schedule_write(&mut self) {
+        self.due.get_or_insert(self.clock.now().after(INTERVAL));
+    }
+
+    /// Waits until the status entry of any host changes.
+    pub(crate) async fn host_statuses_changed(&mut self) {
+        if self.host_statuses.changed().await.is_err() {
+            std::future::pending().await
+        }
+    }
+
+    /// Returns whether this host writes the combined status. If hosts share the objects, one host of the group that claimed the
+    /// Configurator writes it. Without sharding, returns true.
+    pub(crate) fn is_status_writer(&self) -> bool {
+        let claim = self.claim.as_ref();
+        claim.is_none_or(|claim| claim.holds_shard_of(&self.uid))
+    }
+
+    /// Returns the status entries of the other running hosts.
+    pub(crate) fn other_hosts(&self) -> Vec<HostStatus> {
+        let Some(shards) = &self.shards else {
+            return Vec::new();
+        };
+        let (_, others) = self.departed_and_live_hosts(shards);
+        others
+    }
+
+    /// Returns the status entries of the other hosts in two lists: hosts that have left the group, and running hosts.
+    fn departed_and_live_hosts(&self, shards: &Shards) -> (Vec<HostStatus>, Vec<HostStatus>) {
+        let members = shards.members();
+        let host_statuses = self.host_statuses.borrow();
+        host_statuses
+            .iter()
+            .filter(|host| host.name != shards.identity())
+            .cloned()
+            .partition(|host| !members.contains(&host.name))
+    }
+
+    /// Writes the status if it has changed, and schedules a retry if the write fails. `configurator` is the newest known version of the
+    /// resource.
+    pub(crate) async fn publish(&mut self, configurator: &Configurator, state: &ObservedState) {
+        self.due = None;
+        if self.claim.as_ref().is_some_and(|claim| !claim.is_open()) {
+            return self.remove_host_entry().await;
+        }
+        if let Some(shards) = self.shards.clone().filter(|_| !state.is_deleting) {
+            self.publish_host_entry(&shards, state).await;
+        }
+        if !self.is_status_writer() {
+            self.written = None;
+            return;
+        }
+        let others = self.other_hosts();
+        let now = self.clock.now();
+        let status = match &self.written {
+            Some(written) => status::status_of(state, &others, written.transitions(), now),
+            None => {
+                let before = configurator.status.as_ref().map(transitions);
+                status::status_of(state, &others, &before.unwrap_or_default(), now)
+            }
+        };
+        if self
+            .written
+            .as_ref()
+            .is_some_and(|written| written.matches(&status))
+        {
+            return;
+        }
+        match status::write(&self.client, &self.key, &status).await {
+            Ok(()) => self.written = Some(PublishedStatus::new(&status)),
+            Err(error) => self.on_write_error(&error),
+        }
+    }
+
+    /// Writes this host's entry, and removes the entries of hosts that have left the group.
+    async fn publish_host_entry(&mut self, shards: &Shards, state: &ObservedState) {
+        let held = u16::try_from(shards.held().len()).unwrap_or(u16::MAX);
+        let host_entry =
+            status::host_status(state, shards.identity(), held, self.other_hosts().len() + 1);
+        if self.host_entry.as_deref() != Some(&host_entry) {
+            match status::write_host(
+                &self.client,
+                &self.key,
+                shards.identity(),
+                Some(&host_entry),
+            )
+            .await
+            {
+                Ok(()) => self.host_entry = Some(Box::new(host_entry)),
+                Err(error) => self.on_write_error(&error),
+            }
+        }
+        if !self.is_status_writer() {
+            return;
+        }
+        let (gone, _) = self.departed_and_live_hosts(shards);
+        for host in gone {
+            if let Err(error) = status::write_host(&self.client, &self.key, &host.name, None).await
+            {
+                self.on_write_error(&error);
+            }
+        }
+    }
+
+    /// Removes this host's entry. If the write fails, another host eventually removes the entry.
+    pub(crate) async fn remove_host_entry(&mut self) {
+        self.due = None;
+        let (Some(shards), true) = (&self.shards, self.host_entry.is_some()) else {
+            return;
+        };
+        match status::write_host(&self.client, &self.key, shards.identity(), None).await {
+            Ok(()) => self.host_entry = None,
+            Err(error) => self.on_write_error(&error),
+        }
+    }
+
+    fn on_write_error(&mut self, error: &kube::Error) {
+        tracing::warn!(configurator = %self.key, %error, "the status could not be written");
+        self.due = Some(self.clock.now().after(RETRY_DELAY));
+    }
+}

@@ -1,0 +1,17 @@
+//! Earlier paths of public modules. Import each from where this page links.
+
+pub use crate::configurator::reconciler;
+pub use crate::configurator::status;
+pub use crate::configurator::status_reporter;
+pub use crate::configurator::supervisor;
+pub use crate::deletion::finalizer;
+pub use crate::deletion::holders;
+pub use crate::machine::pending;
+pub use crate::machine::{config_map_name, read_unverified};
+pub use crate::parking;
+pub use crate::report;
+pub use crate::rollout;
+pub use crate::rollout::canary;
+pub use crate::run::driver;
+pub use crate::tenancy::permissions;
+pub use crate::worker;

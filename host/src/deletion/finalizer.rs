@@ -1,0 +1,306 @@
+//! The finalizer that a Configurator with `deletion.by: Finalizer` places on its objects.
+
+use std::collections::HashSet;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use configurator_core::document::Document;
+use configurator_core::fault::{Fault, FaultKind};
+use configurator_core::request::ObjectRef;
+use kube::api::{ApiResource, ObjectMeta, Patch, PatchParams};
+use kube::{Client, ResourceExt};
+use serde::Deserialize;
+use serde_json::json;
+
+use crate::cluster::faults::{fault_of, is_uid_mismatch};
+use crate::objects;
+use crate::resource::key_of;
+
+/// The maximum number of attempts for a change that conflicts with another writer.
+const MAX_ATTEMPTS: usize = 10;
+
+/// Places and releases the finalizer of one Configurator.
+pub struct Finalizer {
+    client: Client,
+    resource: ApiResource,
+    /// The namespace of the Configurator. Empty for a ClusterConfigurator.
+    namespace: String,
+    name: String,
+    manager: String,
+    state: Mutex<FinalizerState>,
+}
+
+/// The state of the finalizer on objects, by uid.
+#[derive(Default)]
+struct FinalizerState {
+    /// Objects that have the finalizer, or are about to get it.
+    placed: HashSet<String>,
+    /// Objects whose finalizer the host is about to release. Watch events of these objects may be stale.
+    releasing: HashSet<String>,
+    /// The highest resource version at which the host released an object. A watch event for any object at this version or earlier may be
+    /// stale.
+    released: Option<u64>,
+}
+
+/// The outcome of a change.
+#[derive(Default)]
+struct ChangeOutcome {
+    /// The resource version at which the object has the desired finalizers. `None` if the object does not exist or the server's versions
+    /// are not numeric.
+    version: Option<u64>,
+    /// True if this call changed the object.
+    is_changed: bool,
+}
+
+/// The last observed metadata of an object.
+#[derive(Deserialize)]
+struct ObservedObject {
+    metadata: ObjectMeta,
+}
+
+fn version_of(metadata: &ObjectMeta) -> Option<u64> {
+    metadata.resource_version.as_deref()?.parse().ok()
+}
+
+/// Returns the finalizer name of this Configurator: `NAMESPACE.configurator.dev/NAME`, or `configurator.dev/NAME` for a
+/// ClusterConfigurator.
+#[must_use]
+pub fn finalizer_name(configurator: &ObjectRef) -> String {
+    let ObjectRef { namespace, name } = configurator;
+    match namespace.as_str() {
+        "" => format!("configurator.dev/{name}"),
+        _ => format!("{namespace}.configurator.dev/{name}"),
+    }
+}
+
+impl Finalizer {
+    /// Creates the finalizer of this Configurator for objects of this kind.
+    #[must_use]
+    pub fn new(client: Client, resource: ApiResource, configurator: &ObjectRef) -> Self {
+        Self {
+            client,
+            resource,
+            namespace: configurator.namespace.clone(),
+            name: finalizer_name(configurator),
+            manager: configurator_core::field_manager::of_requests(configurator),
+            state: Mutex::default(),
+        }
+    }
+
+    /// Records that the object had the finalizer at this version (`None` if the server's versions are not numeric). Ignores an observation
+    /// that is not newer than the last release, so that [`place`](Self::place) queries the API instead.
+    pub fn record_placed(&self, uid: &str, version: Option<u64>) {
+        let mut state = self.state();
+        let may_be_stale = state
+            .released
+            .is_some_and(|released| version.is_none_or(|version| version <= released));
+        if !may_be_stale && !state.releasing.contains(uid) {
+            state.placed.insert(uid.to_owned());
+        }
+    }
+
+    /// Records that the object lacks the finalizer, which `kubectl replace` removes.
+    pub(crate) fn record_missing(&self, uid: &str) {
+        self.state().placed.remove(uid);
+    }
+
+    /// Returns whether the finalizer is marked for release and still in place.
+    pub(crate) fn is_releasing(&self, uid: &str) -> bool {
+        self.state().releasing.contains(uid)
+    }
+
+    /// Marks the finalizer for [release](Self::release). A later call to [`place`](Self::place) removes the mark.
+    pub fn mark_for_release(&self, uid: &str) {
+        let mut state = self.state();
+        state.placed.remove(uid);
+        state.releasing.insert(uid.to_owned());
+    }
+
+    /// Forgets the matching objects, because another host now manages their finalizers.
+    pub fn forget_objects(&self, is_released: impl Fn(&str) -> bool) {
+        let mut state = self.state();
+        state.placed.retain(|uid| !is_released(uid));
+        state.releasing.retain(|uid| !is_released(uid));
+    }
+
+    /// Adds the finalizer if it is missing, and returns whether this call added it. Skips an object that is deleted or being deleted.
+    /// `object` is the last observed state, which saves a read if it is still current.
+    ///
+    /// # Errors
+    /// Fails if the API is unreachable or rejects the request.
+    pub async fn place(
+        &self,
+        key: &ObjectRef,
+        uid: &str,
+        object: &Document,
+    ) -> Result<bool, Fault> {
+        // Mark the object as placed first, so that a release in progress sees the mark.
+        {
+            let mut state = self.state();
+            state.releasing.remove(uid);
+            if !state.placed.insert(uid.to_owned()) {
+                return Ok(false);
+            }
+        }
+        let added = self.add(key, uid, object.read().ok()).await;
+        if added.is_err() {
+            self.state().placed.remove(uid);
+        }
+        added
+    }
+
+    /// Adds the finalizer, and returns whether this call changed the object.
+    async fn add(
+        &self,
+        key: &ObjectRef,
+        uid: &str,
+        observed: Option<ObservedObject>,
+    ) -> Result<bool, Fault> {
+        let changed = self.change(key, uid, observed, |metadata| {
+            let mut finalizers = metadata.finalizers.clone().unwrap_or_default();
+            let is_present = finalizers.contains(&self.name);
+            finalizers.push(self.name.clone());
+            (!is_present && metadata.deletion_timestamp.is_none()).then_some(finalizers)
+        });
+        Ok(changed.await?.is_changed)
+    }
+
+    /// Removes the finalizer, so that the object can be deleted. Keeps the finalizer if the host placed it again after
+    /// [`mark_for_release`](Self::mark_for_release), or during the release.
+    ///
+    /// # Errors
+    /// Fails if the API is unreachable or rejects the request.
+    pub async fn release(&self, key: &ObjectRef, uid: &str) -> Result<(), Fault> {
+        if self.state().placed.contains(uid) {
+            return Ok(());
+        }
+        let version = self.remove(key, uid).await?;
+        let is_placed = {
+            let mut state = self.state();
+            state.released = state.released.max(version);
+            state.releasing.remove(uid);
+            state.placed.contains(uid)
+        };
+        match is_placed {
+            // `place` may have read the object before the removal.
+            true => self.add(key, uid, None).await.map(drop),
+            false => Ok(()),
+        }
+    }
+
+    /// Removes the finalizer. Returns a resource version at which the object no longer has it.
+    async fn remove(&self, key: &ObjectRef, uid: &str) -> Result<Option<u64>, Fault> {
+        let changed = self.change(key, uid, None, |metadata| {
+            let mut finalizers = metadata.finalizers.clone().unwrap_or_default();
+            let before = finalizers.len();
+            finalizers.retain(|name| *name != self.name);
+            (finalizers.len() < before).then_some(finalizers)
+        });
+        Ok(changed.await?.version)
+    }
+
+    /// Removes the finalizer from every object that has it.
+    ///
+    /// # Errors
+    /// Fails if the API is unreachable or rejects a request.
+    pub async fn release_all(&self) -> Result<(), Fault> {
+        for (key, uid) in self.list_holders().await? {
+            self.mark_for_release(&uid);
+            self.release(&key, &uid).await?;
+        }
+        Ok(())
+    }
+
+    /// Returns every object that has the finalizer, even if the Configurator no longer watches it. A namespaced Configurator has no such
+    /// objects outside its namespace.
+    ///
+    /// # Errors
+    /// Fails if the API is unreachable or rejects the request.
+    pub async fn list_holders(&self) -> Result<Vec<(ObjectRef, String)>, Fault> {
+        let api = objects::api_for(self.client.clone(), &self.resource, &self.namespace);
+        let holders = super::holders::list(&api, |object| {
+            object
+                .finalizers
+                .iter()
+                .flatten()
+                .any(|name| *name == self.name)
+        })
+        .await?;
+        Ok(holders
+            .iter()
+            .map(|object| (key_of(object), object.uid().unwrap_or_default()))
+            .collect())
+    }
+
+    fn state(&self) -> MutexGuard<'_, FinalizerState> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Replaces the finalizers with the list that `desired` returns, or keeps them if it returns `None`. `observed` is the last observed
+    /// metadata. It saves a read if it is still current and its finalizers must change.
+    async fn change(
+        &self,
+        key: &ObjectRef,
+        uid: &str,
+        mut observed: Option<ObservedObject>,
+        desired: impl Fn(&ObjectMeta) -> Option<Vec<String>>,
+    ) -> Result<ChangeOutcome, Fault> {
+        let api = objects::api_for(self.client.clone(), &self.resource, &key.namespace);
+        let mut last_conflict = None;
+        for _ in 0..MAX_ATTEMPTS {
+            let observed = observed.take().map(|observed| observed.metadata);
+            let observed = observed.filter(|observed| {
+                observed.resource_version.is_some() && desired(observed).is_some()
+            });
+            let metadata = match observed {
+                Some(observed) => Some(observed),
+                None => objects::get_metadata(&api, &key.name)
+                    .await
+                    .map_err(|error| fault_of("reading the finalizers", false, &error))?,
+            };
+            let Some(metadata) = metadata.filter(|found| found.uid.as_deref() == Some(uid)) else {
+                return Ok(ChangeOutcome::default());
+            };
+            let Some(finalizers) = desired(&metadata) else {
+                return Ok(ChangeOutcome {
+                    version: version_of(&metadata),
+                    is_changed: false,
+                });
+            };
+            let patch = json!({"metadata": {
+                "uid": uid,
+                "resourceVersion": metadata.resource_version,
+                "finalizers": finalizers,
+            }});
+            let params = PatchParams {
+                field_manager: Some(self.manager.clone()),
+                ..PatchParams::default()
+            };
+            let patch = Patch::Merge(&patch);
+            match objects::if_exists(
+                api.patch_metadata(&objects::path_segment(&key.name), &params, &patch)
+                    .await,
+            ) {
+                Ok(Some(changed)) => {
+                    return Ok(ChangeOutcome {
+                        version: version_of(&changed.metadata),
+                        is_changed: true,
+                    });
+                }
+                Ok(None) => {
+                    return Ok(ChangeOutcome::default());
+                }
+                Err(kube::Error::Api(status)) if status.code == 409 || is_uid_mismatch(&status) => {
+                    last_conflict = Some(status.message.clone())
+                }
+                Err(error) => return Err(fault_of("patching the finalizers", true, &error)),
+            }
+        }
+        Err(Fault::new(
+            FaultKind::ResourceConflict,
+            format!(
+                "the finalizer of {key} could not be changed: {}",
+                last_conflict.unwrap_or_default()
+            ),
+        ))
+    }
+}

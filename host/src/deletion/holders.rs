@@ -1,0 +1,325 @@
+//! Finds the objects that hold the finalizers of a Configurator, and releases them without their cleanup.
+//!
+//! This is the way out of a deletion that cannot finish. A host takes it in a namespace that is being deleted, and a person takes it with
+//! `configurator release`.
+
+use std::collections::{BTreeSet, HashSet};
+
+use configurator_core::desired::marks::CONFIGURATOR;
+use configurator_core::fault::Fault;
+use kube::api::{
+    Api, ApiResource, DeleteParams, DynamicObject, ListParams, ObjectMeta, PartialObjectMeta,
+};
+use kube::discovery::Scope;
+use kube::{Client, ResourceExt as _};
+use serde_json::json;
+
+use super::finalizer::finalizer_name;
+use crate::cluster::faults::fault_of;
+use crate::objects;
+use crate::resource::object_set::ObjectSet;
+use crate::resource::{self, Configurator, key_of};
+use crate::sets::INVENTORY_FINALIZER;
+
+/// The finalizer that delays the deletion of a Configurator until no object has the Configurator's finalizer.
+pub(crate) const OWN_FINALIZER: &str = "configurator.dev/release";
+
+/// The annotation of a Configurator that lists the kinds whose objects may have its finalizer, each as `KIND.GROUP`.
+pub const KINDS_ANNOTATION: &str = "configurator.dev/finalized-kinds";
+
+/// Returns a kind in the form of [`KINDS_ANNOTATION`].
+#[must_use]
+pub fn kind_name(api_version: &str, kind: &str) -> String {
+    match api_version.split_once('/') {
+        Some((group, _)) => format!("{kind}.{group}"),
+        None => kind.to_owned(),
+    }
+}
+
+/// Returns the kinds in the annotation of a Configurator, or `None` if it lacks the annotation.
+pub(crate) fn finalized_kinds(configurator: &Configurator) -> Option<BTreeSet<String>> {
+    /// Tenants can write the annotation, and each kind costs requests.
+    const MAX_KINDS: usize = 16;
+    let kinds = configurator.annotations().get(KINDS_ANNOTATION)?;
+    Some(
+        kinds
+            .split_terminator(',')
+            .take(MAX_KINDS)
+            .map(str::to_owned)
+            .collect(),
+    )
+}
+
+/// Looks up a kind in any served version. Returns `None` if it can have no objects in `namespace`, which is empty for the whole cluster.
+pub(crate) async fn find_kind(
+    client: &Client,
+    name: &str,
+    namespace: &str,
+) -> Result<Option<ApiResource>, Fault> {
+    let (kind, group) = name.split_once('.').unwrap_or((name, ""));
+    match objects::preferred_kind(client, group, kind).await {
+        Ok(found) => Ok(found.and_then(|(kind, served)| {
+            (namespace.is_empty() || served.scope == Scope::Namespaced).then_some(kind)
+        })),
+        Err(error) if objects::is_missing(&error) => Ok(None),
+        Err(error) => Err(fault_of(&format!("the kind {name}"), false, &error)),
+    }
+}
+
+/// Lists the metadata of the objects that `is_wanted` accepts.
+pub(crate) async fn list(
+    api: &Api<DynamicObject>,
+    is_wanted: impl Fn(&ObjectMeta) -> bool,
+) -> Result<Vec<PartialObjectMeta<DynamicObject>>, Fault> {
+    let mut found = Vec::new();
+    let mut next = Some(ListParams::default().limit(500));
+    while let Some(params) = next {
+        let page = api
+            .list_metadata(&params)
+            .await
+            .map_err(|error| fault_of("listing objects with the finalizer", false, &error))?;
+        next = objects::next_page(params, &page.metadata);
+        for mut object in page
+            .items
+            .into_iter()
+            .filter(|object| is_wanted(&object.metadata))
+        {
+            (object.metadata.managed_fields, object.metadata.annotations) = (None, None);
+            found.push(object);
+        }
+    }
+    Ok(found)
+}
+
+/// An object that has the finalizer of a Configurator, or an inventory.
+#[derive(Debug)]
+pub struct Holder {
+    /// The kind, in the form of [`KINDS_ANNOTATION`].
+    pub kind: String,
+    /// The namespace and name.
+    pub key: configurator_core::request::ObjectRef,
+    /// The object, or `None` if only its inventory is left.
+    object: Option<(ApiResource, ObjectMeta)>,
+    pages: Vec<ObjectSet>,
+    finalizer: String,
+}
+
+impl Holder {
+    /// Finds the holders in a namespace, or in the whole cluster if `namespace` is empty.
+    ///
+    /// # Errors
+    /// Fails if the API is unreachable or refuses a list.
+    pub async fn find(
+        client: &Client,
+        configurator: &Configurator,
+        namespace: &str,
+    ) -> Result<Vec<Self>, Fault> {
+        let finalizer = finalizer_name(&configurator.key());
+        // List the inventories first, so that an owner which the later lists omit is really gone.
+        let mut pages = inventories(client, configurator, namespace, ListParams::default())
+            .await
+            .map_err(|error| fault_of("the ObjectSets", false, &error))?;
+        let owners =
+            HashSet::<String>::from_iter(pages.iter().map(|page| page.spec.owner.uid.clone()));
+        let kind_of =
+            |page: &ObjectSet| kind_name(&page.spec.owner.api_version, &page.spec.owner.kind);
+        let watch = &configurator.spec.watch;
+        let mut kinds = finalized_kinds(configurator)
+            .unwrap_or_else(|| [kind_name(&watch.api_version, &watch.kind)].into());
+        kinds.extend(pages.iter().map(kind_of));
+        let is_holder = |object: &ObjectMeta| {
+            object
+                .finalizers
+                .iter()
+                .flatten()
+                .any(|name| *name == finalizer)
+                || object.uid.as_ref().is_some_and(|uid| owners.contains(uid))
+        };
+        let mut holders = Vec::new();
+        for kind in kinds {
+            let Some(resource) = find_kind(client, &kind, namespace).await? else {
+                continue;
+            };
+            for object in list(
+                &objects::api_for(client.clone(), &resource, namespace),
+                is_holder,
+            )
+            .await?
+            {
+                holders.push(Self {
+                    kind: kind.clone(),
+                    key: key_of(&object),
+                    pages: pages
+                        .extract_if(.., |page| {
+                            object.metadata.uid.as_ref() == Some(&page.spec.owner.uid)
+                        })
+                        .collect(),
+                    object: Some((resource.clone(), object.metadata)),
+                    finalizer: finalizer.clone(),
+                });
+            }
+        }
+        holders.extend(pages.into_iter().map(|page| Self {
+            kind: kind_of(&page),
+            key: configurator_core::request::ObjectRef {
+                namespace: page.spec.owner.namespace.clone(),
+                name: page.spec.owner.name.clone(),
+            },
+            object: None,
+            pages: vec![page],
+            finalizer: finalizer.clone(),
+        }));
+        Ok(holders)
+    }
+
+    /// Returns whether the object is being deleted or is gone.
+    #[must_use]
+    pub fn is_deleted(&self) -> bool {
+        self.object
+            .as_ref()
+            .is_none_or(|(_, object)| object.deletion_timestamp.is_some())
+    }
+
+    /// Returns whether the object has an inventory.
+    #[must_use]
+    pub fn has_set(&self) -> bool {
+        !self.pages.is_empty()
+    }
+
+    /// Returns whether the object is gone, and no host has started to delete its members.
+    pub(crate) fn is_forgotten(&self) -> bool {
+        self.object.is_none()
+            && self
+                .pages
+                .iter()
+                .flat_map(|page| &page.status)
+                .all(|status| status.state != "Deleting")
+    }
+
+    /// Returns the members of the object's set, except those in the namespace `except`.
+    #[must_use]
+    pub fn members(&self, except: Option<&str>) -> Vec<String> {
+        let members = self.pages.iter().flat_map(|page| &page.spec.members);
+        members
+            .filter(|member| Some(&*member.namespace) != except)
+            .map(|member| member.key().to_string())
+            .collect()
+    }
+
+    /// Starts the deletion of the object's inventory.
+    ///
+    /// # Errors
+    /// Fails if the API is unreachable or refuses the request.
+    pub async fn delete_inventory(&self, client: &Client) -> Result<(), Fault> {
+        for key in self.pages.iter().map(key_of) {
+            let deleted = Api::<ObjectSet>::namespaced(client.clone(), &key.namespace)
+                .delete(&key.name, &DeleteParams::default())
+                .await;
+            objects::if_exists(deleted)
+                .map_err(|error| fault_of(&format!("the ObjectSet {key}"), true, &error))?;
+        }
+        Ok(())
+    }
+
+    /// Removes the finalizers from the inventory and then from the object.
+    ///
+    /// # Errors
+    /// Fails if the API is unreachable or refuses a patch, or if the finalizers have changed since they were listed.
+    pub async fn release(&self, client: &Client) -> Result<(), Fault> {
+        for page in &self.pages {
+            remove_finalizer(
+                client,
+                &ApiResource::erase::<ObjectSet>(&()),
+                &page.metadata,
+                INVENTORY_FINALIZER,
+            )
+            .await?;
+        }
+        match &self.object {
+            Some((kind, object)) => remove_finalizer(client, kind, object, &self.finalizer).await,
+            None => Ok(()),
+        }
+    }
+}
+
+/// Lists the pages of a Configurator's inventories in a namespace, or in the whole cluster if `namespace` is empty.
+pub(crate) async fn inventories(
+    client: &Client,
+    configurator: &Configurator,
+    namespace: &str,
+    params: ListParams,
+) -> kube::Result<Vec<ObjectSet>> {
+    let api: Api<ObjectSet> = match namespace {
+        "" => Api::all(client.clone()),
+        namespace => Api::namespaced(client.clone(), namespace),
+    };
+    match api
+        .list(&params.labels(&format!(
+            "{CONFIGURATOR}={}",
+            configurator.uid().unwrap_or_default()
+        )))
+        .await
+    {
+        // A host that is not set up for sets may lack both the kind and the permission to list it.
+        Err(kube::Error::Api(status))
+            if configurator.spec.sets.is_none() && matches!(status.code, 403 | 404) =>
+        {
+            Ok(Vec::new())
+        }
+        found => Ok(found?.items),
+    }
+}
+
+/// Removes the host's finalizer from a Configurator.
+///
+/// # Errors
+/// Fails like [`Holder::release`].
+pub async fn release_configurator(
+    client: &Client,
+    configurator: &Configurator,
+) -> Result<(), Fault> {
+    remove_finalizer(
+        client,
+        &resource::kind_of(&configurator.key()),
+        &configurator.metadata,
+        OWN_FINALIZER,
+    )
+    .await
+}
+
+/// Removes one finalizer from the object with this uid, and changes nothing else.
+async fn remove_finalizer(
+    client: &Client,
+    kind: &ApiResource,
+    object: &ObjectMeta,
+    finalizer: &str,
+) -> Result<(), Fault> {
+    let Some(index) = object
+        .finalizers
+        .iter()
+        .flatten()
+        .position(|name| name == finalizer)
+    else {
+        return Ok(());
+    };
+    let path = format!("/metadata/finalizers/{index}");
+    let operations = json!([
+        {"op": "test", "path": "/metadata/uid", "value": object.uid},
+        {"op": "test", "path": path, "value": finalizer},
+        {"op": "remove", "path": path},
+    ]);
+    let name = object.name.as_deref().unwrap_or_default();
+    let api = objects::api_for(
+        client.clone(),
+        kind,
+        object.namespace.as_deref().unwrap_or_default(),
+    );
+    let patched = objects::if_exists(objects::json_patch(&api, name, &operations).await);
+    patched.map(drop).map_err(|error| {
+        fault_of(
+            &format!("the finalizer of the {} {name}", kind.kind),
+            true,
+            &error,
+        )
+    })
+}

@@ -1,0 +1,101 @@
+//! Follows the objects that still have the finalizer after their worker has finished with them.
+//!
+//! Either the removal of the finalizer failed, or the object is an owner that the Configurator no longer selects. Such an owner keeps its
+//! set until it is deleted, and the worker's watch does not show that deletion.
+
+use std::pin::pin;
+use std::time::Duration;
+
+use configurator_core::fault::{Fault, Reaction};
+use configurator_core::request::ObjectRef;
+use configurator_core::run::host_failure;
+use futures::TryStreamExt as _;
+use kube::ResourceExt as _;
+use kube::runtime::watcher::{self, Event};
+use tokio::sync::Semaphore;
+
+use crate::objects;
+use crate::run::driver::RunContext;
+use crate::watched::ORPHAN;
+
+/// The maximum number of deselected owners that one worker watches at a time. More owners take turns.
+pub(crate) const MAX_WATCHES: usize = 100;
+
+/// The length of one turn.
+const WATCH_TIME: Duration = Duration::from_mins(1);
+
+const RETRY_DELAY: Duration = Duration::from_secs(10);
+
+/// An object that still has the finalizer.
+pub(crate) struct Leftover {
+    pub(crate) key: ObjectRef,
+    pub(crate) uid: String,
+    /// The reason why the finalizer could not be removed, or `None` for a deselected owner.
+    pub(crate) fault: Option<Fault>,
+}
+
+impl Leftover {
+    /// Waits until the worker has something to do for the object, or has selected it again.
+    pub(crate) async fn until_due(self, context: &RunContext, watches: &Semaphore) -> Self {
+        if let Some(fault) = &self.fault {
+            context.record_unreleased(
+                &self.key,
+                &self.uid,
+                &host_failure(fault.clone(), Reaction::Restart),
+            );
+            context.clock.sleep(RETRY_DELAY).await;
+            return self;
+        }
+        while context
+            .finalizer
+            .as_ref()
+            .is_some_and(|finalizer| finalizer.is_releasing(&self.uid))
+        {
+            let _turn = watches.acquire().await;
+            tokio::select! {
+                biased;
+                watched = self.until_deleted(context) => match watched {
+                    Ok(()) => break,
+                    // Each new watch starts with a list, so a host that may not watch still notices the deletion.
+                    Err(_) => context.clock.sleep(RETRY_DELAY).await,
+                },
+                () = context.clock.sleep(WATCH_TIME) => {}
+            }
+        }
+        self
+    }
+
+    async fn until_deleted(&self, context: &RunContext) -> Result<(), watcher::Error> {
+        let api = objects::api_for(
+            context.client.clone(),
+            &context.resource,
+            &self.key.namespace,
+        );
+        let mut events = pin!(watcher::watcher(
+            api,
+            watcher::Config::default().fields(&objects::name_selector(&self.key.name))
+        ));
+        let mut exists = false;
+        while let Some(event) = events.try_next().await? {
+            match event {
+                Event::InitApply(object) | Event::Apply(object)
+                    if object.metadata.uid.as_ref() == Some(&self.uid) =>
+                {
+                    exists = true;
+                    if let (Some(_), Some(sets)) =
+                        (&object.metadata.deletion_timestamp, &context.sets)
+                    {
+                        if object.finalizers().iter().any(|name| name == ORPHAN) {
+                            sets.set_orphaning(&self.uid, true);
+                        }
+                        break;
+                    }
+                }
+                Event::InitDone if !exists => break,
+                Event::Delete(_) => break,
+                _ => {}
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,114 @@
+//! The clients, stores and settings that all Configurators of a host share.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use configurator_core::configurator::Configurator;
+use configurator_core::request::ObjectRef;
+use configurator_guest::runtime::GuestRuntime;
+use kube::Client;
+use tokio::sync::{Semaphore, watch};
+
+use crate::call_mode::CallMode;
+use crate::clock::SharedClock;
+use crate::declaration::FlowSet;
+use crate::declarative::DeclarativeRequests;
+use crate::events::Publisher;
+use crate::executor::Executor;
+use crate::machine::pending::CommandLimits;
+use crate::metrics::Metrics;
+use crate::modules::ModuleSource;
+use crate::object_watches::ObjectWatches;
+use crate::observer::SharedObserver;
+use crate::parking::Availability;
+use crate::random_keys::RandomKeys;
+use crate::recording::Recorder;
+use crate::scope::HostScope;
+use crate::seal::HostKey;
+use crate::sets::Stores;
+use crate::shards::{ClaimClient, Shards};
+use crate::sinks::configstore::ConfigStore;
+use crate::sinks::partitions::Partitions;
+use crate::sinks::response_budget::ResponseBudget;
+use crate::sinks::secretstore::{SecretGenerator, SecretStore};
+use crate::tenancy::namespace_changes::NamespaceChanges;
+use crate::tenancy::namespaces::Namespaces;
+use crate::tenancy::policies::Policies;
+use crate::tenancy::quota_usage::QuotaUsage;
+use crate::tenancy::requesters::Requesters;
+use crate::tenancy::run_rates::RunRates;
+
+/// The state that all Configurators of a host share.
+pub(crate) struct HostContext {
+    pub(crate) client: Client,
+    pub(crate) config_store: Arc<dyn ConfigStore>,
+    pub(crate) secret_store: Arc<dyn SecretStore>,
+    pub(crate) secret_generator: Arc<dyn SecretGenerator>,
+    pub(crate) partitions: Arc<dyn Partitions>,
+    pub(crate) response_budget: ResponseBudget,
+    pub(crate) guest: GuestRuntime,
+    pub(crate) call_mode: CallMode,
+    /// The keys from which calls get secure random numbers.
+    pub(crate) random_keys: Arc<RandomKeys>,
+    pub(crate) modules: Arc<dyn ModuleSource>,
+    pub(crate) executor: Executor,
+    pub(crate) declarative: DeclarativeRequests,
+    pub(crate) clock: SharedClock,
+    /// The policies for the Configurators of each namespace.
+    pub(crate) policies: Policies,
+    pub(crate) publisher: Publisher,
+    pub(crate) observer: SharedObserver,
+    pub(crate) recorder: Option<Arc<Recorder>>,
+    pub(crate) metrics: Arc<Metrics>,
+    pub(crate) availability: Arc<Availability>,
+    pub(crate) max_retry_after: Duration,
+    pub(crate) max_status_size: u64,
+    pub(crate) command_limits: CommandLimits,
+    pub(crate) requesters: Arc<Requesters>,
+    /// Changes of roles and their bindings.
+    pub(crate) rbac_changes: NamespaceChanges,
+    /// Limits concurrent permission reviews.
+    pub(crate) reviews: Arc<Semaphore>,
+    /// The Configurator whose permissions the host does not review.
+    pub(crate) unreviewed: Option<ObjectRef>,
+    /// Limits the rate at which runs start in each namespace.
+    pub(crate) run_rates: RunRates,
+    /// The quota usage of the Configurators in each namespace.
+    pub(crate) quota_usage: QuotaUsage,
+    pub(crate) namespaces: Namespaces,
+    /// The watches of objects.
+    pub(crate) object_watches: ObjectWatches,
+    /// True if requests to Kubernetes name their Configurator. Configurators then share no watch.
+    pub(crate) identifies_requests: bool,
+    /// True if failed objects run again by themselves.
+    pub(crate) recovers: bool,
+    pub(crate) state_retention: Duration,
+    /// The time for which the host keeps a namespace's part of the stores after finding that the Namespace is missing.
+    pub(crate) partition_grace: Duration,
+    pub(crate) seed: u64,
+    /// The shards that this host holds, if sharding is enabled.
+    pub(crate) shards: Option<Arc<Shards>>,
+    /// Claims Configurators for this host's group. `None` if sharding is disabled.
+    pub(crate) claims: Option<Arc<ClaimClient>>,
+    /// The Configurators that this host runs.
+    pub(crate) scope: HostScope,
+    /// The key that seals machine states with a checksum.
+    pub(crate) state_key: Arc<HostKey>,
+    /// The flows that are defined as separate resources. `None` until they are known.
+    pub(crate) flows: watch::Sender<Option<Arc<FlowSet>>>,
+}
+
+impl HostContext {
+    /// Returns the stores that a Configurator's sets use.
+    pub(crate) fn stores_of(&self, configurator: &Configurator) -> Stores {
+        Stores {
+            config: self.config_store.clone(),
+            secrets: self.secret_store.clone(),
+            generator: self.secret_generator.clone(),
+            partitions: self.partitions.clone(),
+            key: self.state_key.clone(),
+            namespace: configurator.key.namespace.clone(),
+            partition: configurator.partition.clone(),
+        }
+    }
+}

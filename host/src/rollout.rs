@@ -1,0 +1,185 @@
+//! The modules of a Configurator: the stable module, and a canary for a fraction of the objects. The host can swap the modules while runs
+//! are in progress.
+
+pub mod canary;
+pub(crate) mod pinned_modules;
+
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
+
+use configurator_core::canary::{Fraction, RunCounts};
+use configurator_core::module::RunModule;
+use configurator_core::run::{DepartedMember, Finish, RunMember};
+use configurator_guest::module::Module;
+
+/// The modules of a Configurator. A run chooses its module once, when it starts, and keeps it.
+pub struct Rollout {
+    modules: RwLock<Modules>,
+    /// The finished runs of the canary.
+    canary_runs: Mutex<RunCounts>,
+}
+
+#[derive(Clone)]
+struct Modules {
+    stable: ModuleHandle,
+    canary: Option<(Fraction, ModuleHandle)>,
+    /// The digest of the last canary that the host rolled back.
+    rolled_back: Option<String>,
+}
+
+#[derive(Clone)]
+struct ModuleHandle {
+    module: Arc<Module>,
+    handle: RunModule,
+}
+
+impl Rollout {
+    /// Creates a rollout with this stable module. `rolled_back` is the digest of the last canary that the host rolled back.
+    #[must_use]
+    pub fn new(module: Arc<Module>, rolled_back: Option<String>) -> Self {
+        Self {
+            modules: RwLock::new(Modules {
+                stable: ModuleHandle::new(module),
+                canary: None,
+                rolled_back,
+            }),
+            canary_runs: Mutex::default(),
+        }
+    }
+
+    /// Returns the module for a run of these objects that starts now. The canary handles a batch only if it handles each object in it.
+    #[must_use]
+    pub fn choose(&self, members: &[RunMember]) -> RunModule {
+        let modules = self.modules.read();
+        let modules = modules.unwrap_or_else(PoisonError::into_inner);
+        match &modules.canary {
+            Some((fraction, canary))
+                if members.iter().all(|member| fraction.contains(&member.uid)) =>
+            {
+                canary.handle.clone()
+            }
+            _ => modules.stable.handle.clone(),
+        }
+    }
+
+    /// Returns the module that a run chose, or the stable module as a fallback.
+    #[must_use]
+    pub fn module_for(&self, module: &RunModule) -> Arc<Module> {
+        module.get().unwrap_or_else(|| self.stable())
+    }
+
+    /// Returns the stable module, which handles all objects that the canary does not handle.
+    #[must_use]
+    pub fn stable(&self) -> Arc<Module> {
+        let modules = self.modules.read();
+        let modules = modules.unwrap_or_else(PoisonError::into_inner);
+        modules.stable.module.clone()
+    }
+
+    /// Returns the canary, and the fraction of objects that it handles.
+    #[must_use]
+    pub fn canary(&self) -> Option<(Fraction, Arc<Module>)> {
+        let modules = self.modules.read();
+        let modules = modules.unwrap_or_else(PoisonError::into_inner);
+        let (fraction, canary) = modules.canary.as_ref()?;
+        Some((*fraction, canary.module.clone()))
+    }
+
+    /// Returns whether this is the canary's module.
+    #[must_use]
+    pub fn is_canary(&self, module: &RunModule) -> bool {
+        let modules = self.modules.read();
+        let modules = modules.unwrap_or_else(PoisonError::into_inner);
+        let canary = modules.canary.as_ref();
+        canary.is_some_and(|(_, canary)| canary.handle.digest() == module.digest())
+    }
+
+    /// Returns whether the module with this digest was the last canary that the host rolled back. A phase that is pinned to it continues
+    /// with another module.
+    #[must_use]
+    pub fn is_rolled_back(&self, digest: &str) -> bool {
+        let modules = self.modules.read();
+        let modules = modules.unwrap_or_else(PoisonError::into_inner);
+        modules.rolled_back.as_deref() == Some(digest)
+    }
+
+    /// Makes this module the stable one and ends the canary. All new runs use this module.
+    pub fn swap(&self, module: Arc<Module>) {
+        self.update(|modules| {
+            modules.stable = ModuleHandle::new(module);
+            modules.canary = None;
+            let digest = modules.stable.handle.digest();
+            modules
+                .rolled_back
+                .take_if(|rolled_back| rolled_back == digest);
+        });
+    }
+
+    /// Starts a canary. New runs of the objects in `fraction` use this module.
+    pub fn start_canary(&self, fraction: Fraction, module: Arc<Module>) {
+        self.update(|modules| {
+            let canary = ModuleHandle::new(module);
+            let digest = canary.handle.digest();
+            modules
+                .rolled_back
+                .take_if(|rolled_back| rolled_back == digest);
+            modules.canary = Some((fraction, canary));
+        });
+    }
+
+    /// Rolls the canary back. All new runs use the stable module.
+    pub fn roll_back(&self) {
+        self.update(|modules| {
+            if let Some((_, canary)) = modules.canary.take() {
+                modules.rolled_back = Some(canary.handle.digest().to_owned());
+            }
+        });
+    }
+
+    fn update(&self, change: impl FnOnce(&mut Modules)) {
+        let modules = self.modules.write();
+        change(&mut modules.unwrap_or_else(PoisonError::into_inner));
+        *self.runs() = RunCounts::default();
+    }
+
+    /// Counts a finished run if it used the canary.
+    pub fn record(&self, module: &RunModule, finish: &Finish, departed: &[DepartedMember]) {
+        let modules = self.modules.read();
+        let modules = modules.unwrap_or_else(PoisonError::into_inner);
+        if modules.is_canary(module.digest()) {
+            let mut runs = self.runs();
+            runs.record(finish, departed);
+        }
+    }
+
+    /// Returns the run counts of the canary if it has this digest, and zero counts otherwise.
+    #[must_use]
+    pub fn canary_runs(&self, digest: &str) -> RunCounts {
+        let modules = self.modules.read();
+        let modules = modules.unwrap_or_else(PoisonError::into_inner);
+        match modules.is_canary(digest) {
+            true => *self.runs(),
+            false => RunCounts::default(),
+        }
+    }
+
+    fn runs(&self) -> MutexGuard<'_, RunCounts> {
+        let runs = self.canary_runs.lock();
+        runs.unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Modules {
+    fn is_canary(&self, digest: &str) -> bool {
+        let canary = self.canary.as_ref();
+        canary.is_some_and(|(_, canary)| canary.handle.digest() == digest)
+    }
+}
+
+impl ModuleHandle {
+    fn new(module: Arc<Module>) -> Self {
+        Self {
+            handle: RunModule::new(&module.digest().to_string(), module.clone()),
+            module,
+        }
+    }
+}

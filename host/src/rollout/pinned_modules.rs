@@ -1,0 +1,135 @@
+//! Earlier modules, by digest. An object in the middle of a phase may be pinned to one of them.
+
+use std::sync::{Arc, Mutex, PoisonError};
+
+use configurator_background::owners::Owner;
+use configurator_core::handler::CallLimits;
+use configurator_core::module::RunModule;
+use configurator_guest::module::Module;
+use configurator_guest::owner::owner_of;
+use configurator_guest::runtime::GuestRuntime;
+
+use crate::call_mode::CallMode;
+use crate::host_context::HostContext;
+use crate::modules::ModuleSource;
+use crate::recording::Recorder;
+use crate::resource::{Configurator, ModuleSpec};
+use crate::tenancy::policies::Policies;
+
+/// The maximum number of cached modules.
+const MAX_CACHED: usize = 8;
+
+/// The earlier modules of one Configurator that are still available.
+pub(crate) struct PinnedModules {
+    source: Arc<dyn ModuleSource>,
+    guest: GuestRuntime,
+    /// The owner on whose behalf modules queue for compilation.
+    owner: Owner,
+    call_mode: CallMode,
+    spec: ModuleSpec,
+    /// The source of the policies for the Configurator's namespace.
+    policies: Policies,
+    namespace: String,
+    recorder: Option<Arc<Recorder>>,
+    /// The cached modules, most recently used last.
+    cached: Mutex<Vec<RunModule>>,
+    /// Serializes loads, because many objects may need the same module.
+    loading: tokio::sync::Mutex<()>,
+}
+
+impl PinnedModules {
+    /// Creates the cache for a Configurator. If recording is enabled, the recorder also stores the modules.
+    pub(crate) fn new(
+        host: &HostContext,
+        resource: &Configurator,
+        recorder: Option<Arc<Recorder>>,
+    ) -> Self {
+        let namespace = resource.key().namespace;
+        let policies = host.policies.clone();
+        let uid = resource.metadata.uid.as_deref().unwrap_or_default();
+        let limits = CallLimits {
+            weight: policies.of(&namespace).weight,
+            ..CallLimits::default()
+        };
+        let limits = limits.owned_by(uid).with_namespace(&namespace);
+        Self {
+            source: host.modules.clone(),
+            guest: host.guest.clone(),
+            owner: owner_of(&limits),
+            call_mode: host.call_mode.clone(),
+            spec: resource.spec.module.clone(),
+            policies,
+            namespace,
+            recorder,
+            cached: Mutex::default(),
+            loading: tokio::sync::Mutex::default(),
+        }
+    }
+
+    /// Adds a module to the cache, or marks it as most recently used.
+    pub(crate) fn cache(&self, module: &RunModule) {
+        let mut cached = self.cached.lock().unwrap_or_else(PoisonError::into_inner);
+        cached.retain(|other| other.digest() != module.digest());
+        if cached.len() >= MAX_CACHED {
+            cached.remove(0);
+        }
+        cached.push(module.clone());
+    }
+
+    fn cached(&self, digest: &str) -> Option<RunModule> {
+        let cached = self.cached.lock().unwrap_or_else(PoisonError::into_inner);
+        cached
+            .iter()
+            .find(|cached| cached.digest() == digest)
+            .cloned()
+    }
+
+    /// Returns the module with this digest.
+    ///
+    /// # Errors
+    /// Fails if neither the source nor a stored copy has the module, or if the module fails to load. The message gives the reason.
+    pub(crate) async fn get(&self, digest: &str) -> Result<RunModule, String> {
+        if let Some(module) = self.cached(digest) {
+            self.cache(&module);
+            return Ok(module);
+        }
+        let _guard = self.loading.lock().await;
+        if let Some(module) = self.cached(digest) {
+            return Ok(module);
+        }
+        let module = RunModule::new(digest, self.load(digest).await?);
+        self.cache(&module);
+        Ok(module)
+    }
+
+    /// Loads a module like [`get`](Self::get), but bypasses the cache.
+    pub(crate) async fn load(&self, digest: &str) -> Result<Arc<Module>, String> {
+        let spec = ModuleSpec {
+            digest: Some(digest.to_owned()),
+            ..self.spec.clone()
+        };
+        let policy = self.policies.of(&self.namespace);
+        let fetched = self.source.fetch(&spec, &policy.modules).await;
+        let bytes = fetched.map_err(|error| error.to_string())?.bytes;
+        let found = bytes.digest();
+        if found.to_string() != digest {
+            return Err(format!(
+                "the source has {found} instead, and no stored copy exists"
+            ));
+        }
+        if let Some(recorder) = &self.recorder {
+            recorder.store_module(bytes.clone()).await;
+        }
+        let loaded = match &self.call_mode {
+            CallMode::Parallel => {
+                self.guest
+                    .load_for(self.owner, bytes, &spec.display_name())
+                    .await
+            }
+            CallMode::Inline | CallMode::Charged(_) => {
+                self.guest.load_blocking(bytes, &spec.display_name())
+            }
+        };
+        loaded.map_err(|error| error.to_string())
+    }
+}

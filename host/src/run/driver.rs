@@ -1,0 +1,501 @@
+//! Takes one run through its phases.
+//!
+//! A *turn* of a machine lasts until the machine has to wait or is done. A *leaf* is a handler node in a machine's phase. An *entry* is one
+//! invocation of that handler, including all attempts.
+
+mod calls;
+mod context;
+mod publishing;
+
+use std::sync::Arc;
+
+use configurator_core::configurator::DeletionDetection;
+use configurator_core::fault::{Fault, FaultKind, Reaction};
+use configurator_core::plan::{Failure, Plan, PlannedAction, PlannedStep};
+use configurator_core::request::{ObjectRef, SinkName};
+use configurator_core::result::RequestResult;
+use configurator_core::retry::Attempts;
+use configurator_core::run::{
+    Chain, Pause, Run, RunEnd, RunOutcome, SetOutcome, SetRequest, Step, UnreadyPlan, host_failure,
+};
+use configurator_guest::module::Module;
+use tokio::sync::{mpsc, oneshot};
+use tracing::Instrument as _;
+
+pub use self::context::RunContext;
+use super::slots::SlotUser;
+use crate::call_mode::CallMode;
+use crate::executor::{GraphPlan, ReadyConditions, SendContext};
+use crate::idempotency::{KeyedPlan, RunEffects};
+use crate::machine::awaited::AwaitedObject;
+use crate::machine::handler_status::HandlerStatus;
+use crate::machine::turn::{Checkpoint, MachineMemory, SetClaim};
+use crate::recording::RecordingInProgress;
+use crate::redaction::Redactor;
+use crate::sets::SetRun;
+use crate::shards::Permit;
+use crate::sinks::response_budget::{PausedResponses, RunResponses};
+
+/// The state needed to resume a paused run or machine.
+#[derive(Debug)]
+pub(crate) enum PausedWork {
+    /// A run of the chain.
+    Run(Box<Run>),
+    /// A turn of a machine, with the object's failed attempts. The remaining state is in its [`MachineMemory`].
+    Turn(Attempts),
+}
+
+/// The result of a run, or of a turn of a machine.
+pub(crate) struct RunReport {
+    /// The outcome.
+    pub(crate) outcome: RunOutcome<PausedWork>,
+    /// The in-memory state for the machine's next turn. The host may evict the state before that turn. Set only for a turn.
+    pub(crate) memory: Option<Box<MachineMemory>>,
+    /// The objects that the machine waits for. Set only for a turn.
+    pub(crate) awaited: Vec<AwaitedObject>,
+}
+
+/// The channel on which an entry asks for permission to send at-most-once requests. A message holds the entry's token and a reply channel.
+/// The entry sends the requests when the reply arrives. If the reply channel closes, the entry sends nothing.
+pub(crate) type SendingGate = mpsc::Sender<(u64, oneshot::Sender<()>)>;
+
+/// The parts of a machine that a leaf uses.
+pub(crate) struct LeafContext {
+    pub(crate) gate: SendingGate,
+    pub(crate) status: Arc<HandlerStatus>,
+    /// The next write of the machine's state. Until it is due, an entry that continues immediately defers its status write.
+    pub(crate) checkpoint: Checkpoint,
+    /// The entry's claim to the object's set. `None` if the entry does not belong to a node, or if the Configurator has no sets.
+    pub(crate) set: Option<SetClaim>,
+}
+
+/// Takes a run through its phases until it ends or pauses.
+///
+/// The caller may drop the future at any await, because it holds no state that matters after a crash. If hosts share the objects, `permit`
+/// covers the objects of this run. `machine` is set for the entry of a leaf.
+pub(crate) async fn drive(
+    context: Arc<RunContext>,
+    mut run: Run,
+    step: Step,
+    permit: Option<Arc<Permit>>,
+    machine: Option<LeafContext>,
+    slot: SlotUser,
+) -> RunOutcome<Run> {
+    let span = tracing::info_span!(
+        "run",
+        configurator = %run.configurator().key,
+        run = run.id(),
+        object = run
+            .members()
+            .first()
+            .map(|member| tracing::field::display(&member.key)),
+        objects = run.members().len(),
+        failures = run.failures(),
+        outcome = tracing::field::Empty,
+    );
+    let mut redactor = Redactor::default();
+    redactor.learn(run.secrets());
+    let recorder = context.recorder.as_ref();
+    let recording =
+        recorder.map(|recorder| recorder.start(&run, run.secrets(), context.clock.now()));
+    let driver = Driver {
+        responses: context.responses.resume(take_reservation(&mut run)),
+        context,
+        recording,
+        run,
+        redactor: Arc::new(redactor),
+        effects: RunEffects::default(),
+        own_writes: Vec::new(),
+        has_written: false,
+        has_reported: false,
+        holds_readiness: false,
+        permit,
+        machine,
+        slot,
+    };
+    driver.run_steps(step).instrument(span).await
+}
+
+/// Takes back the memory reservation for the responses that the run kept while paused.
+fn take_reservation(run: &mut Run) -> PausedResponses {
+    let reservation = run
+        .detach()
+        .and_then(|reservation| reservation.downcast().ok());
+    reservation.and_then(Arc::into_inner).unwrap_or_default()
+}
+
+struct Driver {
+    context: Arc<RunContext>,
+    responses: RunResponses,
+    recording: Option<RecordingInProgress<Arc<Module>>>,
+    run: Run,
+    redactor: Arc<Redactor>,
+    effects: RunEffects,
+    own_writes: Vec<(ObjectRef, u64)>,
+    has_written: bool,
+    /// True once the statuses and conditions of this attempt are written.
+    has_reported: bool,
+    holds_readiness: bool,
+    permit: Option<Arc<Permit>>,
+    machine: Option<LeafContext>,
+    slot: SlotUser,
+}
+
+impl Driver {
+    async fn run_steps(mut self, mut step: Step) -> RunOutcome<Run> {
+        loop {
+            step = match step {
+                Step::Call(call) => self.call(&call).await,
+                Step::Execute(plan) => self.execute(&plan).await,
+                Step::Reconcile(request) => self.reconcile(&request).await,
+                Step::DeleteMembers => self.delete_members().await,
+                Step::Pause(pause) => {
+                    // Publish the handler's status now, so that it is visible while the run waits for other objects.
+                    if let Pause::Members { .. } | Pause::Unready { .. } = pause
+                        && let Some(failure) =
+                            self.publish_statuses(&RunEnd::Paused(pause.clone())).await
+                    {
+                        let finish = self.fail_status(failure);
+                        return self.end(RunEnd::Finished(finish)).await;
+                    }
+                    let size = self.run.size_of_responses();
+                    if let Some(reservation) = self.responses.pause(size) {
+                        self.run.attach(Arc::new(reservation));
+                        self.publish_events();
+                        return self.end(RunEnd::Paused(pause)).await;
+                    }
+                    tracing::info!(
+                        configurator = %self.run.configurator().key,
+                        run = self.run.id(),
+                        size,
+                        "the host has no memory for the results of a waiting run, and will repeat the run later; increase the setting response_memory"
+                    );
+                    Step::Finish(self.run.finish_without_pausing(pause))
+                }
+                Step::Finish(finish) => {
+                    let finish = self.publish_results(finish).await;
+                    return self.end(RunEnd::Finished(finish)).await;
+                }
+            }
+        }
+    }
+
+    async fn execute(&mut self, plan: &Plan) -> Step {
+        let context = self.context.clone();
+        let ready_when = match ReadyConditions::of(plan) {
+            Ok(ready_when) => ready_when,
+            Err(fault) => return self.run.refuse_output(fault),
+        };
+        let prepared = match self.track_for_deletion(plan).await {
+            Ok(()) => self.assign_keys(plan).await,
+            Err(fault) => Err(fault),
+        };
+        let keyed = match prepared {
+            Ok(keyed) => keyed,
+            Err(fault) => {
+                let reaction = fault.kind.reaction();
+                return self.run.on_host_failure(host_failure(fault, reaction));
+            }
+        };
+        if self.run.is_once(plan)
+            && let Err(failure) = self.request_send_permission().await
+        {
+            return Step::Finish(self.run.restart(failure));
+        }
+        let plan = keyed.plan.as_ref().unwrap_or(plan);
+        let permit = self.permit.as_deref();
+        let sending = SendContext {
+            run: &self.run,
+            keys: &keyed.keys,
+            responses: &self.responses,
+            redactor: &self.redactor,
+            permit,
+            suspects: self.slot.is_suspect().then_some(&context.suspects),
+            yields: matches!(context.call_mode, CallMode::Parallel),
+        };
+        let executing = async {
+            match &plan.order {
+                None => context.executor.execute(plan, sending).await,
+                Some(order) => {
+                    let graph = GraphPlan {
+                        plan,
+                        order,
+                        ready_when: &ready_when,
+                    };
+                    context.executor.execute_graph(graph, sending).await
+                }
+            }
+        };
+        let mut executed = self.slot.send(executing, self.responses.slow()).await;
+        let fences = Permit::fences_of(permit);
+        context
+            .effects
+            .remove_answered(&keyed, &executed.results, &mut self.effects, fences)
+            .await;
+        if executed
+            .results
+            .iter()
+            .any(|result| result.sink == SinkName::Secretstore)
+        {
+            let redactor = Arc::make_mut(&mut self.redactor);
+            redactor.learn_results(&executed.results);
+            redactor.learn_written(plan);
+        }
+        // A server may echo secrets from the request in its error message.
+        for fault in executed
+            .results
+            .iter_mut()
+            .filter_map(|result| result.error.as_mut())
+        {
+            fault.message = self.redactor.redact(&fault.message);
+        }
+        for (key, version) in &executed.own_writes {
+            context
+                .own_fields
+                .record_write(key, super::own_fields::Writer::Requests, *version);
+        }
+        self.own_writes.extend(executed.own_writes);
+        self.has_written |= executed.has_written;
+        let phase = self.run.phase().to_owned();
+        if let Some(unready) = executed.unready {
+            return self.pause_until_ready(plan, *unready, &executed.sent, &executed.results);
+        }
+        self.holds_readiness |= plan
+            .steps
+            .iter()
+            .zip(&executed.results)
+            .any(|(step, result)| step.request.bootstrap_dep && result.error.is_some());
+        context
+            .observer
+            .after_requests(&self.run, &phase, plan, &executed.results);
+        if let Some(recording) = &mut self.recording {
+            recording.results(&executed.results);
+        }
+        self.run.on_results(executed.results, context.clock.now())
+    }
+
+    /// Pauses the run because some requests wait for objects. Reports the `sent` requests to the observer.
+    fn pause_until_ready(
+        &mut self,
+        plan: &Plan,
+        mut unready: UnreadyPlan,
+        sent: &[usize],
+        results: &[RequestResult],
+    ) -> Step {
+        unready.reason = self.redactor.redact(&unready.reason);
+        for step in &mut unready.plan.steps {
+            if let PlannedAction::Keep(result) = &mut step.action
+                && let Some(fault) = &mut result.error
+            {
+                fault.message = self.redactor.redact(&fault.message);
+            }
+            let has_succeeded = match &step.action {
+                PlannedAction::Keep(result) => result.error.is_none(),
+                PlannedAction::Await(_) => true,
+                PlannedAction::Send(_) | PlannedAction::Refuse(_) => false,
+            };
+            self.holds_readiness |= step.request.bootstrap_dep && !has_succeeded;
+        }
+        if !sent.is_empty() {
+            let steps = sent.iter().filter_map(|index| plan.steps.get(*index));
+            let sent_plan = Plan {
+                is_serial: false,
+                order: None,
+                steps: steps.cloned().collect(),
+            };
+            let phase = self.run.phase().to_owned();
+            let observer = &self.context.observer;
+            observer.after_requests(&self.run, &phase, &sent_plan, results);
+        }
+        self.run.on_unready(unready)
+    }
+
+    /// Reconciles the object's set with the desired set that its handler returned.
+    async fn reconcile(&mut self, request: &SetRequest) -> Step {
+        let claim = self
+            .machine
+            .as_ref()
+            .and_then(|machine| machine.set.as_ref());
+        let (placed, desired) = match claim.map_or(Ok(()), SetClaim::acquire) {
+            Ok(()) if self.needs_no_finalizer() => (Ok(false), None),
+            Ok(()) => {
+                let check = async { self.set_run()?.check_if_new(request).await };
+                futures::future::join(self.place_finalizer(), check).await
+            }
+            Err(fault) => (Err(fault), None),
+        };
+        let mut secrets = request.set.secret_values().peekable();
+        if secrets.peek().is_some() {
+            Arc::make_mut(&mut self.redactor).learn_values(secrets);
+        }
+        let outcome = match (placed, self.set_run()) {
+            (Err(fault), _) => SetOutcome::Refused(Failure::of_request("desired", fault)),
+            (Ok(is_new), Some(set_run)) => {
+                SetRun { is_new, ..set_run }
+                    .reconcile(request, desired)
+                    .await
+            }
+            (Ok(_), None) => SetOutcome::Failed(no_sets_failure()),
+        };
+        // The empty set may have turned out to have an inventory.
+        let outcome = match self.run.has_empty_set() && !self.needs_no_finalizer() {
+            true => match self.place_finalizer().await {
+                Ok(_) => outcome,
+                Err(fault) => SetOutcome::Failed(Failure::of_request("desired", fault)),
+            },
+            false => outcome,
+        };
+        self.run.on_set(outcome, self.context.clock.now())
+    }
+
+    /// Returns whether the handler has returned an empty set, and a deletion would have nothing else to do.
+    fn needs_no_finalizer(&self) -> bool {
+        let has_inventory = || {
+            self.context
+                .sets
+                .as_ref()?
+                .peek(&self.run.members().first()?.uid, |set| set.stored.exists())
+        };
+        self.run.has_empty_set()
+            && !self.run.configurator().deletion.is_handled()
+            && has_inventory() != Some(true)
+    }
+
+    /// Deletes the set of a deleted object.
+    async fn delete_members(&mut self) -> Step {
+        let outcome = match self.set_run() {
+            Some(set_run) => set_run.delete_members().await,
+            None => SetOutcome::Failed(no_sets_failure()),
+        };
+        self.run.on_set(outcome, self.context.clock.now())
+    }
+
+    fn set_run(&self) -> Option<SetRun<'_>> {
+        let permit = self.permit.as_deref();
+        let context = &self.context;
+        context.set_run(&self.run, &self.responses, permit, &self.redactor)
+    }
+
+    /// Assigns idempotency keys to HTTP requests before the host sends them, so that each takes effect once.
+    async fn assign_keys(&mut self, plan: &Plan) -> Result<KeyedPlan, Fault> {
+        let Self {
+            context,
+            run,
+            effects: run_effects,
+            permit,
+            ..
+        } = self;
+        let fences = Permit::fences_of(permit.as_deref());
+        let module = context.rollout.module_for(run.module());
+        context
+            .effects
+            .assign_keys(plan, run, &module, run_effects, fences)
+            .await
+    }
+
+    /// Ensures, before the first side effect, that the host will notice a deletion of these objects.
+    async fn track_for_deletion(&self, plan: &Plan) -> Result<(), Fault> {
+        if self.run.chain() == Chain::Deletion || !plan.steps.iter().any(PlannedStep::is_effect) {
+            return Ok(());
+        }
+        match self.run.configurator().deletion.detection {
+            DeletionDetection::Ledger => {
+                let Some(ledger) = &self.context.ledger else {
+                    return Ok(());
+                };
+                let objects: Vec<(ObjectRef, String)> = self
+                    .run
+                    .members()
+                    .iter()
+                    .map(|member| (member.key.clone(), member.uid.clone()))
+                    .collect();
+                let fences = Permit::fences_of(self.permit.as_deref());
+                ledger.record(&objects, fences).await
+            }
+            DeletionDetection::Finalizer if self.needs_no_finalizer() => Ok(()),
+            DeletionDetection::Finalizer => self.place_finalizer().await.map(drop),
+        }
+    }
+
+    /// Places the finalizer on the objects, and returns whether any object lacked it before.
+    async fn place_finalizer(&self) -> Result<bool, Fault> {
+        let Some(finalizer) = &self.context.finalizer else {
+            return Ok(false);
+        };
+        let mut is_new = false;
+        for member in self.run.members() {
+            self.wait_for_permit().await;
+            // An object with only some of its fields may lack the finalizers of others, which the patch would then remove.
+            let observed = match self.run.configurator().watch.fields.keeps_all() {
+                true => member.object.clone(),
+                false => configurator_core::document::Document::null(),
+            };
+            is_new |= finalizer.place(&member.key, &member.uid, &observed).await?;
+        }
+        Ok(is_new)
+    }
+
+    /// Notifies the machine of at-most-once requests, and waits for its permission to send them.
+    async fn request_send_permission(&mut self) -> Result<(), Failure> {
+        let (grant, permission) = oneshot::channel();
+        if let Some((machine, token)) = self.machine.as_ref().zip(self.run.token()) {
+            // If the receiver is gone, the wait for the reply below fails too.
+            let _ = machine.gate.send((token, grant)).await;
+            if permission.await.is_err() {
+                let message =
+                    "not sent, because the host could not record the attempt in the state";
+                let fault = Fault::new(FaultKind::NotSent, message);
+                return Err(host_failure(fault, Reaction::Restart));
+            }
+        }
+        self.run.mark_sending();
+        Ok(())
+    }
+
+    /// Waits until the shard permit allows writes.
+    async fn wait_for_permit(&self) {
+        if let Some(permit) = &self.permit {
+            permit.ready(None).await;
+        }
+    }
+
+    async fn end(mut self, end: RunEnd) -> RunOutcome<Run> {
+        let departed = self.run.take_departed();
+        if self.machine.is_none() {
+            self.publish_progress(&end, &departed).await;
+        }
+        if let RunEnd::Finished(finish) = &end {
+            let rollout = &self.context.rollout;
+            rollout.record(self.run.module(), finish, &departed);
+        }
+        let outcome = end.name();
+        let key = &self.run.configurator().key;
+        self.context.metrics.run(key, outcome);
+        self.context.observer.on_run_end(&self.run, &end);
+        tracing::Span::current().record("outcome", outcome);
+        let members = self.run.members();
+        let object = members
+            .first()
+            .map(|member| tracing::field::display(&member.key));
+        tracing::info!(target: "configurator::run", configurator = %key, run = self.run.id(), object, objects = members.len(), outcome, "a run ended");
+        if let Some(recording) = self.recording.take() {
+            let (guest, mode) = (&self.context.guest, &self.context.call_mode);
+            recording.finish(outcome, guest.clone(), mode.clone()).await;
+        }
+        RunOutcome {
+            end,
+            members: self.run.members().to_vec(),
+            departed,
+            own_writes: self.own_writes,
+            has_written: self.has_written,
+            holds_readiness: self.holds_readiness,
+            requeue_at: self.run.requeue_at(),
+            run: self.run,
+        }
+    }
+}
+
+fn no_sets_failure() -> Failure {
+    let fault = Fault::new(FaultKind::ResourceGeneric, "the Configurator has no sets");
+    host_failure(fault, Reaction::Fail)
+}

@@ -1,0 +1,104 @@
+//! The state that all runs of one Configurator share.
+
+use std::sync::Arc;
+
+use configurator_core::run::Run;
+use configurator_guest::runtime::GuestRuntime;
+use kube::Client;
+use kube::api::ApiResource;
+
+use crate::call_mode::CallMode;
+use crate::clock::SharedClock;
+use crate::deletion::finalizer::Finalizer;
+use crate::events::Publisher;
+use crate::executor::Executor;
+use crate::idempotency::Effects;
+use crate::ledger::Ledger;
+use crate::machine::turn::MachineContext;
+use crate::metrics::Metrics;
+use crate::observer::SharedObserver;
+use crate::random_keys::RandomKeys;
+use crate::recording::Recorder;
+use crate::redaction::Redactor;
+use crate::rollout::Rollout;
+use crate::sets::{SetRun, Sets};
+use crate::shards::Permit;
+use crate::sinks::response_budget::{ResponseBudget, RunResponses};
+use crate::suspect_requests::SuspectRequests;
+
+/// The state that all runs of one Configurator share.
+pub struct RunContext {
+    /// Calls handlers.
+    pub guest: GuestRuntime,
+    /// The mode in which the host calls handlers.
+    pub call_mode: CallMode,
+    /// The keys from which calls get secure random numbers.
+    pub(crate) random_keys: Arc<RandomKeys>,
+    /// Selects the module for each new run.
+    pub rollout: Arc<Rollout>,
+    /// Executes the requests that handlers return.
+    pub executor: Executor,
+    /// The memory budget for responses.
+    pub responses: ResponseBudget,
+    /// Limits the requests of suspects, which are objects that may slow down others.
+    pub suspects: SuspectRequests,
+    /// The clock.
+    pub clock: SharedClock,
+    /// Watches and reads objects, and writes their statuses, as the Configurator's ServiceAccount.
+    pub client: Client,
+    /// Reads Commands and writes their statuses, with the host's identity.
+    pub host_client: Client,
+    /// The watched kind.
+    pub resource: ApiResource,
+    /// Records the handled objects. Present with `deletion.by: Ledger` if deletions require any work.
+    pub ledger: Option<Ledger>,
+    /// Makes each HTTP request take effect once.
+    pub(crate) effects: Effects,
+    /// Delays the deletion of handled objects. Present with `deletion.by: Finalizer`.
+    pub finalizer: Option<Box<Finalizer>>,
+    /// The desired sets of the objects. Present with `spec.sets`.
+    pub(crate) sets: Option<Arc<Sets>>,
+    /// The state that the machines of all objects share.
+    pub(crate) machine: Option<Arc<MachineContext>>,
+    /// The objects whose last attempt failed.
+    pub(crate) retrying: crate::run::progress::Retrying,
+    /// The fields that the Configurator has written to its objects.
+    pub(crate) own_fields: crate::run::own_fields::OwnFields,
+    /// Publishes Events.
+    pub publisher: Publisher,
+    /// Records runs, if recording is enabled.
+    pub recorder: Option<Arc<Recorder>>,
+    /// Observes all activity.
+    pub observer: SharedObserver,
+    /// The metrics.
+    pub metrics: Arc<Metrics>,
+}
+
+impl RunContext {
+    /// Returns the context in which a run reconciles its object's set, or `None` if the Configurator has no sets.
+    pub(crate) fn set_run<'a>(
+        &'a self,
+        run: &'a Run,
+        responses: &'a RunResponses,
+        permit: Option<&'a Permit>,
+        redactor: &'a Arc<Redactor>,
+    ) -> Option<SetRun<'a>> {
+        Some(SetRun {
+            run,
+            sets: self.sets.as_deref()?,
+            executor: &self.executor,
+            responses,
+            permit,
+            metrics: &self.metrics,
+            clock: &self.clock,
+            publisher: &self.publisher,
+            redactor,
+            yields: matches!(self.call_mode, CallMode::Parallel),
+            client: &self.client,
+            resource: &self.resource,
+            is_canary: self.rollout.is_canary(run.module()),
+            is_new: false,
+            journal: None,
+        })
+    }
+}

@@ -1,0 +1,7 @@
+//! Takes the run of one object through its phases, and publishes its result.
+
+pub mod driver;
+pub(crate) mod object_status;
+pub(crate) mod own_fields;
+pub(crate) mod progress;
+pub(crate) mod slots;

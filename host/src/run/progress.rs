@@ -1,0 +1,216 @@
+//! How far an object has come when an attempt ends, and the list of objects whose last attempt failed.
+
+use std::collections::BTreeMap;
+use std::sync::Mutex;
+
+use configurator_core::configurator::Configurator;
+use configurator_core::fault::{Fault, FaultKind, Reaction};
+use configurator_core::machine::phase::{Machine, PhaseKind};
+use configurator_core::machine::state::{NodeState, State};
+use configurator_core::plan::Failure;
+use configurator_core::request::ObjectRef;
+use configurator_core::run::{Finish, Pause, RunEnd, RunMember};
+use configurator_core::time::Timestamp;
+
+use super::driver::RunContext;
+use crate::events::{HostEvent, Subject};
+use crate::resource::FailureStatus;
+use crate::tasks::mutex::lock;
+
+/// The maximum length of a message in a status, in characters.
+pub(crate) const MAX_MESSAGE: usize = 1024;
+
+/// The state of an object after an attempt.
+pub(crate) enum Progress {
+    Ready,
+    /// The text says what the object waits for.
+    Waiting(String),
+    /// The host tries again, after this number of failed attempts.
+    Retrying(Box<Failure>, u32),
+    Failed(String),
+}
+
+impl Progress {
+    pub(crate) fn of(end: &RunEnd, attempts: u32, context: &RunContext, uid: &str) -> Self {
+        match (end, end.failure()) {
+            (RunEnd::Finished(Finish::Failed { failure, .. }), _) => {
+                Self::Failed(failure.fault.to_string())
+            }
+            (_, Some(failure)) => Self::Retrying(Box::new(failure.clone()), attempts),
+            (RunEnd::Paused(Pause::Unready { reason, .. }), _) => Self::Waiting(reason.clone()),
+            (RunEnd::Paused(_), _) => {
+                let set = context.sets.as_ref().and_then(|sets| {
+                    sets.peek(uid, |set| (set.first_failure(), set.waiting_for()))
+                });
+                match set.unwrap_or_default() {
+                    (Some(message), _) => Self::retrying("desired", message, attempts),
+                    (None, awaited) => Self::Waiting(awaited),
+                }
+            }
+            (RunEnd::Finished(_), _) => Self::Ready,
+        }
+    }
+
+    /// Returns the progress of a machine that has nothing to do right now.
+    pub(crate) fn of_machine(machine: &Machine, state: &State) -> Self {
+        let is_active = machine
+            .phase(&state.phase)
+            .is_some_and(|phase| matches!(phase.kind, PhaseKind::Active { .. }));
+        if is_active && !state.is_halted {
+            return match failed_leaf(state.root()) {
+                Some((error, failures)) => Self::retrying("", error, failures),
+                None => Self::Waiting(format!("the object is in the phase {}", state.phase)),
+            };
+        }
+        let phase = state.unfinished.as_ref().unwrap_or(&state.phase);
+        match state.nodes.get(phase) {
+            Some(root) if root.failed || state.unfinished.is_some() => Self::Failed(format!(
+                "the phase {phase} did not complete: {}",
+                root.error().as_deref().unwrap_or("it was interrupted")
+            )),
+            _ => Self::Ready,
+        }
+    }
+
+    fn retrying(request: &str, message: String, attempts: u32) -> Self {
+        Self::Retrying(
+            Box::new(Failure::of_request(
+                request,
+                Fault::new(FaultKind::ResourceGeneric, message),
+            )),
+            attempts,
+        )
+    }
+}
+
+/// Returns the error and the number of failures of an unfinished leaf whose last attempt failed.
+fn failed_leaf(node: Option<&NodeState>) -> Option<(String, u32)> {
+    let node = node.filter(|node| !node.is_finished())?;
+    match node.leaf.failures {
+        0 => node
+            .children
+            .values()
+            .find_map(|child| failed_leaf(Some(child))),
+        failures => Some((node.error()?, failures)),
+    }
+}
+
+pub(crate) fn failure_status(
+    key: &ObjectRef,
+    uid: String,
+    failure: &Failure,
+    attempts: u32,
+    now: Timestamp,
+) -> FailureStatus {
+    FailureStatus {
+        namespace: key.namespace.clone(),
+        name: key.name.clone(),
+        uid,
+        request: failure.request_name.clone(),
+        kind: failure.fault.kind.name().to_owned(),
+        message: failure.fault.message.chars().take(MAX_MESSAGE).collect(),
+        attempts,
+        time: now.to_string(),
+    }
+}
+
+/// The objects whose last attempt failed, by uid. An object that a server has only delayed has no value, because the queue lists it.
+#[derive(Default)]
+pub(crate) struct Retrying {
+    objects: Mutex<BTreeMap<String, Option<FailureStatus>>>,
+    /// Notifies the worker of a change outside a run.
+    pub(crate) changed: tokio::sync::Notify,
+}
+
+impl Retrying {
+    pub(crate) fn contains(&self, uid: &str) -> bool {
+        lock(&self.objects).contains_key(uid)
+    }
+
+    pub(crate) fn remove(&self, uid: &str) {
+        if lock(&self.objects).remove(uid).is_some() {
+            self.changed.notify_one();
+        }
+    }
+
+    /// Returns up to `limit` of the objects that `is_listed` accepts.
+    pub(crate) fn list(
+        &self,
+        limit: usize,
+        is_listed: impl Fn(&FailureStatus) -> bool,
+    ) -> Vec<FailureStatus> {
+        lock(&self.objects)
+            .values()
+            .flatten()
+            .filter(|status| is_listed(status))
+            .take(limit)
+            .cloned()
+            .collect()
+    }
+
+    pub(crate) fn retain(&self, keeps: impl Fn(&str) -> bool) {
+        lock(&self.objects).retain(|uid, _| keeps(uid));
+    }
+}
+
+impl RunContext {
+    /// Lists an object as retrying because the host could not remove its finalizer.
+    pub(crate) fn record_unreleased(&self, key: &ObjectRef, uid: &str, failure: &Failure) {
+        let status = || {
+            Some(failure_status(
+                key,
+                uid.to_owned(),
+                failure,
+                1,
+                self.clock.now(),
+            ))
+        };
+        lock(&self.retrying.objects)
+            .entry(uid.to_owned())
+            .or_insert_with(status);
+        self.retrying.changed.notify_one();
+    }
+
+    /// Updates the list of retrying objects, and publishes an Event for the first failure in a row.
+    pub(crate) fn record_progress(
+        &self,
+        configurator: &Configurator,
+        RunMember { key, uid, .. }: &RunMember,
+        progress: &Progress,
+    ) {
+        let Progress::Retrying(failure, attempts) = progress else {
+            return self.retrying.remove(uid);
+        };
+        // An outage says nothing about the object, and would cause an Event for every one.
+        if failure.fault.kind.is_outage() {
+            return;
+        }
+        let status = (failure.reaction != Reaction::Park).then(|| {
+            failure_status(
+                key,
+                uid.clone(),
+                failure,
+                (*attempts).max(1),
+                self.clock.now(),
+            )
+        });
+        let is_first = lock(&self.retrying.objects)
+            .insert(uid.clone(), status)
+            .is_none();
+        // A machine reports the failure of a leaf as `StepFailed`.
+        let is_step = self.machine.is_some()
+            && failure.reaction == Reaction::Fail
+            && failure.request_name.is_empty();
+        if is_first && !is_step {
+            let message = format!("the host retries after {}", failure.fault);
+            self.publisher.publish(
+                HostEvent::warning(
+                    Subject::watched(configurator, key, uid),
+                    "AttemptFailed",
+                    message,
+                )
+                .distinct(),
+            );
+        }
+    }
+}

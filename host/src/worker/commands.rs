@@ -1,0 +1,245 @@
+//! Delivers Commands to the machines of their objects, or holds them until the Configurator selects their objects.
+
+use configurator_core::companion::CLUSTER_NAMESPACE;
+use configurator_core::request::ObjectRef;
+use configurator_core::time::Timestamp;
+use futures::StreamExt;
+use kube::ResourceExt as _;
+use kube::runtime::watcher::Event;
+
+use super::{CommandStream, Worker, WorkerParts};
+use crate::machine::commands::{self, CommandEvent, CommandRef, CommandTask, PendingCommand};
+use crate::machine::inbox::InboxEvent;
+use crate::machine::pending::{EnqueueOutcome, ExpiredCommand};
+use crate::objects;
+use crate::resource::command::{Command, CommandTarget};
+use crate::resource::{key_of, spec_error};
+
+/// Lists and then watches the Commands, if the Configurator has a machine.
+pub(super) fn command_stream(parts: &WorkerParts) -> CommandStream {
+    if parts.context.machine.is_none() {
+        return futures::stream::pending().boxed();
+    }
+    let namespaces = match (parts.is_namespaced, &parts.configurator.watch) {
+        (true, watch) => watch.namespaces.clone(),
+        (false, _) => vec![CLUSTER_NAMESPACE.to_owned()],
+    };
+    commands::watch_commands(&parts.context.host_client, &namespaces, parts.seed).boxed()
+}
+
+impl Worker {
+    pub(super) async fn on_command_event(&mut self, (scope, event): CommandEvent) {
+        match event {
+            Ok(Event::Init) => self.pending.start_listing(&scope),
+            Ok(Event::InitDone) => self.pending.finish_listing(&scope),
+            Ok(Event::Delete(command)) => {
+                self.pending.remove(&command.uid().unwrap_or_default());
+            }
+            Ok(Event::InitApply(command) | Event::Apply(command)) => {
+                self.pending
+                    .record_listed(&scope, &command.uid().unwrap_or_default());
+                self.on_command(&command.0).await;
+            }
+            Err(error) => {
+                let error = objects::describe_error(&error);
+                tracing::warn!(
+                    configurator = %self.parts.configurator.key,
+                    error,
+                    "the Commands cannot be watched; the host retries"
+                );
+            }
+        }
+    }
+
+    /// Delivers a Command to the machine of its object, or keeps it until the Configurator selects that object.
+    async fn on_command(&mut self, command: &Command) {
+        let uid = command.uid().unwrap_or_default();
+        let target_uid = commands::target_uid(command);
+        // Until the target's uid is known, the Command's own uid determines which host handles it.
+        if commands::configurator_of(command) != self.parts.configurator.key
+            || !self.is_responsible_for(target_uid.unwrap_or(&uid))
+        {
+            return;
+        }
+        let now = self.now();
+        if let Some(finished) = commands::finished(command) {
+            let (key, at) = (key_of(command), finished.time.unwrap_or(now));
+            return self.pending.record_finished(key, uid, at, finished.ttl);
+        }
+        let command_ref = CommandRef {
+            key: key_of(command),
+            is_verified: self.parts.requesters.is_verified(command).await,
+            uid,
+        };
+        if let Some(error) = spec_error(command) {
+            return self.refuse(command_ref, error.to_owned());
+        }
+        if let Err(reason) = self.check_target(&command.spec.target) {
+            return self.refuse(command_ref, reason);
+        }
+        let Some(target_uid) = target_uid else {
+            let target = self.target_of(command);
+            let version = command.resource_version().unwrap_or_default();
+            return self.command_tasks.push(CommandTask::ResolveTarget(
+                command_ref,
+                version,
+                target,
+            ));
+        };
+        let target = self.target_of(command);
+        let Some(command) = commands::parse(command, command_ref, target, target_uid) else {
+            return;
+        };
+        if self.is_known(&command) && self.is_listed && self.watch_states.are_listed() {
+            self.pending.remove(&command.reference.uid);
+            let PendingCommand {
+                reference,
+                target,
+                action,
+                ..
+            } = command;
+            return self
+                .wake_machine(&target, InboxEvent::Command(reference, action))
+                .await;
+        }
+        match self.pending.enqueue(command.clone(), now) {
+            EnqueueOutcome::Duplicate => {}
+            EnqueueOutcome::New => self.check_target_exists(&command),
+            EnqueueOutcome::Full => {
+                let max_pending = self.pending.limits().max_pending;
+                let reason = format!(
+                    "{max_pending} Commands of the Configurator wait for objects that it does not select; delete some, or raise the host's setting max_pending_commands"
+                );
+                self.refuse(command.reference, reason);
+            }
+        }
+    }
+
+    /// Checks that a Command is for an object of the watched kind.
+    fn check_target(&self, target: &CommandTarget) -> Result<(), String> {
+        let resource = &self.parts.context.resource;
+        let is_version = |version: &String| *version == resource.api_version;
+        if target.kind == resource.kind && target.api_version.as_ref().is_none_or(is_version) {
+            return Ok(());
+        }
+        let api_version = target.api_version.as_ref();
+        let api_version = api_version.map(|version| format!("{version} "));
+        Err(format!(
+            "the Configurator watches {} {}, not {}{}",
+            resource.api_version,
+            resource.kind,
+            api_version.unwrap_or_default(),
+            target.kind
+        ))
+    }
+
+    /// Returns the target object of a Command.
+    fn target_of(&self, command: &Command) -> ObjectRef {
+        let namespace = match self.parts.is_namespaced {
+            true => command.namespace().unwrap_or_default(),
+            false => String::new(),
+        };
+        ObjectRef {
+            namespace,
+            name: command.spec.target.name.clone(),
+        }
+    }
+
+    fn is_known(&self, command: &PendingCommand) -> bool {
+        let known = self.queue.known(&command.target);
+        known.is_some_and(|(uid, _)| uid == command.target_uid)
+    }
+
+    /// Checks whether the target of a Command exists, but only after the worker has listed all objects.
+    fn check_target_exists(&mut self, command: &PendingCommand) {
+        if self.is_listed && self.watch_states.are_listed() {
+            self.command_tasks.push(CommandTask::CheckTarget(
+                command.reference.uid.clone(),
+                command.target.clone(),
+                command.target_uid.clone(),
+            ));
+        }
+    }
+
+    /// Handles the result of checking whether a Command's target exists.
+    pub(super) fn on_target_checked(&mut self, command: &str, exists: bool) {
+        if !exists {
+            if let Some(pending) = self.pending.remove(command) {
+                self.refuse_without_object(pending);
+            }
+            return;
+        }
+        if let Some(pending) = self.pending.get_mut(command)
+            && !std::mem::replace(&mut pending.is_reported_pending, true)
+        {
+            let reason = format!(
+                "the Configurator does not select the {} {}; the Command waits until it does",
+                self.parts.context.resource.kind, pending.target
+            );
+            self.command_tasks
+                .push(CommandTask::MarkPending(pending.reference.clone(), reason));
+        }
+    }
+
+    /// Delivers the Commands that have waited for an object that the worker has just observed.
+    pub(super) async fn deliver(&mut self, key: &ObjectRef) {
+        if self.queue.known(key).is_none() {
+            return;
+        }
+        for command in self.pending.take(key) {
+            match self.is_known(&command) {
+                true => {
+                    self.wake_machine(key, InboxEvent::Command(command.reference, command.action))
+                        .await;
+                }
+                false => self.refuse_without_object(command),
+            }
+        }
+    }
+
+    /// Delivers the pending Commands of all objects after a complete listing. Starts an existence check for each target that is still
+    /// unknown.
+    pub(super) async fn deliver_all(&mut self) {
+        for uid in self.pending.uids() {
+            let Some(command) = self.pending.get_mut(&uid).cloned() else {
+                continue;
+            };
+            match self.is_known(&command) {
+                true => self.deliver(&command.target).await,
+                false => self.check_target_exists(&command),
+            }
+        }
+    }
+
+    fn refuse_without_object(&mut self, command: PendingCommand) {
+        let reason = format!(
+            "there is no {} {} with the uid {}",
+            self.parts.context.resource.kind, command.target, command.target_uid
+        );
+        self.refuse(command.reference, reason);
+    }
+
+    fn refuse(&mut self, command: CommandRef, reason: String) {
+        self.command_tasks
+            .push(CommandTask::Refuse(command, reason));
+    }
+
+    /// Deletes expired finished Commands, and refuses expired pending ones.
+    pub(super) fn expire(&mut self, now: Timestamp) {
+        for expired in self.pending.expire(now) {
+            match expired {
+                ExpiredCommand::Finished(key, uid) => {
+                    self.command_tasks.push(CommandTask::Delete(key, uid))
+                }
+                ExpiredCommand::Pending(command) => {
+                    let reason = format!(
+                        "the Configurator has not selected {} within {:?}",
+                        command.target,
+                        self.pending.limits().ttl
+                    );
+                    self.refuse(command.reference, reason);
+                }
+            }
+        }
+    }
+}

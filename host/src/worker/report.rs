@@ -1,0 +1,143 @@
+//! The status report of a worker.
+//!
+//! An object has *settled* when it no longer delays the host's readiness. A *sink* is the part of the host that executes requests.
+
+use std::collections::BTreeMap;
+
+use configurator_core::queue::{CanaryObjects, Counts, DelayedObject};
+use configurator_core::request::{ObjectRef, SinkName};
+
+use super::{MAX_LISTED, MAX_MESSAGE, Worker};
+use crate::events::{HostEvent, Subject};
+use crate::report::ReconcilerReport;
+use crate::resource::{DelayStatus, FailureStatus};
+
+/// The status report of a worker.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub struct WorkerReport {
+    /// True once the first listing is complete.
+    pub is_listed: bool,
+    /// True once every object that existed at startup has settled.
+    pub is_bootstrapped: bool,
+    /// The object counts.
+    pub counts: Counts,
+    /// True if nothing is running, queued or waiting for a retry.
+    pub is_settled: bool,
+    /// True if runs have been polling for a while for objects that are still not ready.
+    pub has_stalled_poll: bool,
+    /// The digest of the canary, and the number of objects that it handles.
+    pub canary: Option<(String, CanaryObjects)>,
+    /// The objects that have failed permanently, oldest first.
+    pub failures: Vec<FailureStatus>,
+    /// The objects whose last attempt failed, and that have attempts left.
+    pub retrying: Vec<FailureStatus>,
+    /// The objects that a server has refused temporarily, most recently refused last.
+    pub delayed: Vec<DelayStatus>,
+    /// Objects that keep changing because of their own runs.
+    pub looping: Vec<ObjectRef>,
+    /// The sinks whose server is unavailable to runs, each with the reason.
+    pub parked: BTreeMap<SinkName, String>,
+    /// The reason why the worker currently cannot watch objects.
+    pub watch_error: Option<String>,
+}
+
+impl Worker {
+    pub(super) fn warn_about(&self, key: &ObjectRef, uid: &str, reason: &str, message: String) {
+        let subject = Subject::watched(&self.parts.configurator, key, uid);
+        self.parts
+            .context
+            .publisher
+            .publish(HostEvent::warning(subject, reason, message));
+    }
+
+    /// Returns the sinks whose server is unavailable to runs, each with the reason.
+    pub(super) fn parked(&self) -> BTreeMap<SinkName, String> {
+        let unavailable = self.queue.unavailable();
+        let refused = self.refused.iter();
+        let refused =
+            refused.filter(|(sink, _)| unavailable.keys().any(|server| server.sink == **sink));
+        let refused = refused.map(|(sink, reason)| (*sink, reason.clone()));
+        refused.chain(self.ledger_error.clone()).collect()
+    }
+
+    /// Returns the digest of the canary, and the number of objects that it handles.
+    pub(super) fn canary(&self, is_idle: bool) -> Option<(String, CanaryObjects)> {
+        let context = &self.parts.context;
+        let (_, module) = context.rollout.canary()?;
+        let digest = module.digest().to_string();
+        let objects = match self.queue.canary_objects() {
+            // An idle machine invokes no handler until an event occurs, so the canary counts handler invocations instead of waiting for
+            // each object.
+            Some(CanaryObjects { total, .. }) if context.machine.is_some() => CanaryObjects {
+                total,
+                awaited: total.saturating_sub(context.rollout.canary_runs(&digest).runs),
+            },
+            Some(objects) => objects,
+            None => is_idle.then(CanaryObjects::default)?,
+        };
+        Some((digest, objects))
+    }
+
+    pub(super) fn report(&mut self) {
+        // A host without shards is idle, because other hosts handle all objects.
+        let is_idle = self.parts.claim.is_some() && self.held_shards.is_empty();
+        let counts = self.queue.counts();
+        let delayed = match counts.delayed {
+            0 => Vec::new(),
+            _ => self.queue.delayed(MAX_LISTED),
+        };
+        let report = WorkerReport {
+            canary: self.canary(is_idle),
+            is_listed: self.is_listed || is_idle,
+            is_bootstrapped: self.is_bootstrapped || is_idle,
+            counts,
+            delayed: delayed.into_iter().map(delay_status).collect(),
+            is_settled: self.watch_states.are_listed() && (self.queue.is_settled() || is_idle),
+            has_stalled_poll: self.queue.has_stalled_poll(),
+            failures: self.failures.iter().cloned().collect(),
+            retrying: self.parts.context.retrying.list(MAX_LISTED, |object| {
+                self.failures.iter().all(|failed| failed.uid != object.uid)
+            }),
+            looping: self.looping.iter().cloned().collect(),
+            parked: self.parked(),
+            watch_error: self.watch_states.error().map(str::to_owned),
+        };
+        self.parts
+            .context
+            .metrics
+            .counts(&self.parts.configurator.key, report.counts);
+        self.has_reported_settled = report.is_settled;
+        self.parts.reporter.publish(ReconcilerReport {
+            is_bootstrapped: report.is_bootstrapped,
+            is_settled: report.is_settled,
+            has_stalled_poll: report.has_stalled_poll,
+        });
+        self.reports.send_if_modified(|current| {
+            let is_new = *current != report;
+            if is_new {
+                *current = report;
+            }
+            is_new
+        });
+    }
+}
+
+fn delay_status(delayed: DelayedObject<'_>) -> DelayStatus {
+    let DelayedObject {
+        key,
+        uid,
+        failure,
+        refusals,
+        at,
+    } = delayed;
+    DelayStatus {
+        namespace: key.namespace.clone(),
+        name: key.name.clone(),
+        uid: uid.to_owned(),
+        request: failure.request_name.clone(),
+        kind: failure.fault.kind.name().to_owned(),
+        message: failure.fault.message.chars().take(MAX_MESSAGE).collect(),
+        refusals,
+        time: at.to_string(),
+    }
+}

@@ -1,0 +1,458 @@
+//! Starts the runs that the queue schedules, and reports their outcomes to the queue.
+//!
+//! A *turn* is one period in which the host executes a machine's actions, until the machine has to wait or is done. An *entry* is one
+//! invocation of a handler by a machine, including all attempts.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use configurator_core::fault::{Fault, FaultKind, Reaction};
+use configurator_core::handler::WatchEvent;
+use configurator_core::plan::Failure;
+use configurator_core::queue::{Action, Ticket};
+use configurator_core::request::ObjectRef;
+use configurator_core::retry::Attempts;
+use configurator_core::run::{
+    Chain, Finish, Pause, Run, RunEnd, RunMember, RunOutcome, RunStart, Step, host_failure,
+};
+use futures::FutureExt;
+use futures::future::BoxFuture;
+use tokio::sync::mpsc;
+
+use super::{EndedRun, MAX_MACHINE_MEMORIES, Worker, WorkerParts};
+use crate::deletion::cleanup::{Cleanup, Cleanups, Records};
+use crate::machine::turn::{TurnParts, take_turn};
+use crate::observer::Notice;
+use crate::run::driver::{PausedWork, RunReport, drive};
+use crate::run::slots::{Slot, SlotEvent};
+use crate::shards::{ConfiguratorClaim, Permit, ShardNotHeld};
+use crate::tasks::TaskKind;
+use crate::tasks::liveness::unbounded;
+
+impl Worker {
+    pub(super) async fn on_ended(&mut self, ended: EndedRun) {
+        let EndedRun {
+            ticket,
+            report,
+            permit,
+        } = ended;
+        let now = self.now();
+        let members = self.members.remove(&ticket).unwrap_or_default();
+        // The host can abort a run while the run waits for a slot.
+        self.reclaiming.remove(&ticket);
+        let keys: Vec<ObjectRef> = members.iter().map(|member| member.key.clone()).collect();
+        let mut outcome = match report {
+            None => aborted_outcome(members),
+            Some(report) => {
+                // After a machine's turn, keep its awaited objects and its in-memory state.
+                if let Some((awaited, key)) = self.awaited.as_mut().zip(keys.first()) {
+                    awaited.set_awaited(key, report.awaited);
+                    if let Some(memory) = report.memory
+                        && self.machine_memories.len() < MAX_MACHINE_MEMORIES
+                    {
+                        self.machine_memories.insert(key.clone(), memory);
+                    }
+                }
+                if let RunEnd::Finished(Finish::Restart { failure, .. })
+                | RunEnd::Paused(Pause::Park { failure, .. }) = &report.outcome.end
+                {
+                    self.on_refusal(failure);
+                }
+                report.outcome
+            }
+        };
+        if let (RunEnd::Paused(Pause::Members { .. }), [owner]) =
+            (&outcome.end, &outcome.members[..])
+            && self.parts.context.retrying.contains(&owner.uid)
+        {
+            self.queue.retry_members_later(&owner.key, now);
+        }
+        for key in &keys {
+            outcome.has_written |= self.parts.context.own_fields.take_forced(key);
+        }
+        let actions = self.queue.end(ticket, outcome, now);
+        self.execute_with_permit(actions, permit.as_ref()).await;
+        drop(permit);
+        self.requeue_if_events_pending(&keys).await;
+        for key in &keys {
+            self.restore_own_fields(key).await;
+            if self.members_changed.remove(key) {
+                self.on_members(key.clone()).await;
+            }
+        }
+    }
+
+    /// Starts a run if another client has removed a field that the Configurator wrote to the object.
+    pub(super) async fn restore_own_fields(&mut self, key: &ObjectRef) {
+        if !self.queue.is_running(key)
+            && self.parts.context.own_fields.take_removal(key)
+            && self
+                .parts
+                .configurator
+                .watch
+                .starts_run(WatchEvent::Modified)
+        {
+            self.on_related(Ok([configurator_core::related::AffectedObjects::Object(
+                key.clone(),
+            )]
+            .into()))
+                .await;
+        }
+    }
+
+    /// Handles a change to the members of the object's set.
+    pub(super) async fn on_members(&mut self, key: ObjectRef) {
+        if self.queue.is_running(&key) {
+            self.members_changed.insert(key);
+            return;
+        }
+        let now = self.now();
+        let actions = self.queue.on_members(&key, now);
+        self.execute(actions).await;
+    }
+
+    /// Records that a server temporarily refused a run's request or did not respond. Schedules a probe unless the server requested a delay,
+    /// because nothing else monitors the host's own requests to that server.
+    pub(super) fn on_refusal(&mut self, failure: &Failure) {
+        if let (Reaction::Park, Some(server)) = (failure.reaction, &failure.server) {
+            self.refused
+                .insert(server.sink, failure.fault.message.clone());
+            if failure.fault.retry_after.is_none() {
+                self.parts.availability.schedule_probe(server.sink);
+            }
+        }
+    }
+
+    /// Schedules another turn for each object whose mailbox received events as its turn ended.
+    pub(super) async fn requeue_if_events_pending(&mut self, keys: &[ObjectRef]) {
+        for key in keys {
+            let is_empty = self.inboxes.get(key).is_none_or(|inbox| inbox.is_empty());
+            let now = self.now();
+            let actions = match is_empty {
+                true => Vec::new(),
+                false => self.queue.schedule_now(key, now),
+            };
+            self.execute(actions).await;
+            if is_empty && !self.queue.is_running(key) {
+                self.inboxes.remove(key);
+            }
+        }
+    }
+
+    pub(super) async fn on_slot_events(&mut self, events: Vec<SlotEvent>) {
+        for event in events {
+            let now = self.now();
+            let actions = match event {
+                SlotEvent::Lent(ticket) => self.queue.lend(ticket, now),
+                SlotEvent::ForceReclaimed(ticket) => {
+                    // Entries of the same machine that wait for the slot continue.
+                    self.reclaiming.remove(&ticket);
+                    self.queue.force_reclaim(ticket, now)
+                }
+                SlotEvent::Reclaimed(ticket, grant) => {
+                    self.reclaiming.insert(ticket, grant);
+                    self.queue.reclaim(ticket, now)
+                }
+            };
+            self.execute(actions).await;
+        }
+    }
+
+    pub(super) async fn execute(&mut self, actions: Vec<Action<PausedWork>>) {
+        self.execute_with_permit(actions, None).await;
+    }
+
+    /// Executes the queue's actions. `permit` belongs to the run whose end caused them.
+    async fn execute_with_permit(
+        &mut self,
+        actions: Vec<Action<PausedWork>>,
+        permit: Option<&Arc<Permit>>,
+    ) {
+        for action in actions {
+            match action {
+                Action::Start {
+                    ticket,
+                    members,
+                    chain,
+                    attempts,
+                    is_suspect,
+                } => {
+                    for member in &members {
+                        self.parts.context.own_fields.clear_removals(&member.key);
+                    }
+                    let start = self.run_start(members, chain, attempts);
+                    self.start(ticket, start, is_suspect);
+                }
+                Action::Resume {
+                    ticket,
+                    members,
+                    run,
+                    is_suspect,
+                } => self.resume(ticket, members, run, is_suspect),
+                // Dropping the grant lets the run continue.
+                Action::Continue { ticket } => drop(self.reclaiming.remove(&ticket)),
+                Action::Forget { key, uid } => {
+                    self.parts.context.retrying.remove(&uid);
+                    self.forget(key, uid, permit).await;
+                }
+                Action::Release { key, uid } => {
+                    let message = "the deletion phases did not end within deletion.timeout; the host releases the object";
+                    self.warn_about(&key, &uid, "DeletionTimedOut", message.into());
+                    self.forget(key, uid, permit).await;
+                }
+                Action::FailPermanently {
+                    key,
+                    uid,
+                    failure,
+                    failures,
+                } => Box::pin(self.fail_permanently(&key, uid, &failure, failures)).await,
+                Action::Recover { key } => self.clear_failure(&key),
+                Action::Loop {
+                    key,
+                    is_looping: true,
+                } => {
+                    self.looping.insert(key);
+                }
+                Action::Loop {
+                    key,
+                    is_looping: false,
+                } => {
+                    self.looping.remove(&key);
+                }
+                Action::Bootstrapped { failed } => {
+                    self.is_bootstrapped = true;
+                    let objects = self.queue.counts().objects;
+                    tracing::info!(
+                        configurator = %self.parts.configurator.key,
+                        objects,
+                        failed,
+                        "every object has been processed"
+                    );
+                    let notice = Notice::Bootstrapped { objects };
+                    self.parts
+                        .context
+                        .observer
+                        .on_notice(&self.parts.configurator.key, &notice);
+                }
+            }
+        }
+    }
+
+    pub(super) fn start(&mut self, ticket: Ticket, start: RunStart, is_suspect: bool) {
+        if start.chain == Chain::Phases && self.parts.context.machine.is_some() {
+            return self.take_turn(ticket, start, is_suspect);
+        }
+        let (run, step) = Run::start(start, self.now());
+        self.drive(ticket, run, step, is_suspect);
+    }
+
+    fn run_start(&self, members: Vec<RunMember>, chain: Chain, attempts: Attempts) -> RunStart {
+        RunStart {
+            configurator: self.parts.configurator.clone(),
+            ceiling: self.ceiling(),
+            module: self.parts.context.rollout.choose(&members),
+            members,
+            chain,
+            attempts,
+        }
+    }
+
+    pub(super) fn resume(
+        &mut self,
+        ticket: Ticket,
+        members: Vec<RunMember>,
+        paused: PausedWork,
+        is_suspect: bool,
+    ) {
+        match paused {
+            PausedWork::Run(mut run) => {
+                let step = run.resume();
+                self.drive(ticket, *run, step, is_suspect);
+            }
+            PausedWork::Turn(attempts) => {
+                // The previous turn already delivered this change.
+                let as_resync = |member: RunMember| RunMember {
+                    event: match member.event {
+                        WatchEvent::Modified => WatchEvent::Resync,
+                        event => event,
+                    },
+                    ..member
+                };
+                let members = members.into_iter().map(as_resync).collect();
+                let start = self.run_start(members, Chain::Phases, attempts);
+                self.take_turn(ticket, start, is_suspect);
+            }
+        }
+    }
+
+    pub(super) fn drive(&mut self, ticket: Ticket, run: Run, step: Step, is_suspect: bool) {
+        let context = self.parts.context.clone();
+        let slot = Slot::new(ticket, is_suspect, self.slot_events.clone());
+        let members = run.members().to_vec();
+        self.spawn(ticket, members, |permit| {
+            let driving = drive(context, run, step, permit, None, slot.enter());
+            let report = driving.map(|outcome| RunReport {
+                outcome: outcome.map(|run| PausedWork::Run(Box::new(run))),
+                memory: None,
+                awaited: Vec::new(),
+            });
+            report.boxed()
+        });
+    }
+
+    /// Starts a turn of one object's machine.
+    pub(super) fn take_turn(&mut self, ticket: Ticket, start: RunStart, is_suspect: bool) {
+        let context = self.parts.context.clone();
+        let (Some(machine_context), Some(member)) =
+            (context.machine.clone(), start.members.first())
+        else {
+            return;
+        };
+        let inbox = self.inboxes.entry(member.key.clone()).or_default().clone();
+        let memory = self.machine_memories.remove(&member.key);
+        let members = start.members.clone();
+        let stop = self.stop.clone();
+        let slot = Slot::new(ticket, is_suspect, self.slot_events.clone());
+        self.spawn(ticket, members, |permit| {
+            let parts = TurnParts {
+                stop,
+                context,
+                machine_context,
+                start,
+                inbox,
+                memory,
+                permit,
+                slot,
+            };
+            take_turn(parts).boxed()
+        });
+    }
+
+    pub(super) fn spawn(
+        &mut self,
+        ticket: Ticket,
+        members: Vec<RunMember>,
+        driving: impl FnOnce(Option<Arc<Permit>>) -> BoxFuture<'static, RunReport>,
+    ) {
+        let claim = self.parts.claim.as_ref();
+        let uids = || members.iter().map(|member| member.uid.as_str());
+        let permit = claim.map(|claim| claim.required_for(uids()).acquire().map(Arc::new));
+        self.members.insert(ticket, members);
+        let permit = match permit {
+            None => None,
+            Some(Some(permit)) => Some(permit),
+            // The host has just lost the shard. The worker handles that event next.
+            Some(None) => {
+                let ended = EndedRun {
+                    ticket,
+                    report: None,
+                    permit: None,
+                };
+                return self.runs.push(std::future::ready(ended).boxed());
+            }
+        };
+        let driving = driving(permit.clone());
+        let driving = std::panic::AssertUnwindSafe(driving).catch_unwind();
+        let task_permit = permit.clone();
+        let task = self.parts.tasks.spawn(TaskKind::Run, async move {
+            let Some(permit) = task_permit else {
+                return driving.await.ok();
+            };
+            tokio::select! {
+                biased;
+                () = permit.lost() => None,
+                report = driving => report.ok(),
+            }
+        });
+        let ended = async move {
+            EndedRun {
+                ticket,
+                report: task.await.ok().flatten().flatten(),
+                permit,
+            }
+        };
+        self.runs.push(ended.boxed());
+    }
+
+    pub(super) async fn forget(
+        &mut self,
+        key: ObjectRef,
+        uid: String,
+        permit: Option<&Arc<Permit>>,
+    ) {
+        self.machine_memories.remove(&key);
+        self.parts.context.own_fields.forget(&key);
+        self.members_changed.remove(&key);
+        if let Some(awaited) = &mut self.awaited {
+            awaited.set_awaited(&key, Vec::new());
+        }
+        let ledger = self.parts.context.ledger.as_ref();
+        let records = Records::All(ledger.and_then(|ledger| ledger.end(&key, &uid)));
+        if let Some(finalizer) = &self.parts.context.finalizer {
+            finalizer.mark_for_release(&uid);
+        }
+        let permit = match permit {
+            Some(permit) => Some(permit.clone()),
+            None => match ConfiguratorClaim::permit(self.parts.claim.as_ref(), &uid) {
+                Ok(permit) => permit.map(Arc::new),
+                // The next host to hold the shard finds the object in the records.
+                Err(ShardNotHeld) => return,
+            },
+        };
+        let cleanup = Box::new(Cleanup {
+            key,
+            uid,
+            records,
+            permit,
+        });
+        // The send cannot fail, because the cleanup queue outlives this worker.
+        let _ = unbounded(self.cleanups().send(cleanup)).await;
+    }
+
+    /// Returns the cleanup queue. Most workers never need it, so it starts on first use.
+    pub(super) fn cleanups(&mut self) -> mpsc::Sender<Box<Cleanup>> {
+        let WorkerParts {
+            configurator,
+            context,
+            declarative,
+            tasks,
+            ..
+        } = &self.parts;
+        let cleanups = self.cleanups.get_or_insert_with(|| {
+            Cleanups::start(
+                configurator.key.clone(),
+                context.clone(),
+                declarative.clone(),
+                self.leftovers.clone(),
+                tasks,
+            )
+        });
+        cleanups.queue()
+    }
+}
+
+/// Returns a substitute outcome for an aborted run, so that its objects are not lost. A run aborts because of a bug in the host, or when
+/// another host takes over a shard of its objects. The remaining objects run again.
+fn aborted_outcome(members: Vec<RunMember>) -> RunOutcome<PausedWork> {
+    let fault = Fault::new(
+        FaultKind::ResourceGeneric,
+        "the run was aborted: another host took over one of its objects, or the host has a bug",
+    );
+    let attempts = Attempts {
+        failures: 1,
+        refusals: 0,
+    };
+    let finish = Finish::Restart {
+        after: Duration::from_secs(5),
+        failure: host_failure(fault, Reaction::Restart),
+        attempts,
+    };
+    RunOutcome {
+        holds_readiness: true,
+        ..RunOutcome::new(
+            RunEnd::Finished(finish),
+            PausedWork::Turn(attempts),
+            members,
+        )
+    }
+}
