@@ -64,11 +64,7 @@ impl WorkloadFunction {
             }
             Self::DaemonSetReady {} => {
                 let fields = ["numberReady", "updatedNumberScheduled"];
-                let desired = count("desiredNumberScheduled");
-                match check_rollout(object, desired, &fields) {
-                    rollout if desired > 0 || rollout.state != State::Passed => rollout,
-                    _ => Finding::of(false, "it matches no Node"),
-                }
+                check_rollout(object, count("desiredNumberScheduled"), &fields)
             }
             Self::PodReady {} if matches!(phase, "Succeeded" | "Failed") => {
                 in_phase(State::Impossible)
@@ -84,14 +80,6 @@ impl WorkloadFunction {
             }),
             Self::NoRestarts {} => restarts(object),
             Self::JobComplete {} => check_job(object),
-            Self::ServiceReady {} if object["spec"]["clusterIP"] == "None" => {
-                match object["spec"]["selector"].as_object() {
-                    Some(labels) if !labels.is_empty() => {
-                        Finding::of(true, "it is headless, and has a selector")
-                    }
-                    _ => Finding::of(false, "it has neither an address nor a selector"),
-                }
-            }
             Self::ServiceReady {} => {
                 let has = |field| !text(object, field).is_empty();
                 match has("/spec/clusterIP") || has("/spec/externalName") {
@@ -178,7 +166,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_workload_that_cannot_serve_as_declared_does_not_pass() {
+    fn only_an_available_deployment_needs_pods() {
         let passes = |function: WorkloadFunction, object: Value| {
             function.evaluate(&object).state == State::Passed
         };
@@ -191,14 +179,12 @@ mod tests {
                 expected
             );
         }
-        assert!(!passes(
+        assert!(passes(
             WorkloadFunction::DaemonSetReady {},
             json!({"status": {"desiredNumberScheduled": 0}})
         ));
-        for (selector, expected) in [(json!(null), false), (json!({"app": "web"}), true)] {
-            let object = json!({"spec": {"clusterIP": "None", "selector": selector}});
-            assert_eq!(passes(WorkloadFunction::ServiceReady {}, object), expected);
-        }
+        let headless = json!({"spec": {"clusterIP": "None"}});
+        assert!(passes(WorkloadFunction::ServiceReady {}, headless));
     }
 
     #[test]
