@@ -212,7 +212,26 @@ fn is_same(accepted: &[u8], actual: &str) -> bool {
     {
         remove_cancellation_times(objects);
     }
+    if accepted != actual {
+        remove_reach_advice(&mut actual);
+    }
     accepted == actual
+}
+
+/// Removes the advice from refusals of requests to other namespaces, which the golden files of release 0.1.0 lack.
+fn remove_reach_advice(value: &mut Value) {
+    const ADVICE: &str = "; only a ClusterConfigurator can have a rule that reaches outside ";
+    match value {
+        Value::String(text) => {
+            while let Some((before, after)) = text.split_once(ADVICE) {
+                let is_in_namespace = |c: char| c.is_ascii_alphanumeric() || c == '-';
+                *text = [before, after.trim_start_matches(is_in_namespace)].concat();
+            }
+        }
+        Value::Object(fields) => fields.values_mut().for_each(remove_reach_advice),
+        Value::Array(items) => items.iter_mut().for_each(remove_reach_advice),
+        _ => {}
+    }
 }
 
 /// Removes the `endTime` of a machine's canceled nodes, which the golden files of release 0.1.0 lack.
@@ -296,6 +315,13 @@ fn collect_mismatches(expected: &Value, found: &Value, path: &mut String, paths:
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_golden_file_may_lack_the_advice_of_a_refusal() {
+        let actual = "runs: [no rule; only a ClusterConfigurator can have a rule that reaches outside team-a (twice)]";
+        assert!(is_same(b"runs: [no rule (twice)]", actual));
+        assert!(!is_same(b"runs: [no rule]", actual));
+    }
 
     #[test]
     fn a_golden_file_may_lack_the_end_time_only_of_a_canceled_node() {
