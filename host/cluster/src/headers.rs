@@ -7,7 +7,7 @@ use tower::BoxError;
 
 /// The name and version of the client, as audit logs show them.
 pub(crate) const USER_AGENT: HeaderValue =
-    HeaderValue::from_static(concat!("configurator/", env!("CARGO_PKG_VERSION")));
+    HeaderValue::from_static(configurator_network::USER_AGENT);
 
 /// Returns a client that calls `add` on the headers of each request. If `add` fails, the client returns an error and does not send the
 /// request.

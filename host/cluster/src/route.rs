@@ -1,6 +1,5 @@
 //! Opens a socket to a server: TCP, the proxy and TLS.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use configurator_network::{Trust, proxy_rules, tls};
@@ -13,10 +12,9 @@ use hyper_rustls::{
 use hyper_util::client::legacy::connect::HttpConnector;
 use kube::Config;
 use kube::client::ConfigExt as _;
-use rustls::client::WebPkiServerVerifier;
+use rustls::ClientConfig;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, ServerName};
-use rustls::{ClientConfig, RootCertStore};
 use tower::util::BoxCloneSyncService;
 use tower::{BoxError, ServiceExt as _};
 
@@ -110,20 +108,13 @@ impl Route {
             let client = config.rustls_client_config();
             client.map_err(|error| AccessError::caused("cannot set up TLS", &error))?
         } else {
-            let client = Trust::file_or_system(None).into_config();
+            let trust = match self.authorities.clone() {
+                Some(roots) => Trust::only(roots).ok_or_else(|| AccessError::new(UNUSABLE))?,
+                None => Trust::file_or_system(None),
+            };
+            let client = trust.into_config();
             client.map_err(|error| AccessError::caused("cannot set up TLS", &error))?
         };
-        if let Some(roots) = self.authorities.clone().filter(|_| !self.is_insecure) {
-            let roots = Vec::from_iter(roots.into_iter().map(CertificateDer::from));
-            let mut store = RootCertStore::empty();
-            store.add_parsable_certificates(roots.clone());
-            let verifier = WebPkiServerVerifier::builder(Arc::new(store))
-                .build()
-                .map_err(|error| AccessError::caused(UNUSABLE, &error))?;
-            client
-                .dangerous()
-                .set_certificate_verifier(tls::trusting(roots, verifier));
-        }
         if let Some(identity) = &self.identity {
             client.client_auth_cert_resolver = tls::identity(&identity.certificate, &identity.key)
                 .map_err(|error| {

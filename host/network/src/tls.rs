@@ -14,7 +14,7 @@ use rustls::{CertificateError, DigitallySignedStruct, Error, SignatureScheme};
 /// Extends a verifier to servers whose own certificate is one of `roots`, even if it is marked as an authority. Its name and its dates must
 /// still be valid.
 #[must_use]
-pub fn trusting(
+pub(crate) fn trusting(
     roots: Vec<CertificateDer<'static>>,
     inner: Arc<dyn ServerCertVerifier>,
 ) -> Arc<dyn ServerCertVerifier> {

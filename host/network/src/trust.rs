@@ -39,6 +39,18 @@ impl Trust {
         }
     }
 
+    /// Trusts only these authorities, in DER. Returns `None` if none of them is a certificate.
+    #[must_use]
+    pub fn only(authorities: Vec<Vec<u8>>) -> Option<Self> {
+        let certificates = Vec::from_iter(authorities.into_iter().map(CertificateDer::from));
+        let (usable, _) = RootCertStore::empty().add_parsable_certificates(certificates.clone());
+        (usable > 0).then_some(Self {
+            includes_system: false,
+            certificates,
+            files: Vec::new(),
+        })
+    }
+
     /// Returns a TLS configuration without a client certificate and without ALPN protocols. Reads no file yet.
     ///
     /// # Errors
