@@ -32,7 +32,7 @@ pub use self::client::VaultError;
 use self::client::{Client, Request, VaultResponse};
 use self::failure::{ErrorHint, Step, VaultFailure};
 use self::metadata::Metadata;
-use self::name::{encode_path, is_path, path_of};
+use self::name::{encode_path, is_path, name_of, path_of};
 pub use self::options::{SecretText, VaultAuth, VaultOptions};
 use self::session::Sessions;
 
@@ -56,7 +56,7 @@ pub struct VaultSecretStore {
 /// The result of looking up a name.
 enum Lookup {
     /// A secret.
-    Secret(Secret),
+    Secret(Secret, Metadata),
     /// No secret is readable. The metadata describes the last version, if Vault has a record of the name.
     None(Metadata),
 }
@@ -64,7 +64,7 @@ enum Lookup {
 /// The result of a write with check-and-set.
 enum WriteOutcome {
     /// The write succeeded with this version.
-    Version(u64),
+    Version(Metadata),
     /// Another client wrote first.
     Conflict(Fault),
 }
@@ -194,15 +194,16 @@ impl VaultSecretStore {
                     Fault::new(FaultKind::ResourceGeneric, format!("{subject}: {error}"))
                 })?;
                 self.warn_of_expiry(name, &metadata);
-                Ok(Lookup::Secret(Secret {
-                    version: metadata.version,
+                let secret = Secret {
+                    version: metadata.secret_version(),
                     value: value_of(data).map_err(|error| {
                         Fault::new(
                             FaultKind::ResourceGeneric,
                             format!("{subject}: the value is {error}"),
                         )
                     })?,
-                }))
+                };
+                Ok(Lookup::Secret(secret, metadata))
             }
             404 => match self.confirm_absence(subject, &response)? {
                 last if name == STATE_KEY && last.version > 0 => Err(self.hidden_state_key(&last)),
@@ -365,7 +366,7 @@ impl VaultSecretStore {
             return match written.data {
                 Some(metadata) => {
                     self.warn_of_expiry(name, &metadata);
-                    Ok(WriteOutcome::Version(metadata.version))
+                    Ok(WriteOutcome::Version(metadata))
                 }
                 None => Err(failed(response.unreadable())),
             };
@@ -380,7 +381,7 @@ impl VaultSecretStore {
         }
     }
 
-    async fn list(&self, subject: &str, folder: &str) -> Result<Vec<String>, Fault> {
+    async fn keys(&self, subject: &str, folder: &str) -> Result<Vec<String>, Fault> {
         let list = Method::from_bytes(b"LIST")
             .map_err(|error| Fault::new(FaultKind::ResourceGeneric, error.to_string()))?;
         let response = self.send(subject, &list, folder, None).await?;
@@ -440,7 +441,7 @@ impl VaultSecretStore {
 impl SecretStore for VaultSecretStore {
     async fn get(&self, name: &str) -> Result<Option<Secret>, Fault> {
         match self.read(&format!("get secret {name:?}"), name).await? {
-            Lookup::Secret(secret) => Ok(Some(secret)),
+            Lookup::Secret(secret, _) => Ok(Some(secret)),
             Lookup::None(_) => Ok(None),
         }
     }
@@ -450,11 +451,19 @@ impl SecretStore for VaultSecretStore {
         let mut conflict = None;
         for _ in 0..MAX_CONFLICTS {
             let last_version = match self.read(&subject, name).await? {
-                Lookup::Secret(secret) => return Ok((secret, false)),
+                Lookup::Secret(secret, _) => return Ok((secret, false)),
                 Lookup::None(last) => self.version_to_replace(name, &last)?,
             };
             match self.write(&subject, name, last_version, &value).await? {
-                WriteOutcome::Version(version) => return Ok((Secret { version, value }, true)),
+                WriteOutcome::Version(written) => {
+                    return Ok((
+                        Secret {
+                            version: written.secret_version(),
+                            value,
+                        },
+                        true,
+                    ));
+                }
                 WriteOutcome::Conflict(fault) => conflict = Some(fault),
             }
         }
@@ -469,21 +478,29 @@ impl SecretStore for VaultSecretStore {
     ) -> Result<(Secret, bool), Fault> {
         let subject = format!("update secret {name:?}");
         let last_version = match self.read(&subject, name).await? {
-            Lookup::Secret(secret) if secret.version == version => version,
-            Lookup::Secret(secret) if secret.value == value => return Ok((secret, false)),
-            Lookup::Secret(secret) => return Err(version_conflict(name, version, secret.version)),
+            Lookup::Secret(secret, last) if secret.version == version => last.version,
+            Lookup::Secret(secret, _) if secret.value == value => return Ok((secret, false)),
+            Lookup::Secret(secret, _) => {
+                return Err(version_conflict(name, version, secret.version));
+            }
             Lookup::None(last) if version == 0 => self.version_to_replace(name, &last)?,
             Lookup::None(_) => return Err(version_conflict(name, version, 0)),
         };
         match self.write(&subject, name, last_version, &value).await? {
-            WriteOutcome::Version(version) => Ok((Secret { version, value }, true)),
+            WriteOutcome::Version(written) => Ok((
+                Secret {
+                    version: written.secret_version(),
+                    value,
+                },
+                true,
+            )),
             WriteOutcome::Conflict(fault) => Err(fault),
         }
     }
 
     async fn delete(&self, name: &str) -> Result<bool, Fault> {
         let subject = format!("delete secret {name:?}");
-        let Lookup::Secret(Secret { version, .. }) = self.read(&subject, name).await? else {
+        let Lookup::Secret(_, Metadata { version, .. }) = self.read(&subject, name).await? else {
             return Ok(false);
         };
         // Delete only this version, to keep a later write by another client.
@@ -507,7 +524,7 @@ impl SecretStore for VaultSecretStore {
         let subject = format!("delete the secrets below {folder:?}");
         let mut folders = vec![self.folder(folder)];
         while let Some(folder) = folders.pop() {
-            for key in self.list(&subject, &folder).await? {
+            for key in self.keys(&subject, &folder).await? {
                 let path = format!("{folder}/{}", encode_path(key.trim_end_matches('/')));
                 if key.ends_with('/') {
                     folders.push(path);
@@ -527,9 +544,56 @@ impl SecretStore for VaultSecretStore {
 
     async fn folders(&self, folder: &str) -> Result<BTreeSet<String>, Fault> {
         let subject = format!("list the secrets below {folder:?}");
-        let keys = self.list(&subject, &self.folder(folder)).await?;
+        let keys = self.keys(&subject, &self.folder(folder)).await?;
         let folders = keys.iter().filter_map(|key| key.strip_suffix('/'));
         Ok(folders.map(str::to_owned).collect())
+    }
+
+    async fn list(&self) -> Result<Vec<String>, Fault> {
+        let root = format!("{}/metadata/{}", self.mount, self.prefix);
+        let root = root.trim_end_matches('/');
+        let mut folders = vec![String::new()];
+        let mut names = Vec::new();
+        while let Some(folder) = folders.pop() {
+            let path = format!("{root}/{folder}");
+            let subject = format!("list {path}");
+            for key in self.keys(&subject, &encode_path(&path)).await? {
+                let below = format!("{folder}{key}");
+                match key.ends_with('/') {
+                    true => folders.push(below),
+                    false => names.push(name_of(&below)),
+                }
+            }
+        }
+        names.sort();
+        Ok(names)
+    }
+
+    async fn restore(&self, name: &str, secret: Secret) -> Result<(), Fault> {
+        let subject = format!("restore secret {name:?}");
+        let stored = match self.read(&subject, name).await? {
+            Lookup::Secret(stored, last) if stored.value == secret.value => last,
+            Lookup::Secret(_, last) | Lookup::None(last) => match self
+                .write(&subject, name, last.version, &secret.value)
+                .await?
+            {
+                WriteOutcome::Version(written) => written,
+                WriteOutcome::Conflict(fault) => return Err(fault),
+            },
+        };
+        if stored.secret_version() >= secret.version {
+            return Ok(());
+        }
+        let subject = format!("write the metadata of secret {name:?}");
+        let body = json!({"custom_metadata": stored.raised_to(secret.version)}).to_string();
+        let path = self.path("metadata", name);
+        let response = self
+            .send(&subject, &Method::POST, &path, Some(&body))
+            .await?;
+        match response.is_success() {
+            true => Ok(()),
+            false => Err(refusal(&subject, &response)),
+        }
     }
 
     async fn probe(&self) -> Result<(), Fault> {

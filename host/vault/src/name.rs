@@ -2,6 +2,8 @@
 
 use std::fmt::Write as _;
 
+use percent_encoding::percent_decode_str;
+
 /// The characters that need no escaping in a URL path.
 const UNRESERVED: &[u8] = b"-._~";
 
@@ -19,6 +21,15 @@ pub fn path_of(prefix: &str, name: &str) -> String {
         path += &url_segment(&storage_segment(segment));
     }
     path
+}
+
+/// Returns the name of the secret that Vault lists at this path below the prefix.
+pub fn name_of(path: &str) -> String {
+    let segments = path.split('/').map(|segment| match segment {
+        "%" => String::new(),
+        _ => percent_decode_str(segment).decode_utf8_lossy().into_owned(),
+    });
+    Vec::from_iter(segments).join("/")
 }
 
 /// URL-encodes a path that the operator configured.

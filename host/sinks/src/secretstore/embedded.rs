@@ -265,6 +265,34 @@ impl SecretStore for EmbeddedSecretStore {
         Ok(names.filter_map(|name| below(&name)).collect())
     }
 
+    async fn list(&self) -> Result<Vec<String>, Fault> {
+        self.names().await
+    }
+
+    async fn restore(&self, name: &str, secret: Secret) -> Result<(), Fault> {
+        let this = self.clone();
+        let name = name.to_owned();
+        let write = move |transaction: &mut Transaction<'_>| -> Result<(), Fault> {
+            let used = match this.look_up(transaction, &name)? {
+                Some(stored)
+                    if stored.value == secret.value && stored.version >= secret.version =>
+                {
+                    return Ok(());
+                }
+                Some(stored) => stored.version,
+                None => highest_deleted(transaction)?,
+            };
+            this.put(
+                transaction,
+                &name,
+                secret.version.max(used + 1),
+                secret.value,
+            )
+            .map(drop)
+        };
+        self.store.write(write).await.map_err(fault_of)
+    }
+
     async fn probe(&self) -> Result<(), Fault> {
         self.store
             .get(CHECK_KEY.as_bytes())

@@ -98,6 +98,21 @@ pub trait SecretStore: Send + Sync + 'static {
     /// Returns the names of the direct subfolders of `folder`, which must end with `/`. Omits secrets that are directly in `folder`.
     async fn folders(&self, folder: &str) -> Result<BTreeSet<String>, Fault>;
 
+    /// Returns the names of all secrets in all partitions, in order. The list may include deleted secrets. Only an export or import needs it.
+    async fn list(&self) -> Result<Vec<String>, Fault> {
+        Err(generic(
+            "this secret store cannot list its secrets".to_owned(),
+        ))
+    }
+
+    /// Stores a secret with its version, in place of any other value. The store chooses a higher version if the name may have had this one
+    /// before. It writes nothing if it has the value with at least this version. Only an import needs it.
+    async fn restore(&self, name: &str, _secret: Secret) -> Result<(), Fault> {
+        Err(generic(format!(
+            "this secret store cannot restore the secret {name:?} with its version"
+        )))
+    }
+
     /// Checks that the store is reachable.
     async fn probe(&self) -> Result<(), Fault>;
 }
@@ -132,6 +147,14 @@ impl SecretStore for Arc<dyn SecretStore> {
 
     async fn folders(&self, folder: &str) -> Result<BTreeSet<String>, Fault> {
         (**self).folders(folder).await
+    }
+
+    async fn list(&self) -> Result<Vec<String>, Fault> {
+        (**self).list().await
+    }
+
+    async fn restore(&self, name: &str, secret: Secret) -> Result<(), Fault> {
+        (**self).restore(name, secret).await
     }
 
     async fn probe(&self) -> Result<(), Fault> {
