@@ -5,7 +5,7 @@
 
 mod targets;
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::backoff::{RetryPolicy, mix};
@@ -17,6 +17,7 @@ use configurator_core::request::{ObjectRef, Operation};
 use configurator_core::result::SinkResponse;
 use configurator_core::retry::{self, Attempts, Decision};
 use configurator_core::service_account::ServiceAccount;
+use parking_lot::{Mutex, MutexGuard};
 
 use self::targets::{Target, Targets};
 use crate::clock::SharedClock;
@@ -144,10 +145,7 @@ impl DeclarativeRequests {
     }
 
     fn targets(&self) -> MutexGuard<'_, Targets> {
-        self.inner
-            .targets
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
+        self.inner.targets.lock()
     }
 
     async fn drive(&self, name: String, mut job: DeclarativeJob) {

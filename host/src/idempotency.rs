@@ -11,7 +11,7 @@
 //! ```
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use configurator_core::configurator::Configurator;
 use configurator_core::digest::digest_of;
@@ -25,6 +25,7 @@ use configurator_core::time::Timestamp;
 use configurator_core::trigger::Trigger;
 use configurator_guest::module::Module;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
+use parking_lot::{Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
 
 use crate::clock::SharedClock;
@@ -379,9 +380,7 @@ impl Effects {
     }
 
     fn completed(&self) -> MutexGuard<'_, HashSet<String>> {
-        self.completed
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
+        self.completed.lock()
     }
 }
 

@@ -7,11 +7,12 @@
 //! gets a random number, its *nonce*. A removal applies only to the record with that nonce.
 
 use std::collections::{BTreeSet, HashMap};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use configurator_core::fault::Fault;
 use configurator_core::layers::Write;
 use configurator_core::request::ObjectRef;
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
 use crate::seal::random;
@@ -72,7 +73,7 @@ impl Ledger {
     pub async fn read(&self) -> Result<Vec<(ObjectRef, String)>, Fault> {
         let entries = self.store.scan(&self.prefix).await?;
         let mut found = Vec::with_capacity(entries.len());
-        let mut recorded = self.recorded.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut recorded = self.recorded.lock();
         for (key, value) in entries {
             let uid = key
                 .strip_prefix(&self.prefix)
@@ -108,7 +109,7 @@ impl Ledger {
         fences: &[Fence],
     ) -> Result<(), Fault> {
         let new: Vec<&(ObjectRef, String)> = {
-            let recorded = self.recorded.lock().unwrap_or_else(PoisonError::into_inner);
+            let recorded = self.recorded.lock();
             objects
                 .iter()
                 .filter(|(_, uid)| !recorded.contains_key(uid))
@@ -123,7 +124,7 @@ impl Ledger {
             .map(|(key, uid)| Write::Put(self.key(uid), serialize_record(key, nonce)))
             .collect();
         self.store.write(writes, fences).await?;
-        let mut recorded = self.recorded.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut recorded = self.recorded.lock();
         recorded.extend(new.into_iter().map(|(_, uid)| (uid.clone(), nonce)));
         Ok(())
     }
@@ -148,7 +149,7 @@ impl Ledger {
 
     /// Releases the matching objects, which another host records from now on.
     pub fn release_objects(&self, is_released: impl Fn(&str) -> bool) {
-        let mut recorded = self.recorded.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut recorded = self.recorded.lock();
         recorded.retain(|uid, _| !is_released(uid));
     }
 
@@ -156,7 +157,7 @@ impl Ledger {
     /// it handles the object.
     #[must_use]
     pub fn end(&self, key: &ObjectRef, uid: &str) -> Option<EndedRecord> {
-        let mut recorded = self.recorded.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut recorded = self.recorded.lock();
         let nonce = recorded.remove(uid)?;
         Some(EndedRecord {
             key: self.key(uid),
@@ -223,7 +224,7 @@ mod tests {
             if self.is_unavailable.load(Ordering::Relaxed) {
                 return Err(Fault::new(FaultKind::ConfigstoreUnavailable, "unavailable"));
             }
-            self.written.lock().unwrap().extend(writes);
+            self.written.lock().extend(writes);
             Ok(())
         }
 
@@ -255,7 +256,7 @@ mod tests {
         store.is_unavailable.store(false, Ordering::Relaxed);
         ledger.record(&objects, &[]).await.unwrap();
         ledger.record(&objects, &[]).await.unwrap();
-        let written = store.written.lock().unwrap().clone();
+        let written = store.written.lock().clone();
         let [Write::Put(key, record)] = written.as_slice() else {
             panic!("{written:?}");
         };

@@ -3,7 +3,7 @@
 //! A *sink* is the part of the host that executes requests. A *probe* is the host's health check of a server.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -16,6 +16,7 @@ use configurator_core::request::{Operation, SinkName};
 use configurator_core::result::SinkResponse;
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::{Notify, watch};
 
 use crate::clock::{SharedClock, sleep_until};
@@ -144,7 +145,7 @@ impl Availability {
     }
 
     fn parking(&self) -> MutexGuard<'_, Parking> {
-        self.parking.lock().unwrap_or_else(PoisonError::into_inner)
+        self.parking.lock()
     }
 }
 

@@ -3,18 +3,18 @@
 //! The runtimes of Go and Python draw random bytes even if the handler uses none. Only a comparison of two calls therefore shows whether a
 //! handler depends on its key.
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use configurator_core::fault::Fault;
 use configurator_core::run::{Call, Run};
 use configurator_core::time::Timestamp;
 use configurator_guest::module::Module;
+use parking_lot::Mutex;
 use serde_json::json;
 
 use crate::clock::SharedClock;
 use crate::seal::{HostKey, StateKey, random};
-use crate::tasks::mutex::lock;
 
 /// The time for which a call waits for the state key, before the host checks whether the call needs it.
 const READ_TIMEOUT: Duration = Duration::from_secs(2);
@@ -70,7 +70,7 @@ impl RandomKeys {
     /// Returns the state key, unless the secret store is slow or has failed recently.
     async fn available_state_key(&self) -> Option<&StateKey> {
         let cached = self.state_key.cached();
-        let next_read = *lock(&self.next_read);
+        let next_read = *self.next_read.lock();
         if cached.is_some() || next_read.is_some_and(|at| self.clock.now() < at) {
             return cached;
         }
@@ -83,7 +83,7 @@ impl RandomKeys {
             () = self.clock.sleep(READ_TIMEOUT) => format!("no response within {READ_TIMEOUT:?}"),
         };
         let next_read = self.clock.now().after(READ_BACKOFF);
-        if lock(&self.next_read).replace(next_read).is_none() {
+        if self.next_read.lock().replace(next_read).is_none() {
             tracing::warn!(
                 "cannot read the state key, which handlers need for random numbers: {reason}"
             );

@@ -4,12 +4,13 @@
 pub mod canary;
 pub(crate) mod pinned_modules;
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
+use std::sync::Arc;
 
 use configurator_core::canary::{Fraction, RunCounts};
 use configurator_core::module::RunModule;
 use configurator_core::run::{DepartedMember, Finish, RunMember};
 use configurator_guest::module::Module;
+use parking_lot::{Mutex, MutexGuard, RwLock};
 
 /// The modules of a Configurator. A run chooses its module once, when it starts, and keeps it.
 pub struct Rollout {
@@ -50,7 +51,6 @@ impl Rollout {
     #[must_use]
     pub fn choose(&self, members: &[RunMember]) -> RunModule {
         let modules = self.modules.read();
-        let modules = modules.unwrap_or_else(PoisonError::into_inner);
         match &modules.canary {
             Some((fraction, canary))
                 if members.iter().all(|member| fraction.contains(&member.uid)) =>
@@ -71,7 +71,6 @@ impl Rollout {
     #[must_use]
     pub fn stable(&self) -> Arc<Module> {
         let modules = self.modules.read();
-        let modules = modules.unwrap_or_else(PoisonError::into_inner);
         modules.stable.module.clone()
     }
 
@@ -79,7 +78,6 @@ impl Rollout {
     #[must_use]
     pub fn canary(&self) -> Option<(Fraction, Arc<Module>)> {
         let modules = self.modules.read();
-        let modules = modules.unwrap_or_else(PoisonError::into_inner);
         let (fraction, canary) = modules.canary.as_ref()?;
         Some((*fraction, canary.module.clone()))
     }
@@ -88,7 +86,6 @@ impl Rollout {
     #[must_use]
     pub fn is_canary(&self, module: &RunModule) -> bool {
         let modules = self.modules.read();
-        let modules = modules.unwrap_or_else(PoisonError::into_inner);
         let canary = modules.canary.as_ref();
         canary.is_some_and(|(_, canary)| canary.handle.digest() == module.digest())
     }
@@ -98,7 +95,6 @@ impl Rollout {
     #[must_use]
     pub fn is_rolled_back(&self, digest: &str) -> bool {
         let modules = self.modules.read();
-        let modules = modules.unwrap_or_else(PoisonError::into_inner);
         modules.rolled_back.as_deref() == Some(digest)
     }
 
@@ -136,15 +132,13 @@ impl Rollout {
     }
 
     fn update(&self, change: impl FnOnce(&mut Modules)) {
-        let modules = self.modules.write();
-        change(&mut modules.unwrap_or_else(PoisonError::into_inner));
+        change(&mut self.modules.write());
         *self.runs() = RunCounts::default();
     }
 
     /// Counts a finished run if it used the canary.
     pub fn record(&self, module: &RunModule, finish: &Finish, departed: &[DepartedMember]) {
         let modules = self.modules.read();
-        let modules = modules.unwrap_or_else(PoisonError::into_inner);
         if modules.is_canary(module.digest()) {
             let mut runs = self.runs();
             runs.record(finish, departed);
@@ -155,7 +149,6 @@ impl Rollout {
     #[must_use]
     pub fn canary_runs(&self, digest: &str) -> RunCounts {
         let modules = self.modules.read();
-        let modules = modules.unwrap_or_else(PoisonError::into_inner);
         match modules.is_canary(digest) {
             true => *self.runs(),
             false => RunCounts::default(),
@@ -163,8 +156,7 @@ impl Rollout {
     }
 
     fn runs(&self) -> MutexGuard<'_, RunCounts> {
-        let runs = self.canary_runs.lock();
-        runs.unwrap_or_else(PoisonError::into_inner)
+        self.canary_runs.lock()
     }
 }
 

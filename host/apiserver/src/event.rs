@@ -2,10 +2,10 @@
 
 use std::collections::VecDeque;
 use std::ops::ControlFlow;
-use std::sync::{Mutex, PoisonError};
 
 use configurator_schema::FieldError;
 use configurator_store::{Store, StoreError};
+use parking_lot::Mutex;
 use serde_json::Value;
 
 use crate::object;
@@ -117,14 +117,14 @@ impl EventLimit {
 
     /// Records a new event. Returns whether the number of events now exceeds the limit.
     pub(crate) fn add(&self, name: &str, namespace: &str) -> bool {
-        let mut names = self.names.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut names = self.names.lock();
         names.push_back((namespace.to_owned(), name.to_owned()));
         names.len() > self.limit
     }
 
     /// Removes and returns the oldest events that exceed the limit.
     pub(crate) fn take_excess(&self) -> Vec<(String, String)> {
-        let mut names = self.names.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut names = self.names.lock();
         let count = names.len().saturating_sub(self.limit);
         names.drain(..count).collect()
     }

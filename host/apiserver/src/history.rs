@@ -4,10 +4,11 @@
 //! nothing. A watcher that falls behind the buffer must list again.
 
 use std::collections::{HashMap, VecDeque};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError, RwLock};
 
 use bytes::Bytes;
+use parking_lot::{Mutex, RwLock};
 use tokio::sync::watch;
 
 use crate::object::SelectableFields;
@@ -116,18 +117,10 @@ impl History {
     }
 
     pub(crate) fn channel(&self, storage: &Arc<str>) -> Arc<Channel> {
-        if let Some(channel) = self
-            .channels
-            .read()
-            .unwrap_or_else(PoisonError::into_inner)
-            .get(storage)
-        {
+        if let Some(channel) = self.channels.read().get(storage) {
             return Arc::clone(channel);
         }
-        let mut channels = self
-            .channels
-            .write()
-            .unwrap_or_else(PoisonError::into_inner);
+        let mut channels = self.channels.write();
         let make = || {
             // This resource has no published change yet, so any position since the server started is valid.
             let ring = Ring {
@@ -149,7 +142,7 @@ impl History {
         let channel = self.channel(&change.storage);
         let revision = change.revision;
         {
-            let mut ring = channel.ring.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut ring = channel.ring.lock();
             ring.bytes += change.size();
             ring.changes.push_back(change);
             while ring.changes.len() > self.max_events.max(1)
@@ -173,17 +166,9 @@ impl History {
 
     /// Ends the watches of a resource that the API no longer serves.
     pub(crate) fn close(&self, storage: &str) {
-        let channel = self
-            .channels
-            .write()
-            .unwrap_or_else(PoisonError::into_inner)
-            .remove(storage);
+        let channel = self.channels.write().remove(storage);
         if let Some(channel) = channel {
-            channel
-                .ring
-                .lock()
-                .unwrap_or_else(PoisonError::into_inner)
-                .closed = true;
+            channel.ring.lock().closed = true;
             channel.head.send_modify(|_| ());
         }
     }
@@ -196,7 +181,7 @@ impl Channel {
         revision: u64,
         limit: usize,
     ) -> Result<Vec<Arc<Change>>, CompactedError> {
-        let ring = self.ring.lock().unwrap_or_else(PoisonError::into_inner);
+        let ring = self.ring.lock();
         if revision < ring.compacted {
             return Err(CompactedError {
                 oldest: ring.compacted,
@@ -215,10 +200,7 @@ impl Channel {
     }
 
     pub(crate) fn is_closed(&self) -> bool {
-        self.ring
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .closed
+        self.ring.lock().closed
     }
 
     /// Returns a receiver that signals new changes.

@@ -1,9 +1,9 @@
 //! The cache of OpenAPI documents.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
 
 use bytes::Bytes;
+use parking_lot::Mutex;
 
 use crate::status::Result;
 
@@ -17,19 +17,11 @@ impl OpenApiCache {
         key: &str,
         build: impl FnOnce() -> Result<Bytes>,
     ) -> Result<Bytes> {
-        if let Some(bytes) = self
-            .0
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .get(key)
-        {
+        if let Some(bytes) = self.0.lock().get(key) {
             return Ok(bytes.clone());
         }
         let bytes = build()?;
-        self.0
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .insert(key.to_owned(), bytes.clone());
+        self.0.lock().insert(key.to_owned(), bytes.clone());
         Ok(bytes)
     }
 }

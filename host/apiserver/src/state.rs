@@ -1,10 +1,11 @@
 //! The state that all requests and the garbage collector share.
 
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::Arc;
 
 use configurator_background::work::Background;
 use configurator_store::{Store, StoreError};
 use jiff::Timestamp;
+use parking_lot::RwLock;
 use tokio::sync::{Notify, Semaphore, watch};
 
 use crate::event::EventLimit;
@@ -64,14 +65,11 @@ impl Inner {
     }
 
     pub(crate) fn registry(&self) -> Arc<Registry> {
-        Arc::clone(&self.registry.read().unwrap_or_else(PoisonError::into_inner))
+        Arc::clone(&self.registry.read())
     }
 
     pub(crate) fn change_registry(&self, change: impl FnOnce(&Registry) -> Registry) {
-        let mut registry = self
-            .registry
-            .write()
-            .unwrap_or_else(PoisonError::into_inner);
+        let mut registry = self.registry.write();
         *registry = Arc::new(change(&registry));
     }
 

@@ -4,10 +4,10 @@
 
 use std::collections::BTreeSet;
 use std::io::{self, Write};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use configurator_core::request::ObjectRef;
 use indicatif::ProgressBar;
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::output::Stream;
 use crate::progress;
@@ -38,7 +38,7 @@ impl Loads {
 }
 
 fn loads() -> MutexGuard<'static, Loads> {
-    LOADS.lock().unwrap_or_else(PoisonError::into_inner)
+    LOADS.lock()
 }
 
 /// Adds a Configurator to the spinner.

@@ -1,8 +1,8 @@
 //! Batches queries. Queries that arrive while a request is in flight share the next request.
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
-use configurator_tasks::mutex::lock;
+use parking_lot::Mutex;
 use tokio::sync::oneshot;
 
 /// A query that can share a request with other queries.
@@ -95,7 +95,7 @@ impl<Q: Batchable, A> Batcher<Q, A> {
     }
 
     fn enqueue(&self, query: &Q) -> Role<Q, A> {
-        let mut state = lock(&self.state);
+        let mut state = self.state.lock();
         if state.in_flight == 0 {
             state.in_flight = 1;
             return Role::Send(SendGuard {
@@ -163,7 +163,7 @@ impl<Q: Batchable, A> SendGuard<Q, A> {
 
 impl<Q: Batchable, A> Drop for SendGuard<Q, A> {
     fn drop(&mut self) {
-        let mut state = lock(&self.state);
+        let mut state = self.state.lock();
         state.in_flight -= 1;
         if state.in_flight > 0 || state.pending.queries.is_empty() {
             return;
@@ -240,7 +240,7 @@ mod tests {
         }
 
         fn is_idle(&self) -> bool {
-            let state = lock(&self.batcher.state);
+            let state = self.batcher.state.lock();
             state.in_flight == 0 && state.pending.queries.is_empty()
         }
     }
@@ -261,7 +261,7 @@ mod tests {
         let mut pending_queries = Box::pin(join_all((0..6).map(|n| server.submit(2 * n))));
         assert!(futures::poll!(&mut pending_queries).is_pending());
         // The second request starts although the first is still in flight.
-        assert_eq!(lock(&server.batcher.state).in_flight, 2);
+        assert_eq!(server.batcher.state.lock().in_flight, 2);
         server.semaphore.add_permits(3);
         let (first, second, third) = (vec![0], vec![2, 4, 6], vec![8, 10]);
         let expected = [&first, &second, &second, &second, &third, &third];

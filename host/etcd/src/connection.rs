@@ -1,11 +1,12 @@
 //! The connection to etcd. The store opens it on first use, and replaces it when it fails or etcd refuses its login.
 
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use etcd_client::KvClient;
 use futures::FutureExt as _;
 use futures::future::{BoxFuture, Shared};
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::credentials::Credentials;
 use crate::errors::{Cause, RequestError};
@@ -87,6 +88,6 @@ impl Connection {
     }
 
     fn current(&self) -> MutexGuard<'_, Option<SharedSession>> {
-        self.current.lock().unwrap_or_else(PoisonError::into_inner)
+        self.current.lock()
     }
 }

@@ -1,10 +1,11 @@
 //! Options that make an embedded API deterministic.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use configurator_apiserver::ApiServerOptions;
 use configurator_core::backoff::mix;
 use configurator_host::clock::{Clock as _, VirtualClock};
+use parking_lot::Mutex;
 
 /// Returns the options for an embedded API in virtual time. The API derives its uids and generated names from a seed.
 pub fn api_options(clock: VirtualClock, seed: u64) -> ApiServerOptions {
@@ -33,11 +34,11 @@ impl Random {
 
     /// Returns an independent generator that continues the same sequence.
     pub(crate) fn fork(&self) -> Arc<Self> {
-        Self::new(*self.0.lock().unwrap_or_else(PoisonError::into_inner))
+        Self::new(*self.0.lock())
     }
 
     fn fill(&self, buffer: &mut [u8]) {
-        let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut state = self.0.lock();
         for byte in buffer {
             *state = mix(*state);
             *byte = state.to_be_bytes()[0];

@@ -1,8 +1,8 @@
 //! Scripted faults that the simulator injects in front of the sinks, and scripted HTTP endpoints. A *sink* is the part of the host that
 //! executes requests.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
 
 use async_trait::async_trait;
 use configurator_core::authorization::AuthorizedOperation;
@@ -14,9 +14,9 @@ use configurator_core::request::{
 use configurator_core::result::{HttpResponse, SinkResponse};
 use configurator_host::objects;
 use configurator_host::sinks::{Scope, Sink, Sinks, is_safe};
-use configurator_host::tasks::mutex::lock;
 use kube::api::{Api, ApiResource, DynamicObject, Patch, PatchParams};
 use kube::{Client, ResourceExt as _};
+use parking_lot::Mutex;
 use serde_json::json;
 
 use crate::responses::ScriptedResponses;
@@ -70,13 +70,13 @@ impl FaultScript {
 
     /// Returns the requests observed so far.
     pub(super) fn requests(&self) -> Vec<SeenRequest> {
-        lock(&self.requests).clone()
+        self.requests.lock().clone()
     }
 
     /// Starts the repeat pass, in which a restarted host processes the objects again. From now on, nothing should change and only the
     /// scenario's own faults apply.
     pub(super) fn start_repeat_pass(&self) {
-        lock(&self.exploration_faults).clear();
+        self.exploration_faults.lock().clear();
         self.is_repeat_pass.store(true, Ordering::Relaxed);
     }
 
@@ -93,7 +93,7 @@ impl FaultScript {
             Operation::Config(_) | Operation::Secret(_) => (false, operation.is_mutating()),
             Operation::Http(_) | Operation::Extension(_) => (true, true),
         };
-        let mut requests = lock(&self.requests);
+        let mut requests = self.requests.lock();
         let known = requests
             .iter()
             .position(|known| known.request == scope.request_name && known.object == scope.object);
@@ -138,7 +138,7 @@ impl FaultScript {
 
     /// Changes the object as a concurrent writer would, if the object exists.
     async fn touch(&self, request: &KubernetesRequest) {
-        let requests = lock(&self.requests).clone();
+        let requests = self.requests.lock().clone();
         let number: u64 = requests.iter().map(|seen| u64::from(seen.times)).sum();
         let change = json!({"metadata": {"annotations": {TOUCHED_ANNOTATION: number.to_string()}}});
         // Ignore the error for a missing object.
@@ -162,7 +162,7 @@ impl FaultScript {
 
     fn next(&self, scope: &Scope) -> Option<Injection> {
         let (mut exploration_faults, mut faults) =
-            (lock(&self.exploration_faults), lock(&self.faults));
+            (self.exploration_faults.lock(), self.faults.lock());
         let all = exploration_faults.iter_mut().chain(faults.iter_mut());
         let matching = all.filter(|fault| {
             glob::matches(&fault.request, &scope.request_name)

@@ -1,7 +1,7 @@
 //! Records the calls and outcomes of runs.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use configurator_core::handler::{CallFault, CallLimits, HandlerInput, HandlerOutput};
 use configurator_core::module::RunModule;
@@ -9,6 +9,7 @@ use configurator_core::request::{ObjectKey, ObjectRef, Operation};
 use configurator_core::run::{Call, Chain, Finish, Pause, Run};
 use configurator_host::observer::{Notice, RunEnd, RunObserver};
 use configurator_host::redaction::Redactor;
+use parking_lot::Mutex;
 use serde_json::{Map, Value, json};
 use tokio_util::sync::CancellationToken;
 
@@ -82,21 +83,16 @@ impl Recorder {
     pub(super) fn take_calls(&self) -> Vec<RecordedCall> {
         let recorded = self.calls.as_ref().map(|calls| &calls.recorded);
         recorded
-            .map(|recorded| {
-                std::mem::take(&mut *recorded.lock().unwrap_or_else(PoisonError::into_inner))
-            })
+            .map(|recorded| std::mem::take(&mut *recorded.lock()))
             .unwrap_or_default()
     }
 
     pub(super) fn seen(&self) -> Observations {
-        self.seen
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .clone()
+        self.seen.lock().clone()
     }
 
     fn with_run(&self, run: &Run, update: impl FnOnce(&mut Map<String, Value>) -> bool) {
-        let mut seen = self.seen.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut seen = self.seen.lock();
         // In a machine, all entries (handler invocations) in a phase have the same run id, so the run's token, which is unique to each
         // entry, distinguishes them.
         let id = match run.token() {
@@ -144,10 +140,7 @@ impl RunObserver for Recorder {
         let Some(calls) = &self.calls else {
             return true;
         };
-        let recorded = calls
-            .recorded
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner);
+        let recorded = calls.recorded.lock();
         let is_allowed = recorded.len() < calls.max;
         if !is_allowed {
             calls.too_many.cancel();
@@ -157,10 +150,7 @@ impl RunObserver for Recorder {
 
     fn after_call(&self, run: &Run, call: &Call, result: &Result<HandlerOutput, CallFault>) {
         if let Some(calls) = &self.calls {
-            let mut recorded = calls
-                .recorded
-                .lock()
-                .unwrap_or_else(PoisonError::into_inner);
+            let mut recorded = calls.recorded.lock();
             recorded.push(RecordedCall {
                 handler: call.handler.clone(),
                 module: run.called_module().clone(),
@@ -216,7 +206,7 @@ impl RunObserver for Recorder {
                 if !events.is_empty() {
                     view.insert("events".into(), events.into());
                 }
-                let mut seen = self.seen.lock().unwrap_or_else(PoisonError::into_inner);
+                let mut seen = self.seen.lock();
                 for request in &output.requests.resource_requests {
                     if let Operation::Kubernetes(kubernetes) = &request.operation
                         && kubernetes.verb.is_mutating()
@@ -295,10 +285,6 @@ impl RunObserver for Recorder {
     }
 
     fn on_notice(&self, _: &ObjectRef, notice: &Notice) {
-        self.seen
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .notices
-            .push(notice.clone());
+        self.seen.lock().notices.push(notice.clone());
     }
 }

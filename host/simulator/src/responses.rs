@@ -1,8 +1,8 @@
 //! Scripted responses that a scenario provides instead of real servers.
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
-use configurator_host::tasks::mutex::lock;
+use parking_lot::Mutex;
 
 use crate::scenario::{ScriptedExtensionResponse, ScriptedHttpResponse};
 
@@ -35,7 +35,7 @@ impl<A: LimitedUse> ScriptedResponses<A> {
 
     /// Returns the first matching response that has uses left, and consumes one use.
     pub(super) fn next(&self, matches: impl Fn(&A) -> bool) -> Option<A> {
-        lock(&self.0).iter_mut().find_map(|response| {
+        self.0.lock().iter_mut().find_map(|response| {
             let is_next = *response.remaining() != Some(0) && matches(response);
             is_next.then(|| {
                 if let Some(remaining) = response.remaining() {

@@ -1,13 +1,13 @@
 //! The finalizer that a Configurator with `deletion.by: Finalizer` places on its objects.
 
 use std::collections::HashSet;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::request::ObjectRef;
 use kube::api::{ApiResource, ObjectMeta, Patch, PatchParams};
 use kube::{Client, ResourceExt};
+use parking_lot::{Mutex, MutexGuard};
 use serde::Deserialize;
 use serde_json::json;
 
@@ -232,7 +232,7 @@ impl Finalizer {
     }
 
     fn state(&self) -> MutexGuard<'_, FinalizerState> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 
     /// Replaces the finalizers with the list that `desired` returns, or keeps them if it returns `None`. `observed` is the last observed

@@ -1,6 +1,6 @@
 //! Collects the changes for one owner. An *owner* is a watched object whose run the preview simulates.
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use parking_lot::{Mutex, MutexGuard};
 
 use super::change::{Approximation, Change, ChangeAction, FieldChange};
 use crate::redaction::Redactor;
@@ -105,6 +105,6 @@ impl Journal {
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }

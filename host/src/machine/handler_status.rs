@@ -1,11 +1,10 @@
 //! The status fields that the handlers of one object's machine have returned.
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use configurator_core::fault::Fault;
+use parking_lot::Mutex;
 use serde_json::Value;
-
-use crate::tasks::mutex::lock;
 
 /// The status fields that all handlers have returned so far. An apply removes the fields that it omits, so each apply must contain all
 /// fields.
@@ -28,7 +27,7 @@ impl HandlerStatus {
     }
 
     pub(crate) fn fields(&self) -> Value {
-        lock(&self.fields).clone()
+        self.fields.lock().clone()
     }
 
     /// Defers an update to the next [`apply`](Self::apply).
@@ -61,13 +60,13 @@ impl HandlerStatus {
         if !written.as_ref().is_err_and(|fault| fault.kind.is_outage()) {
             *deferred = None;
         }
-        *lock(&self.applied) = written?;
-        *lock(&self.fields) = fields;
+        *self.applied.lock() = written?;
+        *self.fields.lock() = fields;
         Ok(())
     }
 
     /// Returns the object as the last write left it. Returns `None` if there was no write since the last call.
     pub(crate) fn take_applied(&self) -> Option<Value> {
-        lock(&self.applied).take()
+        self.applied.lock().take()
     }
 }

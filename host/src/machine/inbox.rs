@@ -3,10 +3,10 @@
 //! A *turn* is one period in which the host executes a machine's actions, until the machine has to wait or is done.
 
 use std::collections::VecDeque;
-use std::sync::{Mutex, PoisonError};
 
 use configurator_core::machine::command::Command;
 use configurator_core::machine::state::ObservedVersion;
+use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 use super::commands::CommandRef;
@@ -37,7 +37,7 @@ pub(crate) struct Inbox {
 impl Inbox {
     /// Adds an event unless an equal one is queued. For an awaited object, keeps only the latest version.
     pub(crate) fn put(&self, event: InboxEvent) {
-        let mut events = self.events.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut events = self.events.lock();
         if let InboxEvent::Changed(seen) = &event {
             events.retain(
                 |other| !matches!(other, InboxEvent::Changed(other) if other.object == seen.object),
@@ -51,19 +51,19 @@ impl Inbox {
 
     /// Removes and returns the first event.
     pub(crate) fn take(&self) -> Option<InboxEvent> {
-        let mut events = self.events.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut events = self.events.lock();
         events.pop_front()
     }
 
     /// Removes and returns the first matching event, and drops all events before it.
     pub(crate) fn take_from(&self, matches: impl Fn(&InboxEvent) -> bool) -> Option<InboxEvent> {
-        let mut events = self.events.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut events = self.events.lock();
         let index = events.iter().position(matches)?;
         events.drain(..=index).next_back()
     }
 
     pub(crate) fn is_empty(&self) -> bool {
-        let events = self.events.lock().unwrap_or_else(PoisonError::into_inner);
+        let events = self.events.lock();
         events.is_empty()
     }
 

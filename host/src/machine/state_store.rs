@@ -23,7 +23,7 @@
 mod location;
 mod memento;
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use configurator_core::configurator::{Configurator, StateLocation};
 use configurator_core::document::Document;
@@ -35,6 +35,7 @@ use configurator_core::machine::tree::Node;
 use configurator_core::request::ObjectRef;
 use kube::Client;
 use kube::api::ApiResource;
+use parking_lot::Mutex;
 use serde_json::{Value, json};
 use tokio::sync::OnceCell;
 
@@ -251,8 +252,7 @@ impl StateStore {
 
     /// Returns the declared machine, including the trees of earlier declarations that the host has loaded so far.
     pub(crate) fn machine(&self) -> Arc<Machine> {
-        let machine = self.machine.lock();
-        machine.unwrap_or_else(PoisonError::into_inner).clone()
+        self.machine.lock().clone()
     }
 
     /// Loads a tree of an earlier declaration. Returns `false` if the tree is missing or differs from what a host stored.
@@ -261,7 +261,7 @@ impl StateStore {
         let Some(tree) = tree.and_then(|tree| Node::restored(digest, &tree)) else {
             return Ok(false);
         };
-        let mut machine = self.machine.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut machine = self.machine.lock();
         Arc::make_mut(&mut machine).register_tree(digest.to_owned(), tree);
         Ok(true)
     }

@@ -1,6 +1,6 @@
 //! Earlier modules, by digest. An object in the middle of a phase may be pinned to one of them.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use configurator_background::owners::Owner;
 use configurator_core::handler::CallLimits;
@@ -8,6 +8,7 @@ use configurator_core::module::RunModule;
 use configurator_guest::module::Module;
 use configurator_guest::owner::owner_of;
 use configurator_guest::runtime::GuestRuntime;
+use parking_lot::Mutex;
 
 use crate::call_mode::CallMode;
 use crate::host_context::HostContext;
@@ -68,7 +69,7 @@ impl PinnedModules {
 
     /// Adds a module to the cache, or marks it as most recently used.
     pub(crate) fn cache(&self, module: &RunModule) {
-        let mut cached = self.cached.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut cached = self.cached.lock();
         cached.retain(|other| other.digest() != module.digest());
         if cached.len() >= MAX_CACHED {
             cached.remove(0);
@@ -77,7 +78,7 @@ impl PinnedModules {
     }
 
     fn cached(&self, digest: &str) -> Option<RunModule> {
-        let cached = self.cached.lock().unwrap_or_else(PoisonError::into_inner);
+        let cached = self.cached.lock();
         cached
             .iter()
             .find(|cached| cached.digest() == digest)

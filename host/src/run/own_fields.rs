@@ -3,14 +3,13 @@
 //! The digest of an object's content leaves these fields out, so it does not show their removal.
 
 use std::collections::HashMap;
-use std::sync::Mutex;
 
 use configurator_core::field_manager;
 use configurator_core::request::ObjectRef;
+use parking_lot::Mutex;
 use serde_json::Value;
 
 use crate::objects::{hash, text};
-use crate::tasks::mutex::lock;
 use crate::watched::LazyObject;
 
 /// One of the field managers of a Configurator.
@@ -66,7 +65,7 @@ impl OwnFields {
         }
         paths.sort_unstable();
         paths.shrink_to_fit();
-        let mut objects = lock(&self.objects);
+        let mut objects = self.objects.lock();
         if paths.is_empty() && !objects.contains_key(key) {
             return;
         }
@@ -83,7 +82,8 @@ impl OwnFields {
 
     /// Records a write of the host, which may remove fields on purpose.
     pub(crate) fn record_write(&self, key: &ObjectRef, writer: Writer, version: u64) {
-        lock(&self.objects)
+        self.objects
+            .lock()
             .entry(key.clone())
             .or_default()
             .writes
@@ -92,7 +92,8 @@ impl OwnFields {
 
     /// Records that the host takes fields from another client, which may take them back.
     pub(crate) fn record_forced(&self, key: &ObjectRef) {
-        lock(&self.objects)
+        self.objects
+            .lock()
             .entry(key.clone())
             .or_default()
             .is_forced = true;
@@ -100,14 +101,15 @@ impl OwnFields {
 
     /// Returns whether the host has taken fields since the last call. Such a write can be part of a hot loop.
     pub(crate) fn take_forced(&self, key: &ObjectRef) -> bool {
-        lock(&self.objects)
+        self.objects
+            .lock()
             .get_mut(key)
             .is_some_and(|owned| std::mem::take(&mut owned.is_forced))
     }
 
     /// Returns whether another client has removed a field since the last call. The object must have no run in progress.
     pub(crate) fn take_removal(&self, key: &ObjectRef) -> bool {
-        let mut objects = lock(&self.objects);
+        let mut objects = self.objects.lock();
         let Some(owned) = objects.get_mut(key) else {
             return false;
         };
@@ -120,17 +122,17 @@ impl OwnFields {
 
     /// Drops the removals so far, because a run is about to start from the newest version.
     pub(crate) fn clear_removals(&self, key: &ObjectRef) {
-        if let Some(owned) = lock(&self.objects).get_mut(key) {
+        if let Some(owned) = self.objects.lock().get_mut(key) {
             owned.removals.clear();
         }
     }
 
     pub(crate) fn forget(&self, key: &ObjectRef) {
-        lock(&self.objects).remove(key);
+        self.objects.lock().remove(key);
     }
 
     pub(crate) fn retain(&self, keeps: impl Fn(&ObjectRef) -> bool) {
-        lock(&self.objects).retain(|key, _| keeps(key));
+        self.objects.lock().retain(|key, _| keeps(key));
     }
 }
 

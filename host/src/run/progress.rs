@@ -1,7 +1,6 @@
 //! How far an object has come when an attempt ends, and the list of objects whose last attempt failed.
 
 use std::collections::BTreeMap;
-use std::sync::Mutex;
 
 use configurator_core::configurator::Configurator;
 use configurator_core::fault::{Fault, FaultKind, Reaction};
@@ -11,11 +10,11 @@ use configurator_core::plan::Failure;
 use configurator_core::request::ObjectRef;
 use configurator_core::run::{Finish, Pause, RunEnd, RunMember};
 use configurator_core::time::Timestamp;
+use parking_lot::Mutex;
 
 use super::driver::RunContext;
 use crate::events::{HostEvent, Subject};
 use crate::resource::FailureStatus;
-use crate::tasks::mutex::lock;
 
 /// The maximum length of a message in a status, in characters.
 pub(crate) const MAX_MESSAGE: usize = 1024;
@@ -124,11 +123,11 @@ pub(crate) struct Retrying {
 
 impl Retrying {
     pub(crate) fn contains(&self, uid: &str) -> bool {
-        lock(&self.objects).contains_key(uid)
+        self.objects.lock().contains_key(uid)
     }
 
     pub(crate) fn remove(&self, uid: &str) {
-        if lock(&self.objects).remove(uid).is_some() {
+        if self.objects.lock().remove(uid).is_some() {
             self.changed.notify_one();
         }
     }
@@ -139,7 +138,8 @@ impl Retrying {
         limit: usize,
         is_listed: impl Fn(&FailureStatus) -> bool,
     ) -> Vec<FailureStatus> {
-        lock(&self.objects)
+        self.objects
+            .lock()
             .values()
             .flatten()
             .filter(|status| is_listed(status))
@@ -149,7 +149,7 @@ impl Retrying {
     }
 
     pub(crate) fn retain(&self, keeps: impl Fn(&str) -> bool) {
-        lock(&self.objects).retain(|uid, _| keeps(uid));
+        self.objects.lock().retain(|uid, _| keeps(uid));
     }
 }
 
@@ -165,7 +165,9 @@ impl RunContext {
                 self.clock.now(),
             ))
         };
-        lock(&self.retrying.objects)
+        self.retrying
+            .objects
+            .lock()
             .entry(uid.to_owned())
             .or_insert_with(status);
         self.retrying.changed.notify_one();
@@ -194,7 +196,10 @@ impl RunContext {
                 self.clock.now(),
             )
         });
-        let is_first = lock(&self.retrying.objects)
+        let is_first = self
+            .retrying
+            .objects
+            .lock()
             .insert(uid.clone(), status)
             .is_none();
         // A machine reports the failure of a leaf as `StepFailed`.

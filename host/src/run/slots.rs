@@ -4,12 +4,13 @@
 //! invocation of a handler by a machine, including all attempts.
 
 use std::future::Future;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use configurator_core::queue::Ticket;
 use futures::FutureExt as _;
 use futures::future::Shared;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::oneshot;
 
 use crate::clock::SharedClock;
@@ -129,7 +130,7 @@ impl Slot {
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 }
 

@@ -1,7 +1,6 @@
 //! The kinds that the API serves.
 
 use std::collections::HashMap;
-use std::sync::{Mutex, PoisonError};
 
 use configurator_core::desired::DesiredEntry;
 use configurator_core::fault::{Fault, FaultKind};
@@ -11,6 +10,7 @@ use kube::Client;
 use kube::api::ApiResource;
 use kube::core::{GroupVersionKind, TypeMeta};
 use kube::discovery::{self, ApiCapabilities, Scope};
+use parking_lot::Mutex;
 use serde_json::Value;
 
 use super::live::object_of;
@@ -206,8 +206,8 @@ impl ServedKinds {
         Ok(found.map(|(resource, capabilities)| served(&resource, &capabilities)))
     }
 
-    fn cache(&self) -> std::sync::MutexGuard<'_, HashMap<KindName, ServedKind>> {
-        self.cache.lock().unwrap_or_else(PoisonError::into_inner)
+    fn cache(&self) -> parking_lot::MutexGuard<'_, HashMap<KindName, ServedKind>> {
+        self.cache.lock()
     }
 }
 

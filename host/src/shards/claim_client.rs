@@ -12,7 +12,7 @@
 //! write. To *raise* a fence is to overwrite it.
 
 use std::collections::{BTreeSet, HashMap};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use configurator_core::fault::Fault;
@@ -21,6 +21,7 @@ use configurator_core::request::ObjectRef;
 use k8s_openapi::api::coordination::v1::Lease;
 use kube::api::{Api, ListParams, PartialObjectMeta, Patch, PatchParams, PostParams};
 use kube::{Client, ResourceExt as _};
+use parking_lot::Mutex;
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
@@ -265,7 +266,7 @@ impl ClaimClient {
     /// for that long.
     fn have_expired(&self, group: &str, leases: &[Lease]) -> bool {
         let now = Instant::now();
-        let mut seen = self.seen.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut seen = self.seen.lock();
         seen.retain(|_, (_, seen_at)| now.duration_since(*seen_at) < SEEN_VERSION_TTL);
         let mut all_expired = true;
         for lease in leases {

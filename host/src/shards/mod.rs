@@ -13,12 +13,13 @@ mod leases;
 mod permit;
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use configurator_core::ring::{MAX_SHARDS, RingOptions, shard_of};
 use configurator_core::time::Timestamp;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
@@ -232,12 +233,11 @@ impl Shards {
 
     /// Returns the live hosts, as far as this host knows.
     pub(crate) fn members(&self) -> BTreeSet<String> {
-        let members = self.members.lock();
-        members.unwrap_or_else(PoisonError::into_inner).clone()
+        self.members.lock().clone()
     }
 
     fn record_members(&self, members: &BTreeSet<&str>) {
-        let mut known = self.members.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.members.lock();
         if !known.iter().map(String::as_str).eq(members.iter().copied()) {
             *known = members.iter().map(|&member| member.to_owned()).collect();
             drop(known);
@@ -306,7 +306,7 @@ impl Shards {
     }
 
     fn shards(&self) -> MutexGuard<'_, Vec<Shard>> {
-        self.shards.lock().unwrap_or_else(PoisonError::into_inner)
+        self.shards.lock()
     }
 
     fn change(&self, number: u16, change: impl FnOnce(&mut Shard)) {

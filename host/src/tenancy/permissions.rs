@@ -4,7 +4,7 @@
 //! permission before an object fails because of it. Once the cluster grants the permission, the host retries permanently failed objects.
 
 use std::fmt;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use configurator_core::backoff::jittered;
@@ -19,6 +19,7 @@ use k8s_openapi::api::authorization::v1::{
 };
 use kube::Client;
 use kube::api::{Api, PostParams};
+use parking_lot::Mutex;
 use tokio::sync::Semaphore;
 
 use crate::clock::{SharedClock, sleep_until};
@@ -320,7 +321,7 @@ impl PermissionReview {
             match (&mut self.in_flight, &self.subject) {
                 (Some(in_flight), _) => {
                     let in_flight = in_flight.get_mut();
-                    break in_flight.unwrap_or_else(PoisonError::into_inner).await;
+                    break in_flight.await;
                 }
                 (None, Some(subject)) => {
                     let subject = subject.clone();

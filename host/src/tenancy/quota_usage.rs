@@ -1,12 +1,13 @@
 //! Tracks the quota usage of the Configurators in each namespace, ordered from oldest to newest.
 
 use std::collections::{BTreeMap, HashMap};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use configurator_core::request::ObjectRef;
 use k8s_openapi::jiff::Timestamp;
 use kube::api::ObjectMeta;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::watch;
 
 use super::namespace_changes::{NamespaceChanges, NamespaceReceiver};
@@ -103,7 +104,7 @@ impl QuotaUsage {
     }
 
     fn objects(&self) -> MutexGuard<'_, HashMap<String, BTreeMap<CreationOrder, u64>>> {
-        self.objects.lock().unwrap_or_else(PoisonError::into_inner)
+        self.objects.lock()
     }
 }
 

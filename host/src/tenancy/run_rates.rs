@@ -2,11 +2,12 @@
 
 use std::collections::HashMap;
 use std::fmt;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use configurator_core::queue::rate_limiter::RateLimiter;
 use configurator_core::time::Timestamp;
+use parking_lot::Mutex;
 
 use super::policies::Policies;
 use crate::shards::Shards;
@@ -43,7 +44,7 @@ impl RunRates {
         };
         let now = now.as_millis().saturating_mul(1000);
         let burst = i64::try_from(BURST.as_micros()).unwrap_or(i64::MAX);
-        let mut due_times = self.due.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut due_times = self.due.lock();
         let due = match due_times.get_mut(namespace) {
             Some(due) => due,
             None => due_times.entry(namespace.to_owned()).or_insert(now),

@@ -2,12 +2,13 @@
 
 use std::collections::{HashMap, VecDeque};
 use std::net::IpAddr;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use configurator_network::{Trust, USER_AGENT, proxy};
 use configurator_sinks::throttle::Throttle;
 pub use error::VaultError;
+use parking_lot::{Mutex, MutexGuard};
 use percent_encoding::percent_decode_str;
 use reqwest::header::{HeaderValue, LOCATION, RETRY_AFTER};
 use reqwest::{Certificate, Method, Proxy, Url};
@@ -200,16 +201,11 @@ impl Client {
     }
 
     fn preferred(&self) -> MutexGuard<'_, Option<Url>> {
-        self.preferred
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
+        self.preferred.lock()
     }
 
     fn throttle(&self, node: &Url) -> Arc<Throttle> {
-        let mut throttles = self
-            .throttles
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner);
+        let mut throttles = self.throttles.lock();
         let throttle = throttles.entry(node.clone());
         throttle
             .or_insert_with(|| Arc::new(Throttle::new(self.max_retry_after)))

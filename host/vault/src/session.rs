@@ -1,7 +1,7 @@
 //! The Vault session: one login that all requests share. The host renews it before it expires, and logs in again once it has expired.
 
 use std::path::Path;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use configurator_core::backoff::{mix, spread};
@@ -11,6 +11,7 @@ use configurator_tasks::clock::{SharedClock, sleep_until};
 use configurator_tasks::{TaskKind, Tasks};
 use futures::FutureExt as _;
 use futures::future::{BoxFuture, Shared, WeakShared};
+use parking_lot::{Mutex, MutexGuard};
 use reqwest::Method;
 use reqwest::header::HeaderValue;
 use serde::Deserialize;
@@ -197,7 +198,7 @@ impl Sessions {
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 
     async fn log_in(self: Arc<Self>) -> Result<Arc<Session>, Fault> {

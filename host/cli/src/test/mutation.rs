@@ -2,15 +2,15 @@
 
 use std::collections::BTreeSet;
 use std::fmt;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex};
 
 use configurator_core::backoff::mix;
 use configurator_core::desired::DesiredEntry;
 use configurator_core::handler::HandlerOutput;
 use configurator_core::request::Request;
 use configurator_host::objects::text;
-use configurator_host::tasks::mutex::lock;
+use parking_lot::Mutex;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
@@ -113,7 +113,7 @@ impl Mutator {
 
     /// Returns the sites recorded so far.
     pub fn sites(&self) -> BTreeSet<Site> {
-        lock(&self.sites).clone()
+        self.sites.lock().clone()
     }
 
     pub fn visit(&self, configurator: &str, handler: &str, output: &mut HandlerOutput) {
@@ -153,7 +153,7 @@ impl Mutator {
                 ),
                 None => items.push(item),
             }
-            lock(&self.sites).insert(site);
+            self.sites.lock().insert(site);
         }
     }
 }

@@ -1,7 +1,8 @@
 //! A small map that evicts its oldest entries.
 
 use std::collections::VecDeque;
-use std::sync::{Mutex, PoisonError};
+
+use parking_lot::Mutex;
 
 /// The maximum number of entries.
 const CAPACITY: usize = 512;
@@ -15,13 +16,13 @@ impl<K: PartialEq, V: Clone> Recent<K, V> {
     }
 
     pub fn get(&self, key: &K) -> Option<V> {
-        let entries = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let entries = self.0.lock();
         let found = entries.iter().find(|(stored, _)| stored == key);
         found.map(|(_, value)| value.clone())
     }
 
     pub fn put(&self, key: K, value: V) {
-        let mut entries = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut entries = self.0.lock();
         entries.retain(|(stored, _)| *stored != key);
         entries.push_front((key, value));
         entries.truncate(CAPACITY);

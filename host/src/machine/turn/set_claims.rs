@@ -4,9 +4,10 @@
 //! watched object.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use configurator_core::fault::{Fault, FaultKind};
+use parking_lot::Mutex;
 
 /// The nodes of the current phase that have returned a set. An object has one set, and a later node's set replaces an earlier one. Parallel
 /// nodes have no order, so neither can replace the other's set.
@@ -29,8 +30,7 @@ impl SetClaim {
     /// # Errors
     /// Fails if a parallel node has already returned a set.
     pub(crate) fn acquire(&self) -> Result<(), Fault> {
-        let claims = self.claims.0.lock();
-        let mut claims = claims.unwrap_or_else(PoisonError::into_inner);
+        let mut claims = self.claims.0.lock();
         if let Some(other) = self
             .parallel_paths
             .iter()
@@ -52,14 +52,12 @@ impl SetClaim {
 impl SetClaims {
     /// Returns whether no node has returned a set.
     pub(super) fn is_empty(&self) -> bool {
-        let claims = self.0.lock();
-        claims.unwrap_or_else(PoisonError::into_inner).is_empty()
+        self.0.lock().is_empty()
     }
 
     /// Clears the claims when another phase starts.
     pub(super) fn clear(&self) {
-        let claims = self.0.lock();
-        claims.unwrap_or_else(PoisonError::into_inner).clear();
+        self.0.lock().clear();
     }
 }
 

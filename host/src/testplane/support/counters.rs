@@ -1,15 +1,15 @@
 //! Counts the requests of each Configurator.
 
 use std::collections::{BTreeMap, HashMap};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use configurator_core::request::SinkName;
 use kube::Client;
 use kube::client::Body;
+use parking_lot::Mutex;
 use serde::Serialize;
 
 use super::request::RequestInfo;
-use crate::tasks::mutex::lock;
 
 /// The maximum number of request classes per Configurator. The host counts requests in additional classes without their verb and resource.
 const MAX_CLASSES: usize = 256;
@@ -40,7 +40,7 @@ impl Counters {
             resource,
             ..
         } = request;
-        let mut all = lock(&self.0);
+        let mut all = self.0.lock();
         let counts = all.entry(configurator).or_default();
         let mut class = RequestClass {
             target,
@@ -55,7 +55,7 @@ impl Counters {
     }
 
     pub(super) fn of(&self, configurator: &str) -> BTreeMap<RequestClass, u64> {
-        lock(&self.0).get(configurator).cloned().unwrap_or_default()
+        self.0.lock().get(configurator).cloned().unwrap_or_default()
     }
 
     /// Returns a client that counts the requests that identify a Configurator.

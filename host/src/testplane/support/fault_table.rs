@@ -1,18 +1,18 @@
 //! The faults that tests have injected, with their leases.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use configurator_core::glob;
 use configurator_core::request::SinkName;
 use kube::api::{ApiResource, GroupVersionKind};
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
 
 use super::request::RequestInfo;
-use crate::tasks::mutex::lock;
 
 /// The time for which a fault outlives its last renewal.
 const LEASE: Duration = Duration::from_secs(30);
@@ -144,7 +144,7 @@ impl FaultTable {
         if rule.effect == Effect::RestartHost && self.restart.is_none() {
             return Err("restart-host needs a host that `configurator test` has started; run the test with --on virtual or --on embedded".to_owned());
         }
-        let (mut all, now) = (lock(&self.faults), Instant::now());
+        let (mut all, now) = (self.faults.lock(), Instant::now());
         all.retain(|_, faults| {
             faults.retain(|fault| now < fault.expires_at + RETENTION);
             !faults.is_empty()
@@ -206,7 +206,7 @@ impl FaultTable {
         request: &RequestInfo,
         is_possible: impl Fn(Effect) -> bool,
     ) -> Option<Effect> {
-        let (mut all, now) = (lock(&self.faults), Instant::now());
+        let (mut all, now) = (self.faults.lock(), Instant::now());
         let faults = all.get_mut(&request.configurator)?.iter_mut();
         let mut effect = None;
         for fault in

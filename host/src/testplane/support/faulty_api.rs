@@ -1,7 +1,7 @@
 //! A layer in front of a Kubernetes API that injects faults into the requests of Configurators.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use bytes::Bytes;
 use futures::{FutureExt as _, StreamExt as _, stream};
@@ -10,13 +10,13 @@ use http_body_util::combinators::UnsyncBoxBody;
 use http_body_util::{BodyExt as _, BodyStream, Full, StreamBody};
 use kube::Client;
 use kube::client::Body;
+use parking_lot::Mutex;
 use serde_json::json;
 use tower::BoxError;
 
 use super::fault_table::{Effect, FaultTable, RETRY_AFTER, TIMEOUT};
 use super::request::RequestInfo;
 use crate::objects::text;
-use crate::tasks::mutex::lock;
 
 /// The path for requests that control faults. Handler requests cannot use this path.
 pub(super) const CONTROL_PATH: &str = "/faults";
@@ -72,7 +72,7 @@ impl FaultyApi {
         let is_read = matches!(&*info.verb, "get" | "list");
         let key = (info.configurator.clone(), request.uri().to_string());
         let cached = is_read
-            .then(|| lock(&self.cached).responses.get(&key).cloned())
+            .then(|| self.cached.lock().responses.get(&key).cloned())
             .flatten();
         let effect = self.table.hit(&info, |effect| match effect {
             Effect::WatchCut => false,
@@ -140,7 +140,7 @@ impl FaultyApi {
         if size <= MAX_CACHED_BYTES
             && (head.status.is_success() || head.status == StatusCode::NOT_FOUND)
         {
-            let mut cached = lock(&self.cached);
+            let mut cached = self.cached.lock();
             if cached.size + size > MAX_CACHED_BYTES {
                 *cached = ResponseCache::default();
             }

@@ -1,6 +1,6 @@
 //! The extension `measurements`. `get` takes a Configurator as its target, and `watch` takes a namespace.
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use async_trait::async_trait;
 use configurator_background::platform::resident_memory;
@@ -9,6 +9,7 @@ use configurator_core::fault::Fault;
 use configurator_core::request::ObjectRef;
 use configurator_core::result::SinkResponse;
 use kube::Client;
+use parking_lot::Mutex;
 use rustix::time::{ClockId, clock_gettime};
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -20,7 +21,6 @@ use super::{check_namespace, refusal};
 use crate::clock::SharedClock;
 use crate::metrics::Metrics;
 use crate::sinks::{Scope, Sink};
-use crate::tasks::mutex::lock;
 
 /// The `measurements` extension. Clones share their state.
 #[derive(Clone)]
@@ -50,11 +50,13 @@ impl Measurements {
     }
 
     pub(super) fn observe(&self, metrics: Arc<Metrics>) {
-        *lock(&self.metrics) = Some(metrics);
+        *self.metrics.lock() = Some(metrics);
     }
 
     fn measure(&self, configurator: &ObjectRef) -> Value {
-        let depth = lock(&self.metrics)
+        let depth = self
+            .metrics
+            .lock()
             .as_ref()
             .and_then(|metrics| metrics.queue_depth(configurator));
         let counts = self.counters.of(&configurator.to_string()).into_iter();

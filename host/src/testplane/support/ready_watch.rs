@@ -1,7 +1,7 @@
 //! Watches the objects of a load test and records when each revision becomes ready.
 
 use std::collections::{HashMap, VecDeque};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use configurator_core::fault::Fault;
@@ -12,6 +12,7 @@ use futures::stream::BoxStream;
 use kube::api::{ApiResource, DynamicObject, GroupVersionKind};
 use kube::runtime::watcher::{self, Event, watcher};
 use kube::{Client, ResourceExt as _};
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tokio::time::Instant;
@@ -22,7 +23,6 @@ use crate::cluster::impersonation::acting_as;
 use crate::objects;
 use crate::readiness::ReadyWhen;
 use crate::sinks::Scope;
-use crate::tasks::mutex::lock;
 
 /// The label that marks the objects of a load. The annotation `REVISION` numbers their writes.
 const LABEL: &str = "testplane.io/load";
@@ -93,10 +93,10 @@ impl ReadyWatches {
             scope.configurator.clone(),
             format!("{namespace}/{}", poll.load),
         );
-        if !lock(&self.logs).contains_key(&key) {
+        if !self.logs.lock().contains_key(&key) {
             self.start(key.clone(), namespace, &poll, scope).await?;
         }
-        let mut logs = lock(&self.logs);
+        let mut logs = self.logs.lock();
         let log = logs
             .get_mut(&key)
             .ok_or_else(|| refusal("the watch of the load has ended"))?;
@@ -131,7 +131,7 @@ impl ReadyWatches {
                 }
             }
         }
-        let mut logs = lock(&self.logs);
+        let mut logs = self.logs.lock();
         if logs.keys().filter(|(owner, _)| *owner == key.0).count() >= MAX_WATCHES {
             return Err(refusal(format!(
                 "at most {MAX_WATCHES} loads can run within {LEASE:?}"
@@ -148,7 +148,7 @@ impl ReadyWatches {
             // The task outlives a host and ends when its lease expires.
             tokio::spawn(async move {
                 follow(changes, &ready_when, &clock, &logs, &key).await;
-                lock(&logs).remove(&key);
+                logs.lock().remove(&key);
             });
         }
         Ok(())
@@ -190,7 +190,8 @@ async fn follow(
 ) -> Option<()> {
     let mut ready_revisions = HashMap::new();
     loop {
-        let expiry = lock(logs)
+        let expiry = logs
+            .lock()
             .get(key)
             .map(|log| log.expiry)
             .filter(|expiry| *expiry > Instant::now())?;
@@ -216,7 +217,7 @@ async fn follow(
             && matches!(ready_when.health(&json!(object), false), Health::Ready)
         {
             ready_revisions.insert(name.clone(), revision);
-            let mut logs = lock(logs);
+            let mut logs = logs.lock();
             let log = logs
                 .get_mut(key)
                 .filter(|log| log.events.len().max(ready_revisions.len()) < MAX_EVENTS)?;

@@ -1,15 +1,15 @@
 //! Detects loops and Configurators that cannot run, and lets a mutator change requests.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use anyhow::bail;
 use configurator_core::handler::{CallFault, HandlerOutput};
 use configurator_core::request::ObjectRef;
 use configurator_core::run::{Call, Run};
 use configurator_host::observer::{Notice, RunObserver};
-use configurator_host::tasks::mutex::lock;
 use configurator_simulator::loops::LoopDetector;
+use parking_lot::Mutex;
 
 use crate::test::mutation::Mutator;
 
@@ -38,7 +38,7 @@ impl SandboxObserver {
 
     /// Fails if a Configurator cannot run. Otherwise the test would wait for its timeouts or pass for the wrong reason.
     pub fn check_refusals(&self) -> anyhow::Result<()> {
-        let refusals = lock(&self.refusals);
+        let refusals = self.refusals.lock();
         match refusals.first_key_value() {
             Some((key, message)) => bail!("the Configurator {key} cannot run: {message}"),
             None => Ok(()),
@@ -62,7 +62,7 @@ impl RunObserver for SandboxObserver {
     }
 
     fn on_notice(&self, configurator: &ObjectRef, notice: &Notice) {
-        let mut refusals = lock(&self.refusals);
+        let mut refusals = self.refusals.lock();
         match notice {
             // The test itself may apply the missing CustomResourceDefinition.
             Notice::Refused { reason, .. } if reason == "WatchedKindMissing" => {}
