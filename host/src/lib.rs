@@ -39,6 +39,8 @@ pub mod seal;
 mod sets;
 pub mod shards;
 pub mod tenancy;
+#[doc(hidden)]
+pub mod unchanged;
 pub mod worker;
 
 pub mod events;
