@@ -3,11 +3,13 @@
 //! A *turn* is one period in which the host executes a machine's actions, until the machine has to wait or is done. A *set* consists of the
 //! objects, keys and secrets (its *members*) that should exist for one watched object (its *owner*).
 
+mod cleaning;
 mod commands;
 mod events;
 mod failures;
 mod handle;
 mod listing;
+mod machines;
 mod objects;
 mod related;
 mod report;
@@ -15,45 +17,42 @@ mod round_robin;
 mod runs;
 mod watch_states;
 
-use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
 use configurator_core::ceiling::Ceiling;
 use configurator_core::configurator::{Configurator, DeletionDetection};
-use configurator_core::parking::{Server, UnavailableReason};
 use configurator_core::queue::{Queue, Ticket};
-use configurator_core::request::{ObjectRef, SinkName};
-use configurator_core::run::RunMember;
+use configurator_core::request::ObjectRef;
 use configurator_core::time::Timestamp;
 use futures::future::BoxFuture;
-use futures::stream::{BoxStream, FuturesUnordered, SelectAll};
+use futures::stream::{BoxStream, FuturesUnordered};
 use futures::{StreamExt, stream};
-use tokio::sync::{Notify, oneshot, watch};
+use tokio::sync::{Notify, watch};
 use tokio_util::sync::CancellationToken;
 
-use self::commands::command_stream;
+use self::cleaning::Cleaning;
+use self::commands::Commands;
+use self::events::{Signals, Watches, WorkerEvent};
+use self::failures::Failures;
 use self::handle::ModuleChange;
 pub use self::handle::WorkerHandle;
+use self::listing::Listing;
+use self::machines::Machines;
+use self::report::Reporting;
 pub use self::report::WorkerReport;
-use self::watch_states::WatchStates;
+use self::runs::Runs;
 use crate::declarative::DeclarativeRequests;
-use crate::deletion::cleanup::Cleanups;
-use crate::deletion::leftovers::Leftover;
-use crate::machine::awaited::AwaitedWatches;
-use crate::machine::commands::{CommandEvent, CommandTasks};
-use crate::machine::inbox::{Inbox, InboxEvent};
-use crate::machine::pending::{CommandLimits, PendingCommands};
-use crate::machine::turn::MachineMemory;
+use crate::machine::commands::CommandEvent;
+use crate::machine::inbox::InboxEvent;
+use crate::machine::pending::CommandLimits;
 use crate::mailbox::Mailbox;
 use crate::object_watches::{ObjectEvent, ObjectWatches};
 use crate::parking::Availability;
 use crate::report::Reporter;
-use crate::resource::FailureStatus;
 use crate::run::driver::{PausedWork, RunContext, RunReport};
-use crate::run::progress::MAX_MESSAGE;
-use crate::run::slots::SlotMailbox;
-use crate::sets::{self, MemberWatches, WatchOptions};
+use crate::sets::{self, WatchOptions};
 use crate::shards::{ConfiguratorClaim, Permit};
 use crate::tasks::{TaskKind, Tasks};
 use crate::tenancy::namespaces::SelectedNamespaces;
@@ -61,15 +60,9 @@ use crate::tenancy::policies::Policies;
 use crate::tenancy::requesters::Requesters;
 use crate::tenancy::run_rates::{NamespaceRateLimiter, RunRates};
 use crate::worker::related::{RelatedChanges, RelatedWatch};
-use crate::worker::round_robin::RoundRobin;
 
 /// The maximum number of failed objects that the status lists. The same limit applies to delayed objects.
 pub const MAX_LISTED: usize = 50;
-
-/// The minimum interval between the worker's reports, because counting objects takes time.
-const REPORT_INTERVAL: Duration = Duration::from_millis(200);
-/// The maximum number of machines that keep in-memory state between turns. Further machines start their next turn from the stored state.
-const MAX_MACHINE_MEMORIES: usize = 1024;
 
 /// The inputs of a worker.
 pub struct WorkerParts {
@@ -136,53 +129,17 @@ pub fn start(parts: WorkerParts) -> WorkerHandle {
     let worker = Box::new(Worker {
         queue,
         stop: stop.clone(),
-        retry: Arc::clone(&retry),
-        module_changes: Arc::clone(&module_changes),
-        reports,
-        runs: FuturesUnordered::new(),
-        round_robin: RoundRobin::default(),
-        members: HashMap::new(),
-        slot_events: Arc::default(),
-        reclaiming: HashMap::new(),
-        failures: VecDeque::new(),
-        looping: BTreeSet::new(),
-        unavailable: parts.availability.unavailable(),
-        refused: BTreeMap::new(),
-        ledger_error: None,
-        watch_states: WatchStates::default(),
-        is_listed: false,
+        signals: Signals::new(&parts, retry.clone(), module_changes.clone()),
         held_shards: BTreeSet::new(),
-        is_bootstrapped: false,
-        report_due: Timestamp::default(),
-        is_unreported: true,
-        has_reported_settled: false,
-        cleanups: None,
-        leftovers: Arc::default(),
-        inboxes: HashMap::new(),
-        machine_memories: HashMap::new(),
-        pending: PendingCommands::new(parts.command_limits),
-        command_tasks: CommandTasks::new(
-            parts.context.host_client.clone(),
-            parts.context.machine.clone(),
-            parts.context.clock.clone(),
-        ),
-        has_swept: false,
-        streams: SelectAll::new(),
-        related: None,
-        command_events: command_stream(&parts),
-        changes: parts.claim.as_ref().map(ConfiguratorClaim::changes),
-        recorded: Vec::new(),
-        awaited: is_machine.then(|| {
-            Box::new(AwaitedWatches::new(
-                parts.context.client.clone(),
-                parts.seed,
-            ))
-        }),
-        member_watches: parts.context.sets.is_some().then(|| {
-            let watches = MemberWatches::new(parts.context.client.clone(), watch_options(&parts));
-            Box::new(watches)
-        }),
-        members_changed: BTreeSet::new(),
+        watches: Watches::new(&parts),
+        listing: Listing::default(),
+        lookups: FuturesUnordered::new(),
+        runs: Runs::default(),
+        machines: Machines::default(),
+        commands: Commands::new(&parts),
+        cleaning: Cleaning::default(),
+        failures: Failures::default(),
+        reporting: Reporting::new(reports),
         drifts: drifts(&parts),
         parts,
     });
@@ -211,66 +168,24 @@ struct EndedRun {
     permit: Option<Arc<Permit>>,
 }
 
+/// The state of the event loop. Its event handlers are synchronous: a read from a server is a future, whose result is another event.
 struct Worker {
     parts: WorkerParts,
     queue: Queue<PausedWork>,
     stop: CancellationToken,
-    retry: Arc<Notify>,
-    module_changes: Arc<Mailbox<ModuleChange>>,
-    reports: watch::Sender<WorkerReport>,
-    runs: FuturesUnordered<BoxFuture<'static, EndedRun>>,
-    /// Alternates fairly between ended runs and watch events.
-    round_robin: RoundRobin,
-    members: HashMap<Ticket, Vec<RunMember>>,
-    slot_events: Arc<SlotMailbox>,
-    /// Runs that wait for a slot after they have lent theirs.
-    reclaiming: HashMap<Ticket, oneshot::Sender<()>>,
-    failures: VecDeque<FailureStatus>,
-    looping: BTreeSet<ObjectRef>,
-    /// The servers that are unavailable.
-    unavailable: watch::Receiver<BTreeMap<Server, UnavailableReason>>,
-    /// The last refusal message of each sink. Cleared when the sink's server becomes available again.
-    refused: BTreeMap<SinkName, String>,
-    /// The reason why the worker cannot read the record of previously handled objects.
-    ledger_error: Option<(SinkName, String)>,
-    watch_states: WatchStates,
-    /// True once every watch has completed a listing.
-    is_listed: bool,
+    signals: Signals,
     /// The shards that this worker handles, if hosts share the objects.
     held_shards: BTreeSet<u16>,
-    is_bootstrapped: bool,
-    report_due: Timestamp,
-    is_unreported: bool,
-    has_reported_settled: bool,
-    cleanups: Option<Cleanups>,
-    /// The objects that kept their finalizer and need the worker again.
-    leftovers: Arc<Mailbox<Leftover>>,
-    /// The mailboxes of the machines that are in a run or about to start one.
-    inboxes: HashMap<ObjectRef, Arc<Inbox>>,
-    /// The in-memory state of each object's machine.
-    machine_memories: HashMap<ObjectRef, Box<MachineMemory>>,
-    /// The Commands that wait for their object or have finished.
-    pending: PendingCommands,
-    /// The API requests for those Commands.
-    command_tasks: CommandTasks,
-    /// True once the worker has removed the state records of objects that were deleted while no host was running.
-    has_swept: bool,
-    /// The watches of the objects.
-    streams: SelectAll<ObjectStream>,
-    /// The watches of related kinds, if there are any.
-    related: Option<RelatedStream>,
-    /// The watch of Commands, if the Configurator has a machine.
-    command_events: CommandStream,
-    /// Notifications of shard changes, if hosts share the objects.
-    changes: Option<watch::Receiver<()>>,
-    /// The previously handled objects, kept until the first listings are complete.
-    recorded: Vec<(ObjectRef, String)>,
-    /// The objects that the machines wait for, if the Configurator has a machine.
-    awaited: Option<Box<AwaitedWatches>>,
-    /// The watches of members, if the Configurator has sets.
-    member_watches: Option<Box<MemberWatches>>,
-    /// The objects whose members changed during their current run.
-    members_changed: BTreeSet<ObjectRef>,
+    watches: Watches,
+    listing: Listing,
+    /// The reads in progress that hold up no other event.
+    lookups: FuturesUnordered<BoxFuture<'static, Option<WorkerEvent<EndedRun>>>>,
+    runs: Runs,
+    machines: Machines,
+    commands: Commands,
+    cleaning: Cleaning,
+    failures: Failures,
+    reporting: Reporting,
     /// Yields the owners of store members that another client changed, if the Configurator has sets.
     drifts: Option<BoxStream<'static, ObjectRef>>,
 }
@@ -282,69 +197,59 @@ type ObjectStream = BoxStream<'static, ScopedEvent>;
 type ScopedEvent = (String, ObjectEvent);
 
 impl Worker {
-    /// Runs the worker's loop. The future that handles each event is boxed, so that an idle worker stays small.
+    /// Runs the worker's loop.  
     async fn run(mut self: Box<Self>) {
         let name = format!("the worker of {}", self.parts.configurator.key);
         let heartbeat = self.parts.tasks.liveness().heartbeat(name);
-        heartbeat.step(self.initialize()).await;
+        heartbeat.step(async { self.initialize() }).await;
         loop {
-            let now = self.now();
-            if self.queue.next_deadline().is_some_and(|at| at <= now) {
-                let actions = self.queue.tick(now);
-                heartbeat.step(self.execute(actions)).await;
-            }
-            if self.pending.next_deadline().is_some_and(|at| at <= now) {
-                self.expire(now);
-            }
-            if self
-                .watch_states
-                .next_deadline()
-                .is_some_and(|at| at <= now)
-            {
-                self.watch_states.expire(now);
-                if self.watch_states.is_relist_due(now) {
-                    heartbeat.step(self.list()).await;
-                }
-                self.is_unreported = true;
-            }
-            if self.pending.take_relist_request() {
-                self.command_events = command_stream(&self.parts);
-            }
-            // Report a run before it has any effect.
-            let has_new_work = self.has_reported_settled && !self.queue.is_idle();
-            if has_new_work || now >= self.report_due {
-                self.report();
-                self.report_due = now.after(REPORT_INTERVAL);
-                self.is_unreported = false;
-            }
             let is_draining = self.stop.is_cancelled();
             if is_draining {
                 self.queue.drain();
-                // Let the runs in progress finish without waiting for a slot.
-                self.reclaiming.clear();
+                self.runs.drain();
+                self.listing.cancel_read();
+                self.commands.cancel_verification();
+                self.lookups.clear();
                 if self.queue.is_idle() {
                     break;
                 }
             }
-            if let Some(event) = self.next(is_draining).await {
-                heartbeat.step(self.handle(event)).await;
-                self.is_unreported = true;
-            }
+            let event = self.next(is_draining).await;
+            let worker = &mut self;
+            let step = async move {
+                if let Some(event) = event {
+                    worker.handle(event);
+                    worker.reporting.mark_changed();
+                }
+                worker.tick();
+            };
+            heartbeat.step(step).await;
         }
-        self.stop_watching();
+        self.watches.stop_objects();
         // Finish the cleanups in progress, so that the host does not repeat them after a restart.
-        if let Some(cleanups) = self.cleanups.take() {
-            cleanups.finish().await;
-        }
+        std::mem::take(&mut self.cleaning).finish().await;
         self.report();
     }
 
-    async fn initialize(&mut self) {
-        self.on_availability().await;
-        match self.parts.claim.clone() {
-            None => self.list().await,
-            Some(claim) => self.sync_shards(&claim).await,
+    /// Handles the deadlines that have passed.
+    fn tick(&mut self) {
+        let now = self.now();
+        if self.queue.next_deadline().is_some_and(|at| at <= now) {
+            let actions = self.queue.tick(now);
+            self.execute(actions);
         }
+        self.tick_commands(now);
+        self.tick_listing(now);
+        self.tick_report(now);
+    }
+
+    fn initialize(&mut self) {
+        self.on_availability();
+        match self.parts.claim.clone() {
+            None => self.list(),
+            Some(claim) => self.sync_shards(&claim),
+        }
+        self.tick();
     }
 
     /// Returns the maximum capabilities of a run that starts now.
@@ -358,26 +263,26 @@ impl Worker {
     }
 
     /// Delivers an event to an object's machine, and schedules a turn unless one is running.
-    async fn wake_machine(&mut self, key: &ObjectRef, event: InboxEvent) {
-        self.inboxes.entry(key.clone()).or_default().put(event);
+    fn wake_machine(&mut self, key: &ObjectRef, event: InboxEvent) {
+        self.machines.open_inbox(key).put(event);
         let now = self.now();
         let actions = self.queue.schedule_now(key, now);
-        self.execute(actions).await;
+        self.execute(actions);
     }
 
     /// Handles a change in the availability of servers.
-    async fn on_availability(&mut self) {
+    fn on_availability(&mut self) {
         let before = self.parked();
-        let unavailable = self.unavailable.borrow_and_update().clone();
+        let unavailable = self.signals.unavailable();
         let now = self.now();
         let actions = self.queue.set_unavailable(unavailable, now);
         let parked = self.parked();
-        self.refused
-            .retain(|sink, _| parked.contains_key(sink) || !before.contains_key(sink));
-        self.execute(actions).await;
+        self.failures
+            .retain_refusals(|sink| parked.contains_key(sink) || !before.contains_key(sink));
+        self.execute(actions);
     }
 
-    async fn on_module_change(&mut self, change: ModuleChange) {
+    fn on_module_change(&mut self, change: ModuleChange) {
         let now = self.now();
         let (changed, canary) = change.apply(&self.parts.context.rollout);
         self.queue.set_canary(canary, now);
@@ -393,7 +298,7 @@ impl Worker {
                 actions
             }
         };
-        self.execute(actions).await;
+        self.execute(actions);
     }
 }
 

@@ -4,13 +4,17 @@ use configurator_core::companion::CLUSTER_NAMESPACE;
 use configurator_core::request::ObjectRef;
 use configurator_core::time::Timestamp;
 use futures::StreamExt;
+use futures::future::BoxFuture;
 use kube::ResourceExt as _;
 use kube::runtime::watcher::Event;
 
-use super::{CommandStream, Worker, WorkerParts};
-use crate::machine::commands::{self, CommandEvent, CommandRef, CommandTask, PendingCommand};
+use super::events::take_output;
+use super::{CommandStream, EndedRun, Worker, WorkerEvent, WorkerParts};
+use crate::machine::commands::{
+    self, CommandEvent, CommandRef, CommandTask, CommandTasks, PendingCommand,
+};
 use crate::machine::inbox::InboxEvent;
-use crate::machine::pending::{EnqueueOutcome, ExpiredCommand};
+use crate::machine::pending::{EnqueueOutcome, ExpiredCommand, PendingCommands};
 use crate::objects;
 use crate::resource::command::{Command, CommandTarget};
 use crate::resource::{key_of, spec_error};
@@ -27,18 +31,84 @@ pub(super) fn command_stream(parts: &WorkerParts) -> CommandStream {
     commands::watch_commands(&parts.context.host_client, &namespaces, parts.seed).boxed()
 }
 
+pub(super) struct Commands {
+    /// The Commands that wait for their object or have finished.
+    pending: PendingCommands,
+    /// The API requests for those Commands.
+    tasks: CommandTasks,
+    /// The check of a Command's requester. Later Commands wait for it, so that they keep their order.
+    verification: Option<BoxFuture<'static, WorkerEvent<EndedRun>>>,
+}
+
+impl Commands {
+    pub(super) fn new(parts: &WorkerParts) -> Self {
+        let context = &parts.context;
+        Self {
+            pending: PendingCommands::new(parts.command_limits),
+            tasks: CommandTasks::new(
+                context.host_client.clone(),
+                context.machine.clone(),
+                context.clock.clone(),
+            ),
+            verification: None,
+        }
+    }
+
+    /// Returns whether the worker can take the next event from the watch of Commands.
+    pub(super) fn is_ready(&self) -> bool {
+        !self.tasks.is_full() && self.verification.is_none()
+    }
+
+    pub(super) async fn next(&mut self) -> WorkerEvent<EndedRun> {
+        tokio::select! {
+            biased;
+            event = take_output(&mut self.verification) => event,
+            (command, exists) = self.tasks.next() => WorkerEvent::TargetChecked(command, exists),
+        }
+    }
+
+    pub(super) fn next_deadline(&self) -> Option<Timestamp> {
+        self.pending.next_deadline()
+    }
+
+    pub(super) fn cancel_verification(&mut self) {
+        self.verification = None;
+    }
+
+    pub(super) fn release(&mut self, is_released: impl Fn(&str) -> bool) {
+        self.pending.retain(|uid| !is_released(uid));
+    }
+}
+
 impl Worker {
-    pub(super) async fn on_command_event(&mut self, (scope, event): CommandEvent) {
+    pub(super) fn tick_commands(&mut self, now: Timestamp) {
+        if self.commands.next_deadline().is_some_and(|at| at <= now) {
+            self.expire(now);
+        }
+        if self.commands.pending.take_relist_request() {
+            self.relist_commands();
+        }
+    }
+
+    pub(super) fn relist_commands(&mut self) {
+        self.commands.cancel_verification();
+        self.watches.set_commands(command_stream(&self.parts));
+    }
+
+    pub(super) fn on_command_event(&mut self, (scope, event): CommandEvent) {
         match event {
-            Ok(Event::Init) => self.pending.start_listing(&scope),
-            Ok(Event::InitDone) => self.pending.finish_listing(&scope),
+            Ok(Event::Init) => self.commands.pending.start_listing(&scope),
+            Ok(Event::InitDone) => self.commands.pending.finish_listing(&scope),
             Ok(Event::Delete(command)) => {
-                self.pending.remove(&command.uid().unwrap_or_default());
+                self.commands
+                    .pending
+                    .remove(&command.uid().unwrap_or_default());
             }
             Ok(Event::InitApply(command) | Event::Apply(command)) => {
-                self.pending
+                self.commands
+                    .pending
                     .record_listed(&scope, &command.uid().unwrap_or_default());
-                self.on_command(&command.0).await;
+                self.on_command(command.0);
             }
             Err(error) => {
                 let error = objects::describe_error(&error);
@@ -51,25 +121,38 @@ impl Worker {
         }
     }
 
-    /// Delivers a Command to the machine of its object, or keeps it until the Configurator selects that object.
-    async fn on_command(&mut self, command: &Command) {
+    /// Starts to verify the requester of an unfinished Command.
+    fn on_command(&mut self, command: Command) {
         let uid = command.uid().unwrap_or_default();
-        let target_uid = commands::target_uid(command);
+        let target_uid = commands::target_uid(&command);
         // Until the target's uid is known, the Command's own uid determines which host handles it.
-        if commands::configurator_of(command) != self.parts.configurator.key
+        if commands::configurator_of(&command) != self.parts.configurator.key
             || !self.is_responsible_for(target_uid.unwrap_or(&uid))
         {
             return;
         }
         let now = self.now();
-        if let Some(finished) = commands::finished(command) {
-            let (key, at) = (key_of(command), finished.time.unwrap_or(now));
-            return self.pending.record_finished(key, uid, at, finished.ttl);
+        if let Some(finished) = commands::finished(&command) {
+            let (key, at) = (key_of(&command), finished.time.unwrap_or(now));
+            return self
+                .commands
+                .pending
+                .record_finished(key, uid, at, finished.ttl);
         }
+        let requesters = self.parts.requesters.clone();
+        self.commands.verification = Some(Box::pin(async move {
+            let is_verified = requesters.is_verified(&command).await;
+            WorkerEvent::Verified(Box::new(command), is_verified)
+        }));
+    }
+
+    /// Delivers a Command to the machine of its object, or keeps it until the Configurator selects that object.
+    pub(super) fn on_verified(&mut self, command: &Command, is_verified: bool) {
+        let now = self.now();
         let command_ref = CommandRef {
             key: key_of(command),
-            is_verified: self.parts.requesters.is_verified(command).await,
-            uid,
+            uid: command.uid().unwrap_or_default(),
+            is_verified,
         };
         if let Some(error) = spec_error(command) {
             return self.refuse(command_ref, error.to_owned());
@@ -77,10 +160,10 @@ impl Worker {
         if let Err(reason) = self.check_target(&command.spec.target) {
             return self.refuse(command_ref, reason);
         }
-        let Some(target_uid) = target_uid else {
+        let Some(target_uid) = commands::target_uid(command) else {
             let target = self.target_of(command);
             let version = command.resource_version().unwrap_or_default();
-            return self.command_tasks.push(CommandTask::ResolveTarget(
+            return self.commands.tasks.push(CommandTask::ResolveTarget(
                 command_ref,
                 version,
                 target,
@@ -90,23 +173,21 @@ impl Worker {
         let Some(command) = commands::parse(command, command_ref, target, target_uid) else {
             return;
         };
-        if self.is_known(&command) && self.is_listed && self.watch_states.are_listed() {
-            self.pending.remove(&command.reference.uid);
+        if self.is_known(&command) && self.listing.is_complete() {
+            self.commands.pending.remove(&command.reference.uid);
             let PendingCommand {
                 reference,
                 target,
                 action,
                 ..
             } = command;
-            return self
-                .wake_machine(&target, InboxEvent::Command(reference, action))
-                .await;
+            return self.wake_machine(&target, InboxEvent::Command(reference, action));
         }
-        match self.pending.enqueue(command.clone(), now) {
+        match self.commands.pending.enqueue(command.clone(), now) {
             EnqueueOutcome::Duplicate => {}
             EnqueueOutcome::New => self.check_target_exists(&command),
             EnqueueOutcome::Full => {
-                let max_pending = self.pending.limits().max_pending;
+                let max_pending = self.commands.pending.limits().max_pending;
                 let reason = format!(
                     "{max_pending} Commands of the Configurator wait for objects that it does not select; delete some, or raise the host's setting max_pending_commands"
                 );
@@ -152,8 +233,8 @@ impl Worker {
 
     /// Checks whether the target of a Command exists, but only after the worker has listed all objects.
     fn check_target_exists(&mut self, command: &PendingCommand) {
-        if self.is_listed && self.watch_states.are_listed() {
-            self.command_tasks.push(CommandTask::CheckTarget(
+        if self.listing.is_complete() {
+            self.commands.tasks.push(CommandTask::CheckTarget(
                 command.reference.uid.clone(),
                 command.target.clone(),
                 command.target_uid.clone(),
@@ -164,33 +245,33 @@ impl Worker {
     /// Handles the result of checking whether a Command's target exists.
     pub(super) fn on_target_checked(&mut self, command: &str, exists: bool) {
         if !exists {
-            if let Some(pending) = self.pending.remove(command) {
+            if let Some(pending) = self.commands.pending.remove(command) {
                 self.refuse_without_object(pending);
             }
             return;
         }
-        if let Some(pending) = self.pending.get_mut(command)
+        if let Some(pending) = self.commands.pending.get_mut(command)
             && !std::mem::replace(&mut pending.is_reported_pending, true)
         {
             let reason = format!(
                 "the Configurator does not select the {} {}; the Command waits until it does",
                 self.parts.context.resource.kind, pending.target
             );
-            self.command_tasks
+            self.commands
+                .tasks
                 .push(CommandTask::MarkPending(pending.reference.clone(), reason));
         }
     }
 
     /// Delivers the Commands that have waited for an object that the worker has just observed.
-    pub(super) async fn deliver(&mut self, key: &ObjectRef) {
+    pub(super) fn deliver(&mut self, key: &ObjectRef) {
         if self.queue.known(key).is_none() {
             return;
         }
-        for command in self.pending.take(key) {
+        for command in self.commands.pending.take(key) {
             match self.is_known(&command) {
                 true => {
-                    self.wake_machine(key, InboxEvent::Command(command.reference, command.action))
-                        .await;
+                    self.wake_machine(key, InboxEvent::Command(command.reference, command.action));
                 }
                 false => self.refuse_without_object(command),
             }
@@ -199,13 +280,13 @@ impl Worker {
 
     /// Delivers the pending Commands of all objects after a complete listing. Starts an existence check for each target that is still
     /// unknown.
-    pub(super) async fn deliver_all(&mut self) {
-        for uid in self.pending.uids() {
-            let Some(command) = self.pending.get_mut(&uid).cloned() else {
+    pub(super) fn deliver_all(&mut self) {
+        for uid in self.commands.pending.uids() {
+            let Some(command) = self.commands.pending.get_mut(&uid).cloned() else {
                 continue;
             };
             match self.is_known(&command) {
-                true => self.deliver(&command.target).await,
+                true => self.deliver(&command.target),
                 false => self.check_target_exists(&command),
             }
         }
@@ -220,22 +301,23 @@ impl Worker {
     }
 
     fn refuse(&mut self, command: CommandRef, reason: String) {
-        self.command_tasks
+        self.commands
+            .tasks
             .push(CommandTask::Refuse(command, reason));
     }
 
     /// Deletes expired finished Commands, and refuses expired pending ones.
-    pub(super) fn expire(&mut self, now: Timestamp) {
-        for expired in self.pending.expire(now) {
+    fn expire(&mut self, now: Timestamp) {
+        for expired in self.commands.pending.expire(now) {
             match expired {
                 ExpiredCommand::Finished(key, uid) => {
-                    self.command_tasks.push(CommandTask::Delete(key, uid))
+                    self.commands.tasks.push(CommandTask::Delete(key, uid))
                 }
                 ExpiredCommand::Pending(command) => {
                     let reason = format!(
                         "the Configurator has not selected {} within {:?}",
                         command.target,
-                        self.pending.limits().ttl
+                        self.commands.pending.limits().ttl
                     );
                     self.refuse(command.reference, reason);
                 }

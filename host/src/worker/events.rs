@@ -2,28 +2,40 @@
 //!
 //! A *member* is an object, key or secret that belongs to a desired set.
 
+use std::collections::BTreeMap;
 use std::future::poll_fn;
 use std::pin::pin;
+use std::sync::Arc;
 use std::task::Poll;
 
 use configurator_core::machine::state::ObservedVersion;
+use configurator_core::parking::{Server, UnavailableReason};
 use configurator_core::request::ObjectRef;
+use futures::future::BoxFuture;
 use futures::stream::SelectAll;
 use futures::{Stream, StreamExt};
+use tokio::sync::{Notify, watch};
 
 use super::commands::command_stream;
 use super::handle::ModuleChange;
+use super::listing::Read;
 use super::related::RelatedChanges;
 use super::round_robin::RoundRobin;
-use super::{CommandStream, EndedRun, ObjectStream, RelatedStream, ScopedEvent, Worker};
+use super::{
+    CommandStream, EndedRun, ObjectStream, RelatedStream, ScopedEvent, Worker, WorkerParts,
+    watch_options,
+};
 use crate::call_mode::CallMode;
 use crate::clock::sleep_until;
+use crate::deletion::leftovers::Leftover;
 use crate::machine::awaited::AwaitedWatches;
 use crate::machine::commands::CommandEvent;
 use crate::machine::inbox::InboxEvent;
+use crate::mailbox::Mailbox;
+use crate::resource::command::Command;
 use crate::run::slots::SlotEvent;
 use crate::sets::{MemberEvent, MemberWatches, Sets};
-use crate::shards::changed;
+use crate::shards::{ConfiguratorClaim, changed};
 use crate::tasks::if_some;
 
 /// The next event for the worker.
@@ -44,6 +56,14 @@ pub(super) enum WorkerEvent<E> {
     Slots(Vec<SlotEvent>),
     /// The result of an existence check: the Command's uid, and whether its target exists.
     TargetChecked(String, bool),
+    /// A Command, and whether the API server verified its requester.
+    Verified(Box<Command>, bool),
+    /// A read that the watches of the objects waited for has ended.
+    Read(Box<Read>),
+    /// The objects that have stored data, with their uids.
+    Stored(Vec<(ObjectRef, String)>),
+    /// Another client has removed the finalizer from this deleted object.
+    Released(ObjectRef, String),
     /// A run has ended.
     Ended(E),
     /// A watch reported an event for the watched kind.
@@ -61,62 +81,140 @@ pub(super) enum WorkerEvent<E> {
     /// A member in a store has changed.
     Drift(ObjectRef),
     /// Objects that kept their finalizer need the worker again.
-    Leftovers(Vec<super::Leftover>),
+    Leftovers(Vec<Leftover>),
     /// The list of retrying objects has changed.
     Retrying,
 }
 
-/// The event sources that the worker does not poll while it drains.
-struct Watches<'a> {
-    streams: &'a mut SelectAll<ObjectStream>,
-    related: Option<&'a mut RelatedStream>,
-    /// `None` while the worker accepts no more Commands.
-    command_events: Option<&'a mut CommandStream>,
-    awaited: Option<&'a mut AwaitedWatches>,
-    member_watches: Option<&'a mut MemberWatches>,
+/// The notifications from the reconciler and the host.
+pub(super) struct Signals {
+    retry: Arc<Notify>,
+    module_changes: Arc<Mailbox<ModuleChange>>,
+    unavailable: watch::Receiver<BTreeMap<Server, UnavailableReason>>,
+    /// `None` unless hosts share the objects.
+    shards: Option<watch::Receiver<()>>,
+}
+
+impl Signals {
+    pub(super) fn new(
+        parts: &WorkerParts,
+        retry: Arc<Notify>,
+        module_changes: Arc<Mailbox<ModuleChange>>,
+    ) -> Self {
+        Self {
+            retry,
+            module_changes,
+            unavailable: parts.availability.unavailable(),
+            shards: parts.claim.as_ref().map(ConfiguratorClaim::changes),
+        }
+    }
+
+    /// Returns the servers that are unavailable, and marks them as seen.
+    pub(super) fn unavailable(&mut self) -> BTreeMap<Server, UnavailableReason> {
+        self.unavailable.borrow_and_update().clone()
+    }
+}
+
+/// The watches of a worker. Each is `None` if the Configurator does not need it.
+#[derive(Default)]
+pub(super) struct Watches {
+    /// Alternates fairly between ended runs and watch events.
+    round_robin: RoundRobin,
+    objects: SelectAll<ObjectStream>,
+    related: Option<RelatedStream>,
+    commands: Option<CommandStream>,
+    /// The objects that the machines wait for.
+    awaited: Option<Box<AwaitedWatches>>,
+    members: Option<Box<MemberWatches>>,
+}
+
+/// The watches whose events must wait.
+#[derive(Clone, Copy, Default)]
+struct Paused {
+    all: bool,
+    objects: bool,
+    commands: bool,
+}
+
+impl Watches {
+    pub(super) fn new(parts: &WorkerParts) -> Self {
+        let context = &parts.context;
+        let awaited = || Box::new(AwaitedWatches::new(context.client.clone(), parts.seed));
+        let members = || {
+            Box::new(MemberWatches::new(
+                context.client.clone(),
+                watch_options(parts),
+            ))
+        };
+        Self {
+            commands: Some(command_stream(parts)),
+            awaited: context.machine.is_some().then(awaited),
+            members: context.sets.is_some().then(members),
+            ..Self::default()
+        }
+    }
+
+    pub(super) fn set_objects(
+        &mut self,
+        objects: SelectAll<ObjectStream>,
+        related: Option<RelatedStream>,
+    ) {
+        (self.objects, self.related) = (objects, related);
+    }
+
+    pub(super) fn stop_objects(&mut self) {
+        self.set_objects(SelectAll::new(), None);
+    }
+
+    pub(super) fn set_commands(&mut self, commands: CommandStream) {
+        self.commands = Some(commands);
+    }
+
+    pub(super) fn awaited(&mut self) -> Option<&mut AwaitedWatches> {
+        self.awaited.as_deref_mut()
+    }
 }
 
 impl Worker {
     /// Waits for the next event. Returns `None` when a deadline is reached.
     pub(super) async fn next(&mut self, is_draining: bool) -> Option<WorkerEvent<EndedRun>> {
-        let report_due = self.is_unreported.then_some(self.report_due);
         let next = [
             self.queue.next_deadline(),
-            self.pending.next_deadline(),
-            self.watch_states.next_deadline(),
-            report_due,
+            self.commands.next_deadline(),
+            self.listing.next_deadline(),
+            self.reporting.next_deadline(),
         ];
         let next = next.into_iter().flatten().min();
         let deadline = sleep_until(self.parts.context.clock.clone(), next);
-        let takes_commands = !self.command_tasks.is_full();
-        let watches = Watches {
-            streams: &mut self.streams,
-            related: self.related.as_mut(),
-            command_events: takes_commands.then_some(&mut self.command_events),
-            awaited: self.awaited.as_deref_mut(),
-            member_watches: self.member_watches.as_deref_mut(),
+        let paused = Paused {
+            all: is_draining,
+            objects: self.listing.is_reading(),
+            commands: !self.commands.is_ready(),
         };
+        let is_full = self.cleaning.is_full();
         let sets = self.parts.context.sets.as_deref();
-        let watches = (!is_draining).then_some(watches);
+        let (runs, slots) = self.runs.sources();
         // `select!` stores its futures twice, and a worker waits here nearly all the time. Passing references saves memory.
         let deadline = pin!(deadline);
         let stop = pin!(self.stop.cancelled());
-        let shards = pin!(changed(self.changes.as_mut()));
+        let shards = pin!(changed(self.signals.shards.as_mut()));
         let namespaces = self.parts.namespaces.as_mut();
         let namespaces = pin!(if_some(namespaces.map(|selected| selected.changed())));
-        let unavailable = pin!(self.unavailable.changed());
-        let retry = pin!(self.retry.notified());
-        let module_changes = pin!(self.module_changes.next());
-        let leftovers = pin!(self.leftovers.next());
+        let unavailable = pin!(self.signals.unavailable.changed());
+        let retry = pin!(self.signals.retry.notified());
+        let module_changes = pin!(self.signals.module_changes.next());
+        let leftovers = pin!(self.cleaning.next());
         let retrying = pin!(self.parts.context.retrying.changed.notified());
-        let slots = pin!(self.slot_events.next());
+        let slots = pin!(slots.next());
         let kinds = pin!(if_some(sets.map(Sets::kinds_changed)));
-        let target_checked = pin!(self.command_tasks.next());
-        let event = pin!(next_event(&mut self.round_robin, &mut self.runs, watches));
-        tokio::select! {
+        let commands = pin!(self.commands.next());
+        let event = pin!(next_event(runs, &mut self.watches, paused));
+        let event = tokio::select! {
             biased;
             () = stop, if !is_draining => Some(WorkerEvent::Stop),
             () = shards, if !is_draining => Some(WorkerEvent::Shards),
+            read = self.listing.next() => Some(WorkerEvent::Read(Box::new(read))),
+            Some(event) = self.lookups.next() => event,
             () = namespaces, if !is_draining => Some(WorkerEvent::Namespaces),
             changed = unavailable => Some(match changed {
                 Ok(()) => WorkerEvent::Availability,
@@ -129,89 +227,103 @@ impl Worker {
             Some(owner) = if_some(self.drifts.as_mut().map(StreamExt::next)), if !is_draining => {
                 Some(WorkerEvent::Drift(owner))
             }
-            (command, exists) = target_checked, if !is_draining => Some(WorkerEvent::TargetChecked(command, exists)),
-            leftovers = leftovers, if !is_draining => Some(WorkerEvent::Leftovers(leftovers)),
-            event = event => Some(event),
+            event = commands, if !is_draining => Some(event),
+            leftovers = leftovers, if !is_draining || is_full => Some(WorkerEvent::Leftovers(leftovers)),
+            event = event, if !is_full => Some(event),
             () = retrying => Some(WorkerEvent::Retrying),
             () = deadline => None,
+        };
+        if matches!(event, Some(WorkerEvent::Member(_)))
+            && matches!(self.parts.context.call_mode, CallMode::Parallel)
+        {
+            // Most events only confirm a write, so let runs send their next requests first.
+            tokio::task::yield_now().await;
         }
+        event
     }
 
-    pub(super) async fn handle(&mut self, worker_event: WorkerEvent<EndedRun>) {
+    pub(super) fn handle(&mut self, worker_event: WorkerEvent<EndedRun>) {
         match worker_event {
             WorkerEvent::Stop => self.stop.cancel(),
             WorkerEvent::Leftovers(leftovers) => {
                 for leftover in leftovers {
-                    self.on_leftover(leftover).await;
+                    self.on_leftover(leftover);
                 }
             }
             // A report follows every event.
             WorkerEvent::Retrying => {}
             WorkerEvent::Shards => {
                 if let Some(claim) = self.parts.claim.clone() {
-                    self.sync_shards(&claim).await;
+                    self.sync_shards(&claim);
                     // List the Commands again, because the worker skipped the Commands for other hosts' objects.
-                    self.command_events = command_stream(&self.parts);
+                    self.relist_commands();
                 }
             }
             // Objects that are no longer selected are missing from the new listing, so they count as deleted.
-            WorkerEvent::Namespaces => self.list().await,
-            WorkerEvent::Availability => self.on_availability().await,
+            WorkerEvent::Namespaces => self.list(),
+            WorkerEvent::Availability => self.on_availability(),
             WorkerEvent::Retry => {
                 let now = self.now();
                 let actions = self.queue.retry_failed(now);
-                self.execute(actions).await;
+                self.execute(actions);
             }
             WorkerEvent::ModuleChanges(module_changes) => {
                 for change in module_changes {
-                    self.on_module_change(change).await;
+                    self.on_module_change(change);
                 }
             }
-            WorkerEvent::Slots(events) => self.on_slot_events(events).await,
+            WorkerEvent::Slots(events) => self.on_slot_events(events),
             WorkerEvent::TargetChecked(command, exists) => self.on_target_checked(&command, exists),
-            WorkerEvent::Ended(ended) => self.on_ended(ended).await,
+            WorkerEvent::Verified(command, is_verified) => self.on_verified(&command, is_verified),
+            WorkerEvent::Read(read) => self.on_read(*read),
+            WorkerEvent::Stored(stored) => self.on_stored(stored),
+            WorkerEvent::Released(key, uid) => self.on_released(&key, &uid),
+            WorkerEvent::Ended(ended) => self.on_ended(ended),
             WorkerEvent::Object(event) => {
                 let (scope, event) = *event;
-                self.on_event(&scope, event).await;
+                self.on_event(&scope, event);
             }
-            WorkerEvent::Related(changes) => self.on_related(changes).await,
-            WorkerEvent::Command(event) => self.on_command_event(*event).await,
+            WorkerEvent::Related(changes) => self.on_related(changes),
+            WorkerEvent::Command(event) => self.on_command_event(*event),
             WorkerEvent::Awaited(machine, seen) => {
-                self.wake_machine(&machine, InboxEvent::Changed(seen)).await
+                self.wake_machine(&machine, InboxEvent::Changed(seen))
             }
             WorkerEvent::MemberKinds => {
                 if let (Some(sets), Some(watches)) =
-                    (&self.parts.context.sets, &mut self.member_watches)
+                    (&self.parts.context.sets, &mut self.watches.members)
                 {
                     watches.watch(sets.watched());
                 }
             }
-            WorkerEvent::Drift(owner) => self.on_members(owner).await,
+            WorkerEvent::Drift(owner) => self.on_members(owner),
             WorkerEvent::Member(event) => {
-                if let CallMode::Parallel = self.parts.context.call_mode {
-                    // Most events only confirm a write, so let runs send their next requests first.
-                    tokio::task::yield_now().await;
-                }
                 let now = self.now();
                 let (Some(sets), Some(watches)) =
-                    (&self.parts.context.sets, &mut self.member_watches)
+                    (&self.parts.context.sets, &mut self.watches.members)
                 else {
                     return;
                 };
                 for owner in watches.apply_batch(*event, sets, now) {
-                    self.on_members(owner).await;
+                    self.on_members(owner);
                 }
             }
         }
     }
 }
 
+/// Waits for the future in the slot, and then empties the slot. If you drop the wait, the future stays in the slot.
+pub(super) async fn take_output<T>(slot: &mut Option<BoxFuture<'static, T>>) -> T {
+    let output = if_some(slot.as_mut()).await;
+    *slot = None;
+    output
+}
+
 /// Returns the next event. Polls runs and watches alternately. Otherwise a steady stream of ending runs would hide all changes and
 /// deletions until the queue is empty.
 async fn next_event<E>(
-    round_robin: &mut RoundRobin,
     runs: &mut (impl Stream<Item = E> + Unpin + Send),
-    mut watches: Option<Watches<'_>>,
+    watches: &mut Watches,
+    paused: Paused,
 ) -> WorkerEvent<E> {
     /// Treats a stream that has ended, or is empty, as pending.
     fn pending_if_ended<T>(polled: Poll<Option<T>>) -> Poll<T> {
@@ -221,25 +333,27 @@ async fn next_event<E>(
         }
     }
     poll_fn(|context| {
-        let Some(watches) = &mut watches else {
+        if paused.all {
             return pending_if_ended(runs.poll_next_unpin(context)).map(WorkerEvent::Ended);
-        };
+        }
         let Watches {
-            streams,
+            round_robin,
+            objects,
             related,
-            command_events,
+            commands,
             awaited,
-            member_watches,
-        } = watches;
+            members,
+        } = &mut *watches;
         round_robin.poll(
             context,
             [
                 &mut |context| {
                     pending_if_ended(runs.poll_next_unpin(context)).map(WorkerEvent::Ended)
                 },
-                &mut |context| {
-                    pending_if_ended(streams.poll_next_unpin(context))
-                        .map(|event| WorkerEvent::Object(Box::new(event)))
+                &mut |context| match paused.objects {
+                    true => Poll::Pending,
+                    false => pending_if_ended(objects.poll_next_unpin(context))
+                        .map(|event| WorkerEvent::Object(Box::new(event))),
                 },
                 &mut |context| match related {
                     Some(related) => {
@@ -247,12 +361,12 @@ async fn next_event<E>(
                     }
                     None => Poll::Pending,
                 },
-                &mut |context| match command_events {
-                    Some(command_events) => {
-                        pending_if_ended(command_events.poll_next_unpin(context))
+                &mut |context| match commands {
+                    Some(commands) if !paused.commands => {
+                        pending_if_ended(commands.poll_next_unpin(context))
                             .map(|event| WorkerEvent::Command(Box::new(event)))
                     }
-                    None => Poll::Pending,
+                    _ => Poll::Pending,
                 },
                 &mut |context| match awaited {
                     Some(awaited) => awaited
@@ -260,7 +374,7 @@ async fn next_event<E>(
                         .map(|(machine, seen)| WorkerEvent::Awaited(machine, seen)),
                     None => Poll::Pending,
                 },
-                &mut |context| match member_watches {
+                &mut |context| match members {
                     Some(watches) => watches
                         .poll(context)
                         .map(|event| WorkerEvent::Member(Box::new(event))),
@@ -274,51 +388,23 @@ async fn next_event<E>(
 
 #[cfg(test)]
 mod tests {
-    use std::convert::Infallible;
-    use std::sync::Arc;
-    use std::time::Duration;
-
     use futures::stream;
-    use http::{Request, Response};
-    use kube::Client;
-    use kube::client::Body;
     use kube::runtime::watcher::Event;
 
     use super::*;
-    use crate::sets::WatchOptions;
 
     #[tokio::test]
     async fn ending_runs_do_not_starve_watch_events() {
-        let silent = tower::service_fn(async |_: Request<Body>| {
-            std::future::pending::<Result<Response<Body>, Infallible>>().await
-        });
-        let silent = Client::new(silent, "default");
-        let mut awaited = AwaitedWatches::new(silent.clone(), 0);
-        let options = WatchOptions {
-            configurator: "uid".to_owned(),
-            spans_namespaces: true,
-            max_watches: 1,
-            interval: Duration::from_secs(1),
-            clock: Arc::new(crate::clock::SystemClock),
-            seed: 0,
-        };
-        let mut member_watches = MemberWatches::new(silent, options);
-        let mut round_robin = RoundRobin::default();
         let mut runs = stream::repeat(());
         let events = stream::iter([Event::Init, Event::InitDone]);
-        let mut streams = SelectAll::new();
-        streams.push(events.map(|event| (String::new(), Ok(event))).boxed());
-        let mut command_events = stream::iter([(String::new(), Ok(Event::Init))]).boxed();
+        let mut watches = Watches::default();
+        watches
+            .objects
+            .push(events.map(|event| (String::new(), Ok(event))).boxed());
+        watches.set_commands(stream::iter([(String::new(), Ok(Event::Init))]).boxed());
         let mut seen = Vec::new();
         for _ in 0..7 {
-            let watches = Watches {
-                streams: &mut streams,
-                related: None,
-                command_events: Some(&mut command_events),
-                awaited: Some(&mut awaited),
-                member_watches: Some(&mut member_watches),
-            };
-            let worker_event = next_event(&mut round_robin, &mut runs, Some(watches)).await;
+            let worker_event = next_event(&mut runs, &mut watches, Paused::default()).await;
             seen.push(match worker_event {
                 WorkerEvent::Ended(()) => "run",
                 WorkerEvent::Object(_) => "object",

@@ -1,15 +1,59 @@
 //! The objects that have failed, and those whose finalizer is still in place.
 
-use configurator_core::fault::FaultKind;
-use configurator_core::plan::Failure;
-use configurator_core::request::ObjectRef;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use super::{Leftover, MAX_LISTED, Worker};
+use configurator_core::fault::{FaultKind, Reaction};
+use configurator_core::plan::Failure;
+use configurator_core::request::{ObjectRef, SinkName};
+
+use super::listing::bounded;
+use super::{MAX_LISTED, Worker, WorkerEvent};
+use crate::deletion::leftovers::Leftover;
 use crate::events::{HostEvent, Subject};
+use crate::resource::FailureStatus;
 use crate::run::progress::failure_status;
 
+#[derive(Default)]
+pub(super) struct Failures {
+    /// The objects that have failed permanently, oldest first.
+    failed: VecDeque<FailureStatus>,
+    looping: BTreeSet<ObjectRef>,
+    /// The last refusal message of each sink. Cleared when the sink's server becomes available again.
+    refused: BTreeMap<SinkName, String>,
+}
+
+impl Failures {
+    pub(super) fn failed(&self) -> impl Iterator<Item = &FailureStatus> {
+        self.failed.iter()
+    }
+
+    pub(super) fn clear(&mut self, key: &ObjectRef) {
+        self.failed
+            .retain(|failed| failed.namespace != key.namespace || failed.name != key.name);
+    }
+
+    pub(super) fn release(&mut self, is_released: impl Fn(&str) -> bool) {
+        self.failed.retain(|failed| !is_released(&failed.uid));
+    }
+
+    pub(super) fn looping(&self) -> Vec<ObjectRef> {
+        self.looping.iter().cloned().collect()
+    }
+
+    pub(super) fn set_looping(&mut self, key: ObjectRef, is_looping: bool) {
+        match is_looping {
+            true => self.looping.insert(key),
+            false => self.looping.remove(&key),
+        };
+    }
+
+    pub(super) fn retain_refusals(&mut self, keeps: impl Fn(&SinkName) -> bool) {
+        self.refused.retain(|sink, _| keeps(sink));
+    }
+}
+
 impl Worker {
-    pub(super) async fn fail_permanently(
+    pub(super) fn fail_permanently(
         &mut self,
         key: &ObjectRef,
         uid: String,
@@ -34,41 +78,70 @@ impl Worker {
             event
         });
         context.retrying.remove(&uid);
-        self.clear_failure(key);
+        self.failures.clear(key);
         if configurator.retry.recovers
             && context.finalizer.is_some()
             && self.queue.known(key).is_none()
         {
             // Whoever removes the finalizer from a deleted object gives up its cleanup.
-            let is_released = async {
-                let is_gone = matches!(context.read_watched(key, &uid).await, Ok(None));
-                Ok(match &context.sets {
-                    Some(sets) if is_gone => sets.has_inventory(key, &uid).await != Ok(true),
+            let (key, uid, clock) = (key.clone(), uid.clone(), context.clock.clone());
+            let read = async move {
+                let is_gone = matches!(context.read_watched(&key, &uid).await, Ok(None));
+                let is_released = match &context.sets {
+                    Some(sets) if is_gone => sets.has_inventory(&key, &uid).await != Ok(true),
                     _ => is_gone,
-                })
+                };
+                Ok(is_released.then_some(WorkerEvent::Released(key, uid)))
             };
-            if self.bounded(is_released).await == Ok(true) {
-                context.own_fields.forget(key);
-                if let Some(sets) = &context.sets {
-                    sets.forget(&uid);
-                }
-                return self.queue.dismiss(key);
-            }
+            self.lookups.push(Box::pin(async move {
+                bounded(&clock, read).await.ok().flatten()
+            }));
         }
-        if self.failures.len() >= MAX_LISTED {
-            self.failures.pop_front();
+        let status = failure_status(key, uid, failure, failures, self.now());
+        if self.failures.failed.len() >= MAX_LISTED {
+            self.failures.failed.pop_front();
         }
-        self.failures
-            .push_back(failure_status(key, uid, failure, failures, self.now()));
+        self.failures.failed.push_back(status);
     }
 
-    pub(super) fn clear_failure(&mut self, key: &ObjectRef) {
-        self.failures
-            .retain(|failed| failed.namespace != key.namespace || failed.name != key.name);
+    /// Gives up the failed cleanup of a deleted object, unless its name is in use again.
+    pub(super) fn on_released(&mut self, key: &ObjectRef, uid: &str) {
+        if self.queue.known(key).is_some() || self.queue.is_running(key) {
+            return;
+        }
+        self.parts.context.own_fields.forget(key);
+        if let Some(sets) = &self.parts.context.sets {
+            sets.forget(uid);
+        }
+        self.failures.clear(key);
+        self.queue.dismiss(key);
+    }
+
+    /// Records that a server temporarily refused a run's request or did not respond. Schedules a probe unless the server requested a delay,
+    /// because nothing else monitors the host's own requests to that server.
+    pub(super) fn on_refusal(&mut self, failure: &Failure) {
+        if let (Reaction::Park, Some(server)) = (failure.reaction, &failure.server) {
+            self.failures
+                .refused
+                .insert(server.sink, failure.fault.message.clone());
+            if failure.fault.retry_after.is_none() {
+                self.parts.availability.schedule_probe(server.sink);
+            }
+        }
+    }
+
+    /// Returns the sinks whose server is unavailable to runs, each with the reason.
+    pub(super) fn parked(&self) -> BTreeMap<SinkName, String> {
+        let unavailable = self.queue.unavailable();
+        let refused = self.failures.refused.iter();
+        let refused =
+            refused.filter(|(sink, _)| unavailable.keys().any(|server| server.sink == **sink));
+        let refused = refused.map(|(sink, reason)| (*sink, reason.clone()));
+        refused.chain(self.listing.ledger_error()).collect()
     }
 
     /// Tries again to remove a finalizer, or starts the deletion of a deselected owner.
-    pub(super) async fn on_leftover(&mut self, Leftover { key, uid, fault }: Leftover) {
+    pub(super) fn on_leftover(&mut self, Leftover { key, uid, fault }: Leftover) {
         if !self
             .parts
             .context
@@ -79,9 +152,9 @@ impl Worker {
             return;
         }
         if fault.is_some() {
-            return self.forget(key, uid, None).await;
+            return self.forget(key, uid, None);
         }
         let actions = self.queue.gone_unwatched(&key, uid, self.now());
-        self.execute(actions).await;
+        self.execute(actions);
     }
 }

@@ -8,154 +8,433 @@ use std::future::ready;
 use std::pin::pin;
 use std::time::Duration;
 
-use configurator_core::queue::Action;
-use configurator_core::request::ObjectRef;
-use futures::TryStreamExt as _;
+use configurator_core::backoff::jittered;
+use configurator_core::configurator::Configurator;
+use configurator_core::fault::Fault;
+use configurator_core::request::{ObjectRef, SinkName};
+use configurator_core::time::Timestamp;
+use futures::future::BoxFuture;
+use futures::{FutureExt as _, TryStreamExt as _};
 use kube::Resource as _;
+use kube::runtime::watcher::Event;
 
 use super::Worker;
+use super::events::take_output;
+use super::watch_states::WatchStates;
+use crate::clock::SharedClock;
 use crate::deletion::finalizer::finalizer_name;
+use crate::machine::inbox::InboxEvent;
+use crate::object_watches::ObjectEvent;
 use crate::objects::describe_error;
-use crate::run::driver::PausedWork;
 use crate::watched::LazyObject;
 
-/// The time to wait for one response. It matches the API server's default request timeout. The worker handles no events meanwhile.
+/// The time to wait for one response. It matches the API server's default request timeout.
 const READ_TIMEOUT: Duration = Duration::from_secs(60);
 
-impl Worker {
-    /// Completes the listing of one namespace, or of all namespaces if `scope` is empty.
-    ///
-    /// # Errors
-    /// Fails if the consistent list fails. No object counts as deleted in that case, and the caller must list again.
-    pub(super) async fn complete_listing(
-        &mut self,
-        scope: &str,
-    ) -> Result<Vec<Action<PausedWork>>, String> {
-        if self.watch_states.are_listed() {
-            self.recorded = self.read_recorded().await;
-        }
-        let in_scope =
-            |(key, _): &mut (ObjectRef, String)| scope.is_empty() || key.namespace == scope;
-        let mut recorded = Vec::from_iter(self.recorded.extract_if(.., in_scope));
-        let mut absent = self.queue.omitted(scope, &recorded);
-        self.confirm_absence(scope, &mut absent).await?;
-        recorded.retain(|(_, uid)| absent.contains(uid));
+/// The keys and uids of objects.
+type Objects = Vec<(ObjectRef, String)>;
 
-        self.watch_states.on_listed(scope);
-        let is_last = self.watch_states.are_listed();
-        if is_last {
-            self.is_listed = true;
-            // The last listing also covers the objects that the host handled in namespaces that it no longer watches.
-            let watched = self.watched_namespaces(self.parts.is_namespaced);
-            let remaining = std::mem::take(&mut self.recorded).into_iter();
-            recorded.extend(remaining.filter(|(key, _)| !watched.contains(&key.namespace)));
-        }
-        Ok(self.queue.listed(scope, recorded, is_last, self.now()))
+/// The progress of the listings of the watched objects.
+#[derive(Default)]
+pub(super) struct Listing {
+    states: WatchStates,
+    is_listed: bool,
+    /// The previously handled objects, kept until the first listings are complete.
+    recorded: Objects,
+    /// The reason why the worker cannot read the previously handled objects.
+    ledger_error: Option<(SinkName, String)>,
+    /// The read in progress. Later events of the watched objects wait for it, so that they keep their order.
+    read: Option<BoxFuture<'static, Read>>,
+    /// The uids of the objects whose deletion ended during that read. Its result may still name them.
+    forgotten: BTreeSet<String>,
+}
+
+/// The result of a read. Each `scope` is a watched namespace, or empty for all namespaces.
+pub(super) enum Read {
+    /// The previously handled objects. Without a scope, the watches start next.
+    Recorded {
+        scope: Option<String>,
+        failures: u64,
+        result: Result<Objects, Fault>,
+    },
+    /// The objects that a listing omitted although they exist. `recorded` holds the previously handled objects that it omitted.
+    Existing {
+        scope: String,
+        recorded: Objects,
+        result: Result<Objects, String>,
+    },
+    /// True if the known object with this key still exists, so that the event shows its predecessor.
+    Predecessor {
+        scope: String,
+        key: ObjectRef,
+        event: Box<Event<LazyObject>>,
+        result: Result<bool, String>,
+    },
+}
+
+impl Listing {
+    /// Returns whether the first listing is complete.
+    pub(super) fn is_listed(&self) -> bool {
+        self.is_listed
     }
 
-    /// Removes the uids of objects that still exist and match the selection, and adds those objects to the queue's listing.
-    async fn confirm_absence(
-        &mut self,
-        scope: &str,
-        absent: &mut BTreeSet<String>,
-    ) -> Result<(), String> {
-        let watch = &self.parts.configurator.watch;
-        let selectors = (&*watch.label_selector, &*watch.field_selector);
-        let mut pages = pin!(
-            self.own_watch(&self.parts.context.resource, scope, selectors)
-                .pages()
-        );
-        let mut selected_namespaces = BTreeMap::new();
-        while !absent.is_empty()
-            && let Some(page) = self.bounded(pages.try_next()).await?
-        {
-            for object in page.items {
-                if !absent.contains(object.uid()) || self.is_leaving(&object) {
-                    continue;
-                }
-                let key = object.key();
-                let is_selected = match (
-                    &self.parts.namespaces,
-                    selected_namespaces.get(&key.namespace),
-                ) {
-                    (None, _) => true,
-                    (Some(_), Some(is_selected)) => *is_selected,
-                    (Some(namespaces), None) => {
-                        self.bounded(namespaces.read_is_selected(&key.namespace))
-                            .await?
-                    }
-                };
-                if is_selected {
-                    absent.remove(object.uid());
-                    self.watch_states.on_omitted(object.uid());
-                    self.queue.mark_listed(&key);
-                    // The worker ignores the events of this object until the watch of Namespaces catches up.
-                    if self.excludes(&object) {
-                        self.watch_states.schedule_relist(self.now());
-                    }
-                }
-                selected_namespaces.insert(key.namespace, is_selected);
+    /// Returns whether the queue knows all objects of the current watches.
+    pub(super) fn is_complete(&self) -> bool {
+        self.is_listed && self.states.are_listed()
+    }
+
+    pub(super) fn is_settled(&self) -> bool {
+        self.states.are_listed() && !self.is_reading()
+    }
+
+    pub(super) fn is_reading(&self) -> bool {
+        self.read.is_some()
+    }
+
+    pub(super) fn error(&self) -> Option<&str> {
+        self.states.error()
+    }
+
+    pub(super) fn ledger_error(&self) -> Option<(SinkName, String)> {
+        self.ledger_error.clone()
+    }
+
+    pub(super) fn next_deadline(&self) -> Option<Timestamp> {
+        self.states.next_deadline()
+    }
+
+    pub(super) async fn next(&mut self) -> Read {
+        take_output(&mut self.read).await
+    }
+
+    pub(super) fn cancel_read(&mut self) {
+        self.read = None;
+    }
+
+    /// Prepares for new watches of these namespaces.
+    pub(super) fn reset(&mut self, namespaces: Vec<String>) {
+        *self = Self {
+            states: WatchStates::new(namespaces),
+            is_listed: self.is_listed,
+            ..Self::default()
+        };
+    }
+
+    pub(super) fn forget(&mut self, uid: &str) {
+        if self.is_reading() {
+            self.forgotten.insert(uid.to_owned());
+        }
+    }
+}
+
+impl Worker {
+    /// Lists the objects again and restarts their watches.
+    pub(super) fn list(&mut self) {
+        let namespaces = self.watched_namespaces(self.parts.is_namespaced);
+        self.listing.reset(namespaces);
+        // Read the ledger before the first run needs it, so that the host records nothing twice.
+        self.read_recorded(None, 0);
+    }
+
+    pub(super) fn tick_listing(&mut self, now: Timestamp) {
+        if self.listing.next_deadline().is_some_and(|at| at <= now) {
+            self.listing.states.expire(now);
+            if self.listing.states.is_relist_due(now) {
+                self.list();
+            }
+            self.reporting.mark_changed();
+        }
+    }
+
+    pub(super) fn on_event(&mut self, scope: &str, event: ObjectEvent) {
+        let event = match event {
+            // `Init` only announces an attempt to list, so it does not clear the error.
+            Ok(Event::Init) => Event::Init,
+            Ok(event) => {
+                self.listing.states.on_success(scope);
+                event
+            }
+            Err(error) => {
+                tracing::warn!(
+                    configurator = %self.parts.configurator.key,
+                    error,
+                    "the watch failed; the host retries"
+                );
+                self.listing.states.on_error(scope, error, self.now());
+                return;
+            }
+        };
+        if let Event::InitApply(object) | Event::Apply(object) | Event::Delete(object) = &event {
+            if self.excludes(object) {
+                return;
+            }
+            let key = object.key();
+            if let Some((known, _)) = self.queue.known(&key)
+                && known != object.uid()
+            {
+                let known = known.to_owned();
+                return self.check_predecessor(scope.to_owned(), key, known, Box::new(event));
             }
         }
-        Ok(())
+        self.apply_event(scope, event);
     }
 
-    /// Returns whether the worker must ignore an event, because another object with the same name still exists. A lagging cache, such as
-    /// that of a shared watch, can show a deleted predecessor.
-    ///
-    /// If the check fails, the worker also ignores the event, and lists again later.
-    pub(super) async fn is_predecessor(&mut self, scope: &str, object: &LazyObject) -> bool {
-        let key = object.key();
-        let known = self.queue.known(&key).map(|(uid, _)| uid);
-        let Some(known) = known.filter(|uid| *uid != object.uid()).map(str::to_owned) else {
-            return false;
+    fn apply_event(&mut self, scope: &str, event: Event<LazyObject>) {
+        let now = self.now();
+        if let Event::Apply(object) | Event::Delete(object) = &event
+            && self.listing.states.was_omitted(object.uid())
+            && (matches!(event, Event::Delete(_)) || object.is_deleting())
+        {
+            // The queue may not know the object, and then ignores this event.
+            self.listing.states.schedule_relist(now);
+        }
+        let (object, appeared_at) = match event {
+            Event::Init => return self.queue.list(scope),
+            Event::InitDone if self.listing.states.are_listed() => {
+                return self.read_recorded(Some(scope.to_owned()), 0);
+            }
+            Event::InitDone => return self.confirm_absence(scope.to_owned()),
+            Event::Delete(object) => {
+                if let Some(inbox) = self.machines.inbox(&object.key()) {
+                    inbox.put(InboxEvent::Deleted);
+                }
+                let actions = self.queue.gone(&object.key(), object.uid(), now);
+                return self.execute(actions);
+            }
+            Event::InitApply(object) => {
+                // If hosts share the objects, another host may have handled this object before.
+                let is_known_new = self.listing.is_listed && self.parts.claim.is_none();
+                (object, is_known_new.then_some(now))
+            }
+            Event::Apply(object) => (object, Some(now)),
         };
+        let key = object.key();
+        let actions = self.observe(object, appeared_at);
+        self.execute(actions);
+        self.restore_own_fields(&key);
+        if self.listing.is_complete() {
+            self.deliver(&key);
+        }
+    }
+
+    pub(super) fn on_read(&mut self, read: Read) {
+        let mut forgotten = std::mem::take(&mut self.listing.forgotten);
+        match read {
+            Read::Recorded {
+                scope,
+                failures,
+                result,
+            } => match result {
+                Ok(mut recorded) => {
+                    // Undo what the read has told the ledger about objects that have left meanwhile.
+                    if let Some(ledger) = &self.parts.context.ledger
+                        && !forgotten.is_empty()
+                    {
+                        let known = self.queue.uids();
+                        ledger
+                            .release_objects(|uid| forgotten.contains(uid) && !known.contains(uid));
+                    }
+                    recorded.retain(|(_, uid)| !forgotten.contains(uid));
+                    (self.listing.recorded, self.listing.ledger_error) = (recorded, None);
+                    match scope {
+                        Some(scope) => self.confirm_absence(scope),
+                        None => self.watch_objects(),
+                    }
+                }
+                Err(fault) => {
+                    tracing::warn!(configurator = %self.parts.configurator.key, %fault, "the ledger cannot be read; the host retries");
+                    let sink = fault.kind.sink().unwrap_or(SinkName::Kubernetes);
+                    self.listing.ledger_error = Some((sink, fault.message));
+                    self.read_recorded(scope, failures + 1);
+                    self.report();
+                }
+            },
+            Read::Existing {
+                scope,
+                mut recorded,
+                result,
+            } => match result {
+                Ok(existing) => {
+                    for (key, uid) in existing {
+                        self.on_omitted(&key, &uid);
+                        forgotten.insert(uid);
+                    }
+                    recorded.retain(|(_, uid)| !forgotten.contains(uid));
+                    self.complete_listing(&scope, recorded);
+                }
+                Err(error) => self.on_unconfirmed(&scope, error),
+            },
+            Read::Predecessor {
+                scope,
+                key,
+                event,
+                result,
+            } => {
+                match result {
+                    Ok(false) => return self.apply_event(&scope, *event),
+                    Ok(true) => {}
+                    Err(error) => self.on_unconfirmed(&scope, error),
+                }
+                self.queue.mark_listed(&key);
+            }
+        }
+    }
+
+    /// Starts to read the previously handled objects, which may since have been deleted or deselected. The worker retries until the read
+    /// succeeds, because it cannot detect missing objects without this list.
+    fn read_recorded(&mut self, scope: Option<String>, failures: u64) {
+        let (context, seed) = (self.parts.context.clone(), self.parts.seed);
+        self.listing.read = Some(Box::pin(async move {
+            if failures > 0 {
+                let wait = jittered(Duration::from_secs(1 << failures.min(3)), seed ^ failures);
+                context.clock.sleep(wait).await;
+            }
+            let result = match (&context.ledger, &context.finalizer) {
+                (Some(ledger), _) => ledger.read().await,
+                (None, Some(finalizer)) => finalizer.list_holders().await,
+                (None, None) => Ok(Vec::new()),
+            };
+            Read::Recorded {
+                scope,
+                failures,
+                result,
+            }
+        }));
+    }
+
+    /// Starts to look for the objects that a listing omitted, but that still exist and match the selection.
+    fn confirm_absence(&mut self, scope: String) {
+        let in_scope =
+            |(key, _): &mut (ObjectRef, String)| scope.is_empty() || key.namespace == scope;
+        let mut recorded = Vec::from_iter(self.listing.recorded.extract_if(.., in_scope));
+        recorded.retain(|(_, uid)| self.is_responsible_for(uid));
+        let mut absent = self.queue.omitted(&scope, &recorded);
+        if absent.is_empty() {
+            return self.complete_listing(&scope, Vec::new());
+        }
+        recorded.retain(|(_, uid)| absent.contains(uid));
+
+        let (configurator, context) = (self.parts.configurator.clone(), &self.parts.context);
+        let (clock, namespaces) = (context.clock.clone(), self.parts.namespaces.clone());
+        let watch = &configurator.watch;
+        let selectors = (&*watch.label_selector, &*watch.field_selector);
+        let pages = self.own_watch(&context.resource, &scope, selectors).pages();
+        let read = async move {
+            let mut pages = pin!(pages);
+            let (mut existing, mut selected) = (Vec::new(), BTreeMap::new());
+            while !absent.is_empty()
+                && let Some(page) = bounded(&clock, pages.try_next()).await?
+            {
+                for object in page.items {
+                    if !absent.contains(object.uid()) || is_leaving(&configurator, &object) {
+                        continue;
+                    }
+                    let key = object.key();
+                    let is_selected = match (&namespaces, selected.get(&key.namespace).copied()) {
+                        (None, _) => true,
+                        (Some(_), Some(is_selected)) => is_selected,
+                        (Some(namespaces), None) => {
+                            bounded(&clock, namespaces.read_is_selected(&key.namespace)).await?
+                        }
+                    };
+                    selected.insert(key.namespace.clone(), is_selected);
+                    if is_selected {
+                        existing.extend(absent.take(object.uid()).map(|uid| (key, uid)));
+                    }
+                }
+            }
+            Ok::<Objects, String>(existing)
+        };
+        self.listing.read = Some(Box::pin(read.map(move |result| Read::Existing {
+            scope,
+            recorded,
+            result,
+        })));
+    }
+
+    /// Adds an existing object to the listing that omitted it.
+    fn on_omitted(&mut self, key: &ObjectRef, uid: &str) {
+        self.listing.states.on_omitted(uid);
+        self.queue.mark_listed(key);
+        // The worker ignores the events of this object until the watch of Namespaces catches up.
+        let selected = self.parts.namespaces.as_ref();
+        if selected.is_some_and(|selected| !selected.contains(&key.namespace)) {
+            self.listing.states.schedule_relist(self.now());
+        }
+    }
+
+    /// Completes a listing. `deleted` holds the previously handled objects whose absence is confirmed.
+    fn complete_listing(&mut self, scope: &str, mut deleted: Objects) {
+        self.listing.states.on_listed(scope);
+        let is_last = self.listing.states.are_listed();
+        if is_last {
+            // The last listing also covers the objects that the host handled in namespaces that it no longer watches.
+            let watched = self.watched_namespaces(self.parts.is_namespaced);
+            let remaining = std::mem::take(&mut self.listing.recorded).into_iter();
+            deleted.extend(remaining.filter(|(key, _)| !watched.contains(&key.namespace)));
+        }
+        deleted.retain(|(_, uid)| self.is_responsible_for(uid));
+        let actions = self.queue.listed(scope, deleted, is_last, self.now());
+        self.execute(actions);
+        if is_last {
+            if !std::mem::replace(&mut self.listing.is_listed, true) {
+                self.sweep();
+            }
+            self.deliver_all();
+        }
+    }
+
+    /// Starts to check whether the object with the uid `known` still exists. The worker then ignores the event, because a lagging cache can
+    /// show a deleted predecessor. If the check fails, the worker also ignores the event, and lists again later.
+    fn check_predecessor(
+        &mut self,
+        scope: String,
+        key: ObjectRef,
+        known: String,
+        event: Box<Event<LazyObject>>,
+    ) {
         // Use a list, because the ServiceAccount may lack the verb `get`.
         let by_name = crate::objects::name_selector(&key.name);
         let watch = self.own_watch(&self.parts.context.resource, &key.namespace, ("", &by_name));
         let exists = watch
             .pages()
-            .try_any(|page| ready(page.iter().any(|found| found.uid() == known)));
-        match Box::pin(self.bounded(exists)).await {
-            Ok(false) => return false,
-            Ok(true) => {}
-            Err(error) => self.on_unconfirmed(scope, error),
-        }
-        self.queue.mark_listed(&key);
-        true
+            .try_any(move |page| ready(page.iter().any(|found| found.uid() == known)));
+        let clock = self.parts.context.clock.clone();
+        self.listing.read = Some(Box::pin(async move {
+            let result = bounded(&clock, exists).await;
+            Read::Predecessor {
+                scope,
+                key,
+                event,
+                result,
+            }
+        }));
     }
 
     /// Reports that the worker could not confirm a deletion, and schedules a new listing.
-    pub(super) fn on_unconfirmed(&mut self, scope: &str, error: String) {
-        if !self.stop.is_cancelled() {
-            tracing::warn!(configurator = %self.parts.configurator.key, error, "cannot confirm deletions; the host retries");
-            self.watch_states.on_unconfirmed(scope, error, self.now());
-        }
+    fn on_unconfirmed(&mut self, scope: &str, error: String) {
+        tracing::warn!(configurator = %self.parts.configurator.key, error, "cannot confirm deletions; the host retries");
+        self.listing.states.on_unconfirmed(scope, error, self.now());
     }
+}
 
-    /// Makes a read fail when the worker stops or [`READ_TIMEOUT`] expires.
-    pub(super) fn bounded<T>(
-        &self,
-        read: impl Future<Output = kube::Result<T>>,
-    ) -> impl Future<Output = Result<T, String>> {
-        let (stop, clock) = (&self.stop, &self.parts.context.clock);
-        async move {
-            tokio::select! {
-                biased;
-                () = stop.cancelled() => Err("the Configurator is stopping".to_owned()),
-                result = read => result.map_err(|error| describe_error(&error)),
-                () = clock.sleep(READ_TIMEOUT) => Err(format!("the API did not respond within {READ_TIMEOUT:?}")),
-            }
-        }
+/// Makes a read fail when [`READ_TIMEOUT`] expires.
+pub(super) async fn bounded<T>(
+    clock: &SharedClock,
+    read: impl Future<Output = kube::Result<T>>,
+) -> Result<T, String> {
+    tokio::select! {
+        biased;
+        result = read => result.map_err(|error| describe_error(&error)),
+        () = clock.sleep(READ_TIMEOUT) => Err(format!("the API did not respond within {READ_TIMEOUT:?}")),
     }
+}
 
-    /// Returns whether the deletion phases are due although the object still exists.
-    fn is_leaving(&self, object: &LazyObject) -> bool {
-        let configurator = &self.parts.configurator;
-        let awaits_finalizer =
-            object.is_deleting() && object.has_finalizer(&finalizer_name(&configurator.key));
-        let namespace = object.meta().namespace.as_deref();
-        let is_excluded = namespace.is_some_and(|namespace| configurator.watch.excludes(namespace));
-        awaits_finalizer || is_excluded || configurator.teardown().is_some()
-    }
+/// Returns whether the deletion phases are due although the object still exists.
+fn is_leaving(configurator: &Configurator, object: &LazyObject) -> bool {
+    let awaits_finalizer =
+        object.is_deleting() && object.has_finalizer(&finalizer_name(&configurator.key));
+    let namespace = object.meta().namespace.as_deref();
+    let is_excluded = namespace.is_some_and(|namespace| configurator.watch.excludes(namespace));
+    awaits_finalizer || is_excluded || configurator.teardown().is_some()
 }

@@ -3,14 +3,19 @@
 //! An object has *settled* when it no longer delays the host's readiness. A *sink* is the part of the host that executes requests.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use configurator_core::queue::{CanaryObjects, Counts, DelayedObject};
 use configurator_core::request::{ObjectRef, SinkName};
+use configurator_core::time::Timestamp;
+use tokio::sync::watch;
 
-use super::{MAX_LISTED, MAX_MESSAGE, Worker};
+use super::{MAX_LISTED, Worker};
 use crate::events::{HostEvent, Subject};
+use crate::observer::Notice;
 use crate::report::ReconcilerReport;
 use crate::resource::{DelayStatus, FailureStatus};
+use crate::run::progress::MAX_MESSAGE;
 
 /// The status report of a worker.
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -41,23 +46,69 @@ pub struct WorkerReport {
     pub watch_error: Option<String>,
 }
 
+/// The minimum interval between the worker's reports, because counting objects takes time.
+const REPORT_INTERVAL: Duration = Duration::from_millis(200);
+
+#[derive(Default)]
+pub(super) struct Reporting {
+    reports: watch::Sender<WorkerReport>,
+    due: Timestamp,
+    is_changed: bool,
+    is_bootstrapped: bool,
+    has_reported_settled: bool,
+}
+
+impl Reporting {
+    pub(super) fn new(reports: watch::Sender<WorkerReport>) -> Self {
+        Self {
+            reports,
+            ..Self::default()
+        }
+    }
+
+    pub(super) fn mark_changed(&mut self) {
+        self.is_changed = true;
+    }
+
+    pub(super) fn next_deadline(&self) -> Option<Timestamp> {
+        self.is_changed.then_some(self.due)
+    }
+}
+
 impl Worker {
+    /// Reports if a report is due.
+    pub(super) fn tick_report(&mut self, now: Timestamp) {
+        // Report a run before it has any effect.
+        let has_new_work = self.reporting.has_reported_settled && !self.queue.is_idle();
+        if has_new_work || now >= self.reporting.due {
+            self.report();
+            self.reporting.due = now.after(REPORT_INTERVAL);
+            self.reporting.is_changed = false;
+        }
+    }
+
+    pub(super) fn on_bootstrapped(&mut self, failed: usize) {
+        self.reporting.is_bootstrapped = true;
+        let objects = self.queue.counts().objects;
+        tracing::info!(
+            configurator = %self.parts.configurator.key,
+            objects,
+            failed,
+            "every object has been processed"
+        );
+        let notice = Notice::Bootstrapped { objects };
+        self.parts
+            .context
+            .observer
+            .on_notice(&self.parts.configurator.key, &notice);
+    }
+
     pub(super) fn warn_about(&self, key: &ObjectRef, uid: &str, reason: &str, message: String) {
         let subject = Subject::watched(&self.parts.configurator, key, uid);
         self.parts
             .context
             .publisher
             .publish(HostEvent::warning(subject, reason, message));
-    }
-
-    /// Returns the sinks whose server is unavailable to runs, each with the reason.
-    pub(super) fn parked(&self) -> BTreeMap<SinkName, String> {
-        let unavailable = self.queue.unavailable();
-        let refused = self.refused.iter();
-        let refused =
-            refused.filter(|(sink, _)| unavailable.keys().any(|server| server.sink == **sink));
-        let refused = refused.map(|(sink, reason)| (*sink, reason.clone()));
-        refused.chain(self.ledger_error.clone()).collect()
     }
 
     /// Returns the digest of the canary, and the number of objects that it handles.
@@ -88,31 +139,33 @@ impl Worker {
         };
         let report = WorkerReport {
             canary: self.canary(is_idle),
-            is_listed: self.is_listed || is_idle,
-            is_bootstrapped: self.is_bootstrapped || is_idle,
+            is_listed: self.listing.is_listed() || is_idle,
+            is_bootstrapped: self.reporting.is_bootstrapped || is_idle,
             counts,
             delayed: delayed.into_iter().map(delay_status).collect(),
-            is_settled: self.watch_states.are_listed() && (self.queue.is_settled() || is_idle),
+            is_settled: self.listing.is_settled() && (self.queue.is_settled() || is_idle),
             has_stalled_poll: self.queue.has_stalled_poll(),
-            failures: self.failures.iter().cloned().collect(),
+            failures: self.failures.failed().cloned().collect(),
             retrying: self.parts.context.retrying.list(MAX_LISTED, |object| {
-                self.failures.iter().all(|failed| failed.uid != object.uid)
+                self.failures
+                    .failed()
+                    .all(|failed| failed.uid != object.uid)
             }),
-            looping: self.looping.iter().cloned().collect(),
+            looping: self.failures.looping(),
             parked: self.parked(),
-            watch_error: self.watch_states.error().map(str::to_owned),
+            watch_error: self.listing.error().map(str::to_owned),
         };
         self.parts
             .context
             .metrics
             .counts(&self.parts.configurator.key, report.counts);
-        self.has_reported_settled = report.is_settled;
+        self.reporting.has_reported_settled = report.is_settled;
         self.parts.reporter.publish(ReconcilerReport {
             is_bootstrapped: report.is_bootstrapped,
             is_settled: report.is_settled,
             has_stalled_poll: report.has_stalled_poll,
         });
-        self.reports.send_if_modified(|current| {
+        self.reporting.reports.send_if_modified(|current| {
             let is_new = *current != report;
             if is_new {
                 *current = report;

@@ -3,12 +3,12 @@
 //! A *turn* is one period in which the host executes a machine's actions, until the machine has to wait or is done. An *entry* is one
 //! invocation of a handler by a machine, including all attempts.
 
+use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
 
 use configurator_core::fault::{Fault, FaultKind, Reaction};
 use configurator_core::handler::WatchEvent;
-use configurator_core::plan::Failure;
 use configurator_core::queue::{Action, Ticket};
 use configurator_core::request::ObjectRef;
 use configurator_core::retry::Attempts;
@@ -17,40 +17,66 @@ use configurator_core::run::{
 };
 use futures::FutureExt;
 use futures::future::BoxFuture;
-use tokio::sync::mpsc;
+use futures::stream::FuturesUnordered;
+use tokio::sync::oneshot;
 
-use super::{EndedRun, MAX_MACHINE_MEMORIES, Worker, WorkerParts};
-use crate::deletion::cleanup::{Cleanup, Cleanups, Records};
+use super::{EndedRun, Worker};
 use crate::machine::turn::{TurnParts, take_turn};
-use crate::observer::Notice;
 use crate::run::driver::{PausedWork, RunReport, drive};
-use crate::run::slots::{Slot, SlotEvent};
-use crate::shards::{ConfiguratorClaim, Permit, ShardNotHeld};
+use crate::run::slots::{Slot, SlotEvent, SlotMailbox};
+use crate::shards::Permit;
 use crate::tasks::TaskKind;
-use crate::tasks::liveness::unbounded;
+
+/// The runs in progress.
+#[derive(Default)]
+pub(super) struct Runs {
+    active: ActiveRuns,
+    members: HashMap<Ticket, Vec<RunMember>>,
+    slot_events: Arc<SlotMailbox>,
+    /// Runs that wait for a slot after they have lent theirs.
+    reclaiming: HashMap<Ticket, oneshot::Sender<()>>,
+    /// The objects whose members changed during their current run.
+    members_changed: BTreeSet<ObjectRef>,
+}
+
+type ActiveRuns = FuturesUnordered<BoxFuture<'static, EndedRun>>;
+
+impl Runs {
+    /// Returns the sources of ended runs and of slot events.
+    pub(super) fn sources(&mut self) -> (&mut ActiveRuns, &SlotMailbox) {
+        (&mut self.active, &self.slot_events)
+    }
+
+    /// Lets the runs finish without waiting for a slot.
+    pub(super) fn drain(&mut self) {
+        self.reclaiming.clear();
+    }
+
+    pub(super) fn forget(&mut self, key: &ObjectRef) {
+        self.members_changed.remove(key);
+    }
+}
 
 impl Worker {
-    pub(super) async fn on_ended(&mut self, ended: EndedRun) {
+    pub(super) fn on_ended(&mut self, ended: EndedRun) {
         let EndedRun {
             ticket,
             report,
             permit,
         } = ended;
         let now = self.now();
-        let members = self.members.remove(&ticket).unwrap_or_default();
+        let members = self.runs.members.remove(&ticket).unwrap_or_default();
         // The host can abort a run while the run waits for a slot.
-        self.reclaiming.remove(&ticket);
+        self.runs.reclaiming.remove(&ticket);
         let keys: Vec<ObjectRef> = members.iter().map(|member| member.key.clone()).collect();
         let mut outcome = match report {
             None => aborted_outcome(members),
             Some(report) => {
                 // After a machine's turn, keep its awaited objects and its in-memory state.
-                if let Some((awaited, key)) = self.awaited.as_mut().zip(keys.first()) {
+                if let Some((awaited, key)) = self.watches.awaited().zip(keys.first()) {
                     awaited.set_awaited(key, report.awaited);
-                    if let Some(memory) = report.memory
-                        && self.machine_memories.len() < MAX_MACHINE_MEMORIES
-                    {
-                        self.machine_memories.insert(key.clone(), memory);
+                    if let Some(memory) = report.memory {
+                        self.machines.keep_memory(key, memory);
                     }
                 }
                 if let RunEnd::Finished(Finish::Restart { failure, .. })
@@ -71,19 +97,19 @@ impl Worker {
             outcome.has_written |= self.parts.context.own_fields.take_forced(key);
         }
         let actions = self.queue.end(ticket, outcome, now);
-        self.execute_with_permit(actions, permit.as_ref()).await;
+        self.execute_with_permit(actions, permit.as_ref());
         drop(permit);
-        self.requeue_if_events_pending(&keys).await;
+        self.requeue_if_events_pending(&keys);
         for key in &keys {
-            self.restore_own_fields(key).await;
-            if self.members_changed.remove(key) {
-                self.on_members(key.clone()).await;
+            self.restore_own_fields(key);
+            if self.runs.members_changed.remove(key) {
+                self.on_members(key.clone());
             }
         }
     }
 
     /// Starts a run if another client has removed a field that the Configurator wrote to the object.
-    pub(super) async fn restore_own_fields(&mut self, key: &ObjectRef) {
+    pub(super) fn restore_own_fields(&mut self, key: &ObjectRef) {
         if !self.queue.is_running(key)
             && self.parts.context.own_fields.take_removal(key)
             && self
@@ -95,75 +121,65 @@ impl Worker {
             self.on_related(Ok([configurator_core::related::AffectedObjects::Object(
                 key.clone(),
             )]
-            .into()))
-                .await;
+            .into()));
         }
     }
 
     /// Handles a change to the members of the object's set.
-    pub(super) async fn on_members(&mut self, key: ObjectRef) {
+    pub(super) fn on_members(&mut self, key: ObjectRef) {
         if self.queue.is_running(&key) {
-            self.members_changed.insert(key);
+            self.runs.members_changed.insert(key);
             return;
         }
         let now = self.now();
         let actions = self.queue.on_members(&key, now);
-        self.execute(actions).await;
-    }
-
-    /// Records that a server temporarily refused a run's request or did not respond. Schedules a probe unless the server requested a delay,
-    /// because nothing else monitors the host's own requests to that server.
-    pub(super) fn on_refusal(&mut self, failure: &Failure) {
-        if let (Reaction::Park, Some(server)) = (failure.reaction, &failure.server) {
-            self.refused
-                .insert(server.sink, failure.fault.message.clone());
-            if failure.fault.retry_after.is_none() {
-                self.parts.availability.schedule_probe(server.sink);
-            }
-        }
+        self.execute(actions);
     }
 
     /// Schedules another turn for each object whose mailbox received events as its turn ended.
-    pub(super) async fn requeue_if_events_pending(&mut self, keys: &[ObjectRef]) {
+    pub(super) fn requeue_if_events_pending(&mut self, keys: &[ObjectRef]) {
         for key in keys {
-            let is_empty = self.inboxes.get(key).is_none_or(|inbox| inbox.is_empty());
+            let is_empty = self
+                .machines
+                .inbox(key)
+                .is_none_or(|inbox| inbox.is_empty());
             let now = self.now();
             let actions = match is_empty {
                 true => Vec::new(),
                 false => self.queue.schedule_now(key, now),
             };
-            self.execute(actions).await;
+            self.execute(actions);
             if is_empty && !self.queue.is_running(key) {
-                self.inboxes.remove(key);
+                self.machines.close_inbox(key);
             }
         }
     }
 
-    pub(super) async fn on_slot_events(&mut self, events: Vec<SlotEvent>) {
+    pub(super) fn on_slot_events(&mut self, events: Vec<SlotEvent>) {
         for event in events {
             let now = self.now();
             let actions = match event {
                 SlotEvent::Lent(ticket) => self.queue.lend(ticket, now),
                 SlotEvent::ForceReclaimed(ticket) => {
                     // Entries of the same machine that wait for the slot continue.
-                    self.reclaiming.remove(&ticket);
+                    self.runs.reclaiming.remove(&ticket);
                     self.queue.force_reclaim(ticket, now)
                 }
                 SlotEvent::Reclaimed(ticket, grant) => {
-                    self.reclaiming.insert(ticket, grant);
+                    self.runs.reclaiming.insert(ticket, grant);
                     self.queue.reclaim(ticket, now)
                 }
             };
-            self.execute(actions).await;
+            self.execute(actions);
         }
     }
 
-    pub(super) async fn execute(&mut self, actions: Vec<Action<PausedWork>>) {
-        self.execute_with_permit(actions, None).await;
+    pub(super) fn execute(&mut self, actions: Vec<Action<PausedWork>>) {
+        self.execute_with_permit(actions, None);
     }
 
     /// Executes the queue's actions. `permit` belongs to the run whose end caused them.
-    async fn execute_with_permit(
+    fn execute_with_permit(
         &mut self,
         actions: Vec<Action<PausedWork>>,
         permit: Option<&Arc<Permit>>,
@@ -190,50 +206,25 @@ impl Worker {
                     is_suspect,
                 } => self.resume(ticket, members, run, is_suspect),
                 // Dropping the grant lets the run continue.
-                Action::Continue { ticket } => drop(self.reclaiming.remove(&ticket)),
+                Action::Continue { ticket } => drop(self.runs.reclaiming.remove(&ticket)),
                 Action::Forget { key, uid } => {
                     self.parts.context.retrying.remove(&uid);
-                    self.forget(key, uid, permit).await;
+                    self.forget(key, uid, permit);
                 }
                 Action::Release { key, uid } => {
                     let message = "the deletion phases did not end within deletion.timeout; the host releases the object";
                     self.warn_about(&key, &uid, "DeletionTimedOut", message.into());
-                    self.forget(key, uid, permit).await;
+                    self.forget(key, uid, permit);
                 }
                 Action::FailPermanently {
                     key,
                     uid,
                     failure,
                     failures,
-                } => Box::pin(self.fail_permanently(&key, uid, &failure, failures)).await,
-                Action::Recover { key } => self.clear_failure(&key),
-                Action::Loop {
-                    key,
-                    is_looping: true,
-                } => {
-                    self.looping.insert(key);
-                }
-                Action::Loop {
-                    key,
-                    is_looping: false,
-                } => {
-                    self.looping.remove(&key);
-                }
-                Action::Bootstrapped { failed } => {
-                    self.is_bootstrapped = true;
-                    let objects = self.queue.counts().objects;
-                    tracing::info!(
-                        configurator = %self.parts.configurator.key,
-                        objects,
-                        failed,
-                        "every object has been processed"
-                    );
-                    let notice = Notice::Bootstrapped { objects };
-                    self.parts
-                        .context
-                        .observer
-                        .on_notice(&self.parts.configurator.key, &notice);
-                }
+                } => self.fail_permanently(&key, uid, &failure, failures),
+                Action::Recover { key } => self.failures.clear(&key),
+                Action::Loop { key, is_looping } => self.failures.set_looping(key, is_looping),
+                Action::Bootstrapped { failed } => self.on_bootstrapped(failed),
             }
         }
     }
@@ -287,7 +278,7 @@ impl Worker {
 
     pub(super) fn drive(&mut self, ticket: Ticket, run: Run, step: Step, is_suspect: bool) {
         let context = self.parts.context.clone();
-        let slot = Slot::new(ticket, is_suspect, self.slot_events.clone());
+        let slot = Slot::new(ticket, is_suspect, self.runs.slot_events.clone());
         let members = run.members().to_vec();
         self.spawn(ticket, members, |permit| {
             let driving = drive(context, run, step, permit, None, slot.enter());
@@ -308,11 +299,11 @@ impl Worker {
         else {
             return;
         };
-        let inbox = self.inboxes.entry(member.key.clone()).or_default().clone();
-        let memory = self.machine_memories.remove(&member.key);
+        let inbox = self.machines.open_inbox(&member.key).clone();
+        let memory = self.machines.take_memory(&member.key);
         let members = start.members.clone();
         let stop = self.stop.clone();
-        let slot = Slot::new(ticket, is_suspect, self.slot_events.clone());
+        let slot = Slot::new(ticket, is_suspect, self.runs.slot_events.clone());
         self.spawn(ticket, members, |permit| {
             let parts = TurnParts {
                 stop,
@@ -337,7 +328,7 @@ impl Worker {
         let claim = self.parts.claim.as_ref();
         let uids = || members.iter().map(|member| member.uid.as_str());
         let permit = claim.map(|claim| claim.required_for(uids()).acquire().map(Arc::new));
-        self.members.insert(ticket, members);
+        self.runs.members.insert(ticket, members);
         let permit = match permit {
             None => None,
             Some(Some(permit)) => Some(permit),
@@ -348,7 +339,7 @@ impl Worker {
                     report: None,
                     permit: None,
                 };
-                return self.runs.push(std::future::ready(ended).boxed());
+                return self.runs.active.push(std::future::ready(ended).boxed());
             }
         };
         let driving = driving(permit.clone());
@@ -371,63 +362,7 @@ impl Worker {
                 permit,
             }
         };
-        self.runs.push(ended.boxed());
-    }
-
-    pub(super) async fn forget(
-        &mut self,
-        key: ObjectRef,
-        uid: String,
-        permit: Option<&Arc<Permit>>,
-    ) {
-        self.machine_memories.remove(&key);
-        self.parts.context.own_fields.forget(&key);
-        self.members_changed.remove(&key);
-        if let Some(awaited) = &mut self.awaited {
-            awaited.set_awaited(&key, Vec::new());
-        }
-        let ledger = self.parts.context.ledger.as_ref();
-        let records = Records::All(ledger.and_then(|ledger| ledger.end(&key, &uid)));
-        if let Some(finalizer) = &self.parts.context.finalizer {
-            finalizer.mark_for_release(&uid);
-        }
-        let permit = match permit {
-            Some(permit) => Some(permit.clone()),
-            None => match ConfiguratorClaim::permit(self.parts.claim.as_ref(), &uid) {
-                Ok(permit) => permit.map(Arc::new),
-                // The next host to hold the shard finds the object in the records.
-                Err(ShardNotHeld) => return,
-            },
-        };
-        let cleanup = Box::new(Cleanup {
-            key,
-            uid,
-            records,
-            permit,
-        });
-        // The send cannot fail, because the cleanup queue outlives this worker.
-        let _ = unbounded(self.cleanups().send(cleanup)).await;
-    }
-
-    /// Returns the cleanup queue. Most workers never need it, so it starts on first use.
-    pub(super) fn cleanups(&mut self) -> mpsc::Sender<Box<Cleanup>> {
-        let WorkerParts {
-            configurator,
-            context,
-            declarative,
-            tasks,
-            ..
-        } = &self.parts;
-        let cleanups = self.cleanups.get_or_insert_with(|| {
-            Cleanups::start(
-                configurator.key.clone(),
-                context.clone(),
-                declarative.clone(),
-                self.leftovers.clone(),
-                tasks,
-            )
-        });
-        cleanups.queue()
+        self.runs.active.push(ended.boxed());
     }
 }
 
