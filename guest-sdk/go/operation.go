@@ -20,6 +20,8 @@ type KubernetesOperation struct {
 	Propagation   PropagationPolicy
 	// UID and ResourceVersion are optional preconditions. A stored object that does not match is a conflict.
 	UID, ResourceVersion string
+	// Live makes a read go to the server, even if the Configurator caches reads by default.
+	Live bool
 }
 
 // KubernetesVerb is an action on an object.

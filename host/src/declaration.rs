@@ -260,6 +260,10 @@ pub fn check(
             max_resync_delay,
             ..RetryPolicy::default()
         },
+        cache: configurator_core::configurator::CacheOptions {
+            reads: spec.cache.is_some_and(|cache| cache.reads),
+            dependencies: spec.cache.is_some_and(|cache| cache.dependencies),
+        },
         status_conditions: spec.status_conditions,
     };
     modules::check_uses(spec, &configurator)?;

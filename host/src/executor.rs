@@ -353,6 +353,7 @@ pub(crate) fn scope_for(run: &Run, object: Option<&RunMember>, request_name: &st
         fences: Vec::new(),
         companion: Companion::default(),
         warnings: crate::sinks::warnings::WarningHandler::default(),
+        cache: None,
         reservation: ResponseReservation::default(),
     }
 }

@@ -111,6 +111,7 @@ static cfgr_kubernetes change(cfgr_kubernetes request, const char *uid, const ch
 cfgr_kubernetes cfgr_kubernetes_get_with(cfgr_resource resource, const char *namespace, const char *name, cfgr_get_options options) {
     cfgr_kubernetes get = request(CFGR_VERB_GET, resource, namespace, name, options.subresource);
     get.cached = options.cached;
+    get.live = options.live;
     return get;
 }
 
@@ -119,6 +120,7 @@ cfgr_kubernetes cfgr_kubernetes_list_with(cfgr_resource resource, const char *na
     list.label_selector = cfgr_copy(options.labels);
     list.field_selector = cfgr_copy(options.fields);
     list.cached = options.cached;
+    list.live = options.live;
     return list;
 }
 

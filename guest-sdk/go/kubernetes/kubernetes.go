@@ -21,9 +21,11 @@ func Subresource(name string) Option {
 	return func(o *configurator.KubernetesOperation) { o.Subresource = name }
 }
 
-// Cached lets the host answer Get and List from its watch cache, which can be slightly stale. Default: read from the server. This version
-// of the host always reads from the server.
+// Cached lets the host answer Get and List from its watch cache, which can be slightly stale. spec.cache.reads makes this the default.
 func Cached() Option { return func(o *configurator.KubernetesOperation) { o.Cached = true } }
+
+// Live makes Get and List read from the server, even if the Configurator sets spec.cache.reads.
+func Live() Option { return func(o *configurator.KubernetesOperation) { o.Live = true } }
 
 // Labels restricts List to objects whose labels match.
 func Labels(selector string) Option {

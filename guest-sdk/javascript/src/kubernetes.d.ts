@@ -50,7 +50,7 @@ export class Resource {
   readonly apiVersion: string;
   /** Identifies an object, so that `Output.wait` can wait until it changes. */
   key(namespace: string, name: string): ObjectKey;
-  /** Reads one object. With `cached` the host may answer from its watch cache, which can be slightly stale. */
+  /** Reads one object. `cached` allows or forbids a slightly stale answer. The default is `spec.cache.reads`. */
   get(namespace: string, name: string, options?: Subresource & { cached?: boolean }): Operation;
   /** Reads the objects of a namespace, or of the whole cluster, whose labels and fields match these selectors. */
   list(namespace?: string, options?: Subresource & { labels?: string; fields?: string; cached?: boolean }): Operation;

@@ -31,15 +31,15 @@ export class Resource {
     return { group, version, plural, namespace, name };
   }
 
-  /** Reads one object. With `cached` the host may answer from its watch cache, which can be slightly stale. */
+  /** Reads one object. `cached` allows or forbids a slightly stale answer. The default is `spec.cache.reads`. */
   get(namespace, name, { cached, subresource } = {}) {
-    return this.#operation('get', namespace, name, { cached: cached || undefined, subresource });
+    return this.#operation('get', namespace, name, { cached, subresource });
   }
 
   /** Reads the objects of a namespace, or of the whole cluster, whose labels and fields match these selectors. */
   list(namespace = '', { labels, fields, cached, subresource } = {}) {
     const selectors = { labelSelector: labels, fieldSelector: fields };
-    return this.#operation('list', namespace, '', { ...selectors, cached: cached || undefined, subresource });
+    return this.#operation('list', namespace, '', { ...selectors, cached, subresource });
   }
 
   /**

@@ -39,8 +39,8 @@ class Resource:
         """Identifies an object, so that `Output.wait` can wait until it changes."""
         return ObjectKey(self.group, self.version, self.plural, namespace, name)
 
-    def get(self, namespace: str, name: str, *, subresource: str | None = None, cached: bool = False) -> wire.Operation:
-        """Reads one object. With `cached` the host may answer from its watch cache, which can be slightly stale."""
+    def get(self, namespace: str, name: str, *, subresource: str | None = None, cached: bool | None = None) -> wire.Operation:
+        """Reads one object. `cached` allows or forbids a slightly stale answer. The default is `spec.cache.reads`."""
         return self._operation(KubernetesVerb.GET, namespace, name, subresource, cached=cached)
 
     def list(
@@ -50,7 +50,7 @@ class Resource:
         labels: str | None = None,
         fields: str | None = None,
         subresource: str | None = None,
-        cached: bool = False,
+        cached: bool | None = None,
     ) -> wire.Operation:
         """Reads the objects of a namespace, or of the whole cluster, whose labels and fields match these selectors."""
         return self._operation(KubernetesVerb.LIST, namespace, "", subresource, labels=labels, fields=fields, cached=cached)
@@ -157,7 +157,7 @@ class Resource:
         propagation: PropagationPolicy | None = None,
         must_not_exist: bool = False,
         force: bool = False,
-        cached: bool = False,
+        cached: bool | None = None,
     ) -> wire.Operation:
         request = wire.KubernetesResourceRequest(
             self.group,
@@ -174,7 +174,7 @@ class Resource:
             patch_type=patch_type,
             precheck_exist=False if must_not_exist else None,
             force=force or None,
-            cached=cached or None,
+            cached=cached,
             propagation_policy=propagation,
             precondition=None if uid is None and resource_version is None else wire.Precondition(uid, resource_version),
         )

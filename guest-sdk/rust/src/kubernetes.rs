@@ -275,10 +275,15 @@ impl<V> Kubernetes<V> {
 }
 
 impl<V: Reads> Kubernetes<V> {
-    /// Allows the host to answer from its watch cache, which can be slightly stale. The current host ignores this option and always reads
-    /// from the server.
+    /// Allows the host to answer from its watch cache, which can be slightly stale. `spec.cache.reads` makes this the default.
     pub fn cached(mut self) -> Self {
         self.request.cached = Some(true);
+        self
+    }
+
+    /// Reads from the server, even if the Configurator sets `spec.cache.reads`.
+    pub fn live(mut self) -> Self {
+        self.request.cached = Some(false);
         self
     }
 }

@@ -67,6 +67,8 @@ pub struct Configurator {
     pub concurrency: usize,
     /// The policy for retrying failures.
     pub retry: RetryPolicy,
+    /// The use of the read cache.
+    pub cache: CacheOptions,
     /// True if the host keeps conditions and `observedGeneration` in the status of the watched objects.
     pub status_conditions: bool,
 }
@@ -113,6 +115,23 @@ impl Watch {
     #[must_use]
     pub fn starts_run(&self, event: WatchEvent) -> bool {
         event == WatchEvent::Resync || self.events.contains(&event)
+    }
+}
+
+/// The options of the read cache.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct CacheOptions {
+    /// True if reads are cached by default, and if the host skips writes that would change nothing.
+    pub reads: bool,
+    /// True if an object runs again when something changes that its last run read.
+    pub dependencies: bool,
+}
+
+impl CacheOptions {
+    /// Returns whether any option is set. Otherwise only the requests that ask for it use the cache.
+    #[must_use]
+    pub const fn is_enabled(self) -> bool {
+        self.reads || self.dependencies
     }
 }
 

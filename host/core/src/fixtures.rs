@@ -38,6 +38,7 @@ pub(crate) fn configurator() -> Configurator {
         uid: "c-uid".into(),
         generation: 1,
         suspend: false,
+        cache: crate::configurator::CacheOptions::default(),
         status_conditions: false,
         record: None,
         watch: Watch {

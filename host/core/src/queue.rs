@@ -20,6 +20,7 @@ use crate::run::{Chain, RunMember};
 use crate::time::Timestamp;
 
 pub use canary::CanaryObjects;
+pub use cause::RunCause;
 pub use counts::{Counts, DelayedObject};
 pub use objects::ObjectObservation;
 
@@ -31,6 +32,7 @@ use wait_queues::{Running, WaitQueues};
 
 mod batches;
 mod canary;
+mod cause;
 mod counts;
 mod members;
 mod object_state;

@@ -13,6 +13,8 @@ pub struct RelatedKind {
     pub version: String,
     /// The kind.
     pub kind: String,
+    /// The label selector of the related objects, as in `kubectl -l`.
+    pub label_selector: String,
     /// Selects the watched objects that a change affects.
     pub relation: Relation,
     /// The time for which the host collects further changes after a change starts runs.

@@ -2,6 +2,7 @@
 //! validated form.
 
 pub mod admission;
+mod cache;
 mod capabilities;
 mod chain;
 mod cluster;
@@ -31,6 +32,7 @@ use std::collections::BTreeMap;
 use kube::{CustomResource, KubeSchema};
 use serde::{Deserialize, Serialize};
 
+pub use self::cache::CacheSpec;
 pub use self::capabilities::{
     CapabilitiesSpec, ConfigVerbSpec, ConfigstoreRuleSpec, ExtensionRuleSpec, HttpRuleSpec,
     KubernetesRuleSpec, KubernetesVerbSpec, SecretVerbSpec, SecretstoreRuleSpec,
@@ -99,6 +101,9 @@ pub struct ConfiguratorSpec {
     pub suspend: bool,
     /// The objects to watch.
     pub watch: WatchSpec,
+    /// Answers the reads of handlers from watches, and runs an object again when something changes that it read.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cache: Option<CacheSpec>,
     /// The WebAssembly component with the handlers.
     pub module: ModuleSpec,
     /// Additional modules for pipeline steps, by name. You can name at most 16 modules. They share the Configurator's capabilities and

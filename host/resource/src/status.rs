@@ -126,6 +126,9 @@ pub struct HostStatus {
     /// The reason why the host is degraded. Absent if it is not degraded.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub degraded: Option<DegradedStatus>,
+    /// The reason why cached reads of this host go to the server. Absent if its cache works.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub uncached: Option<DegradedStatus>,
     /// The digest of the module that handles this host's objects. During a canary, this is the digest of the stable module. When one host
     /// promotes the canary, the others follow.
     #[serde(default, skip_serializing_if = "Option::is_none")]

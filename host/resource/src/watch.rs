@@ -60,6 +60,9 @@ pub struct RelatedSpec {
     /// The kind, such as `Pod`.
     #[schemars(length(min = 1))]
     pub kind: String,
+    /// Selects the related objects by their labels. An object that starts or stops matching counts as changed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub label_selector: Option<LabelSelector>,
     /// Selects the watched objects that a change affects.
     #[serde(default)]
     pub relation: RelationSpec,

@@ -76,6 +76,8 @@ pub struct Scope {
     pub companion: Companion,
     /// Receives the warnings that a server attaches to its response.
     pub warnings: warnings::WarningHandler,
+    /// Tells the host's read cache on whose behalf the request is sent. A sink that wraps another passes it on unchanged.
+    pub cache: Option<configurator_core::run::Attachment>,
 }
 
 /// The sinks of a host.

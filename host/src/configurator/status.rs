@@ -240,6 +240,7 @@ pub fn host_status(state: &ObservedState, name: &str, shards: u16, hosts: usize)
             reason: reason.to_owned(),
             message,
         }),
+        uncached: None,
         module_digest: module_digest(state),
         canary: state.local_canary.clone(),
         rolled_back: state.rolled_back.clone(),

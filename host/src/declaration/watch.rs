@@ -88,10 +88,12 @@ fn related((index, spec): (usize, &RelatedSpec)) -> Result<RelatedKind, Declarat
         RelationSpec::SameName => Relation::SameName,
         RelationSpec::Any => Relation::Any,
     };
+    let labels = spec.label_selector.clone().unwrap_or_default();
     Ok(RelatedKind {
         group,
         version,
         kind,
+        label_selector: selector(&path("labelSelector"), &labels)?.to_string(),
         relation,
         interval,
     })

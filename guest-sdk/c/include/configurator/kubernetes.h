@@ -142,17 +142,17 @@ typedef struct cfgr_kubernetes {
     bool must_not_exist;
     bool force;
     bool cached;
+    bool live;
 } cfgr_kubernetes;
 
 /* Options of `get`. */
 typedef struct cfgr_get_options {
     /* A subresource, such as `status` or `scale`. */
     const char *subresource;
-    /*
-     * Lets the host answer from its watch cache, which can be slightly stale. Default: read from the server. This version of the host
-     * always reads from the server.
-     */
+    /* Lets the host answer from its watch cache, which can be slightly stale. `spec.cache.reads` makes this the default. */
     bool cached;
+    /* Reads from the server, even if the Configurator sets `spec.cache.reads`. */
+    bool live;
 } cfgr_get_options;
 
 /* Reads one object. */
@@ -168,6 +168,8 @@ typedef struct cfgr_list_options {
     const char *subresource;
     /* Same as for `get`. */
     bool cached;
+    /* Same as for `get`. */
+    bool live;
 } cfgr_list_options;
 
 /* Reads the objects of a namespace, or of the whole cluster if the namespace is NULL. */

@@ -44,6 +44,7 @@ static cfgr_kubernetes kubernetes_in(const configurator_handler_requests_kuberne
         .must_not_exist = from->precheck_exist.is_some && !from->precheck_exist.val,
         .force = from->force.is_some && from->force.val,
         .cached = from->cached.is_some && from->cached.val,
+        .live = from->cached.is_some && !from->cached.val,
     };
     if (from->precondition.is_some) {
         to.uid = TEXT_IN(from->precondition.val.uid);
@@ -157,7 +158,7 @@ static configurator_handler_requests_kubernetes_resource_request_t kubernetes_ou
         .verb = (uint8_t)from->verb,
         .precheck_exist = {.is_some = from->must_not_exist, .val = false},
         .force = {.is_some = from->force, .val = true},
-        .cached = {.is_some = from->cached, .val = true},
+        .cached = {.is_some = from->cached || from->live, .val = from->cached},
     };
     TEXT_OUT(to.subresource, from->subresource);
     TEXT_OUT(to.field_selector, from->field_selector);

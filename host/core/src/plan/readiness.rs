@@ -30,5 +30,6 @@ pub fn readiness_read_of(request: &Request, name: &str, has_dependents: bool) ->
     read.subresource = None;
     read.force = false;
     read.cached = false;
+    read.live = true;
     Some(Operation::Kubernetes(read))
 }

@@ -1,7 +1,7 @@
 //! Schedules the run of an object when members of its [desired set](crate::desired) change.
 
 use super::object_state::Work;
-use super::{Action, AwaitedObjects, MIN_MEMBER_RUN_INTERVAL, Queue, Ticket};
+use super::{Action, AwaitedObjects, MIN_MEMBER_RUN_INTERVAL, Queue, RunCause, Ticket};
 use crate::request::ObjectRef;
 use crate::time::Timestamp;
 
@@ -20,6 +20,7 @@ impl<R> Queue<R> {
             None | Some(Work::Running(_)) => {}
             Some(Work::Paused(ticket)) => self.resume_awaiting(ticket, now),
             Some(work @ (Work::Idle | Work::Queued(_) | Work::Delayed(_))) => {
+                self.note_cause(key, RunCause::Member);
                 let mut is_deleting = true;
                 if let Some(live) = self.live_mut(key) {
                     is_deleting = live.is_deleting;

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use super::timers::TimerKey;
-use super::{SUSPECT_THRESHOLD, Ticket};
+use super::{RunCause, SUSPECT_THRESHOLD, Ticket};
 use crate::content::ContentDigest;
 use crate::document::Document;
 use crate::handler::WatchEvent;
@@ -31,6 +31,10 @@ pub(super) struct ObjectState {
     pub(super) was_slow: bool,
     /// The start times of the last two runs, newest first.
     pub(super) recent_starts: [Option<Timestamp>; 2],
+    /// The cause of the latest run.
+    pub(super) cause: RunCause,
+    /// The cause of the next run, unless the object itself changes.
+    pub(super) next_cause: Option<RunCause>,
 }
 
 #[derive(Debug)]
@@ -165,6 +169,8 @@ impl ObjectState {
             was_refused: false,
             was_slow: false,
             recent_starts: [None; 2],
+            cause: RunCause::default(),
+            next_cause: None,
         }
     }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::object_state::Work;
 use super::timers::Timer;
-use super::{Action, AwaitedObjects, PausedRun, Queue};
+use super::{Action, AwaitedObjects, PausedRun, Queue, RunCause};
 use crate::related::AffectedObjects;
 use crate::request::ObjectRef;
 use crate::run::{Chain, RunMember};
@@ -38,15 +38,21 @@ impl<R> Queue<R> {
             }
         }
         for key in &keys {
-            self.cancel_wait(key, now);
-            let work = self.objects.get(key).map(|state| state.work);
-            if !matches!(work, Some(Work::Running(_) | Work::Paused(_))) {
-                self.requeue(key, None, now);
-            } else if let Some(live) = self.live_mut(key).filter(|live| !live.is_deleting) {
-                live.needs_rerun = true;
-            }
+            self.note_cause(key, RunCause::Related);
+            self.run_again(key, now);
         }
         self.finish_call(now)
+    }
+
+    /// Ensures that a run of the object starts after this call.
+    pub(super) fn run_again(&mut self, key: &ObjectRef, now: Timestamp) {
+        self.cancel_wait(key, now);
+        let work = self.objects.get(key).map(|state| state.work);
+        if !matches!(work, Some(Work::Running(_) | Work::Paused(_))) {
+            self.requeue(key, None, now);
+        } else if let Some(live) = self.live_mut(key).filter(|live| !live.is_deleting) {
+            live.needs_rerun = true;
+        }
     }
 
     /// Replaces the pending requeue of an object. `None` cancels it.
@@ -77,6 +83,7 @@ impl<R> Queue<R> {
         if is_idle && let Some(live) = self.live_mut(key).filter(|live| !live.is_deleting) {
             live.scheduled_at = due.or(live.scheduled_at);
             live.request_run();
+            self.note_cause(key, RunCause::Requeue);
             self.wake(key, now);
         }
     }

@@ -1,7 +1,7 @@
 //! Runs that the caller requests: after new input, after a module change, or to retry a permanent failure.
 
 use super::object_state::{RetryState, Work};
-use super::{Action, AwaitedObjects, Queue};
+use super::{Action, AwaitedObjects, Queue, RunCause};
 use crate::request::ObjectRef;
 use crate::time::Timestamp;
 
@@ -15,6 +15,7 @@ impl<R> Queue<R> {
             && !live.is_deleting
         {
             live.request_run();
+            self.note_cause(key, RunCause::Wake);
             if work != Some(Work::Idle) {
                 self.abandon(key, now);
             }
@@ -60,6 +61,7 @@ impl<R> Queue<R> {
                         self.wake(&key, now);
                     }
                 }
+                self.note_cause(&key, RunCause::Module);
             }
         }
         self.finish_call(now)
@@ -84,6 +86,7 @@ impl<R> Queue<R> {
         for key in keys {
             if let Some(live) = self.live_mut(&key).filter(|live| !live.is_deleting) {
                 live.request_run();
+                self.note_cause(&key, RunCause::Module);
                 self.abandon(&key, now);
                 self.wake(&key, now);
             }
@@ -99,6 +102,7 @@ impl<R> Queue<R> {
             live.request_run();
         }
         if let Some(state) = self.objects.get_mut(key) {
+            state.next_cause = Some(RunCause::Retry);
             state.not_before = None;
             state
                 .recovery

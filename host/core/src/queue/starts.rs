@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::batches::RunUnit;
 use super::object_state::Work;
 use super::wait_queues::{NextWork, PermittedWork};
-use super::{Action, PausedRun, Queue, RESERVATION_PERIOD, Ticket};
+use super::{Action, PausedRun, Queue, RESERVATION_PERIOD, RunCause, Ticket};
 use crate::configurator::DeletionDetection;
 use crate::handler::WatchEvent;
 use crate::parking::{Server, UnavailableReason};
@@ -113,6 +113,8 @@ impl<R> Queue<R> {
         for member in &members {
             if let Some(state) = self.objects.get_mut(&member.key) {
                 state.work = Work::Running(ticket);
+                let is_retry = attempts.failures > 0 || attempts.refusals > 0;
+                state.cause = RunCause::of(member.event, state.next_cause.take(), is_retry);
                 let [last, _] = state.recent_starts;
                 state.recent_starts = [Some(now), last];
                 if let Some(live) = state.live.as_mut().filter(|live| live.uid == member.uid) {

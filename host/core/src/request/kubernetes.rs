@@ -100,7 +100,7 @@ pub struct Precondition {
 }
 
 /// A request to the Kubernetes API.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct KubernetesRequest {
     /// The API group. Empty for the core group.
@@ -133,10 +133,42 @@ pub struct KubernetesRequest {
     pub force: bool,
     /// True if the host may answer a `get` or `list` from its watch cache.
     pub cached: bool,
+    /// True if a `get` or `list` goes to the server even if the Configurator caches reads by default.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub live: bool,
     /// The propagation policy of a `delete`.
     pub propagation_policy: PropagationPolicy,
     /// The precondition of a `patch`, `replace`, `apply` or `delete`.
     pub precondition: Option<Precondition>,
+}
+
+/// Omits `live` unless it is set, so that the golden files of released modules stay valid.
+impl fmt::Debug for KubernetesRequest {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let mut fields = f.debug_struct("KubernetesRequest");
+        fields
+            .field("group", &self.group)
+            .field("version", &self.version)
+            .field("plural", &self.plural)
+            .field("kind", &self.kind)
+            .field("namespace", &self.namespace)
+            .field("name", &self.name)
+            .field("verb", &self.verb)
+            .field("subresource", &self.subresource)
+            .field("field_selector", &self.field_selector)
+            .field("label_selector", &self.label_selector)
+            .field("body", &self.body)
+            .field("patch_type", &self.patch_type)
+            .field("precheck_exist", &self.precheck_exist)
+            .field("force", &self.force)
+            .field("cached", &self.cached)
+            .field("propagation_policy", &self.propagation_policy)
+            .field("precondition", &self.precondition);
+        if self.live {
+            fields.field("live", &true);
+        }
+        fields.finish()
+    }
 }
 
 /// Formats the target for people as `plural.group/subresource namespace/name`, omitting empty parts.
@@ -190,6 +222,7 @@ impl KubernetesRequest {
             precheck_exist: true,
             force: false,
             cached: false,
+            live: false,
             propagation_policy: PropagationPolicy::Background,
             precondition: None,
         }

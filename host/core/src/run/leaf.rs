@@ -153,7 +153,9 @@ impl Run {
         self.leaf.as_ref().map_or("", |leaf| leaf.phase.as_str())
     }
 
-    pub(super) fn role(&self) -> Option<Role> {
+    /// Returns the role of the handler in its machine. Returns `None` in a chain.
+    #[must_use]
+    pub fn role(&self) -> Option<Role> {
         self.leaf.as_ref().map(|leaf| leaf.entry.role)
     }
 }

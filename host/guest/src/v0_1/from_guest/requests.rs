@@ -179,6 +179,11 @@ impl Reader {
             precheck_exist: request.precheck_exist.unwrap_or(true),
             force: request.force.unwrap_or(false),
             cached: request.cached.unwrap_or(false),
+            live: request.cached == Some(false)
+                && matches!(
+                    request.verb,
+                    wit_requests::KubernetesVerb::Get | wit_requests::KubernetesVerb::List
+                ),
             propagation_policy: match request.propagation_policy {
                 Some(wit_requests::PropagationPolicy::Background) | None => {
                     req::PropagationPolicy::Background

@@ -1,0 +1,16 @@
+//! The settings of the read cache.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// Settings of the read cache.
+#[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[serde(rename_all = "camelCase")]
+pub struct CacheSpec {
+    /// Makes `cached` the default of every `get` and `list`, and skips applies and status writes that would change nothing.
+    #[serde(default)]
+    pub reads: bool,
+    /// Runs an object again when a Kubernetes object or list changes that its last run read. Reads of stores and HTTP are not tracked.
+    #[serde(default)]
+    pub dependencies: bool,
+}
