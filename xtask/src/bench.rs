@@ -1,20 +1,26 @@
 //! `cargo xtask bench`: runs benchmarks.
 
+use std::num::NonZeroUsize;
 use std::path::PathBuf;
 
 use anyhow::{Context as _, Result};
 use clap::Subcommand;
 
 use crate::go::{Optimize, Program};
-use crate::{cargo, chainsaw, controlplane, guests, languages};
+use crate::{cargo, chainsaw, controlplane, guests, kopf, languages};
 
 const GRAPH_PARTS: [&str; 5] = ["plan", "embedded", "real", "operator", "memory"];
+const PEER_PARTS: [&str; 3] = ["template", "reloader", "allocations"];
+const PEERS: [&str; 4] = ["configurator", "controller-runtime", "kube-rs", "kopf"];
 
 /// Runs a benchmark. Each one prints a table, followed by a line `name: value` for each figure.
 #[derive(clap::Args)]
 pub struct Bench {
     #[command(subcommand)]
     benchmark: Benchmark,
+    /// The cargo profile of the benchmark and the program.
+    #[arg(long, global = true, default_value = "dist")]
+    profile: String,
 }
 
 #[derive(Subcommand)]
@@ -64,11 +70,63 @@ enum Benchmark {
     Workloads,
     /// Measure 1,000 IntegrationTests in virtual time, compared with the same suite in Chainsaw on a real control plane.
     Tests,
+    /// Measure two typical controllers on a real API server, compared with controller-runtime, kube-rs and kopf.
+    Peers(Peers),
+}
+
+#[derive(clap::Args)]
+struct Peers {
+    /// Parts to measure: the two workloads, and the allocations of a run.
+    #[arg(value_parser = PEER_PARTS, default_values = PEER_PARTS)]
+    parts: Vec<String>,
+    /// Frameworks to measure, separated by commas.
+    #[arg(long, value_delimiter = ',', value_parser = PEERS, default_values = PEERS)]
+    peers: Vec<String>,
+    /// Numbers of objects, separated by commas.
+    #[arg(long, value_delimiter = ',', default_values = ["1000", "10000"])]
+    sizes: Vec<NonZeroUsize>,
+    /// The number of rounds, whose medians are the result.
+    #[arg(long, default_value = "3")]
+    rounds: NonZeroUsize,
+    /// The time after which a framework's round counts as timed out.
+    #[arg(long, value_name = "SECONDS", default_value = "600")]
+    timeout: NonZeroUsize,
+    /// Save the allocations as the baseline. Without this flag, the benchmark fails if they exceed the baseline by more than 10 %.
+    #[arg(long)]
+    keep: bool,
+}
+
+impl Peers {
+    /// Builds or installs the selected frameworks, and returns the arguments of the benchmark.
+    fn prepare(self, profile: &str) -> Result<Vec<String>> {
+        guests::build_optimized(&["peers"])?;
+        if self.parts != ["allocations"] {
+            build_program(profile)?;
+            if self.peers.iter().any(|peer| peer == "controller-runtime") {
+                Program::main("controlplane/peer").build(Optimize::Everything)?;
+            }
+            if self.peers.iter().any(|peer| peer == "kopf") {
+                kopf::install()?;
+            }
+        }
+        let sizes = Vec::from_iter(self.sizes.iter().map(ToString::to_string));
+        let mut arguments = vec![
+            "peers".to_owned(),
+            format!("parts={}", self.parts.join(",")),
+            format!("peers={}", self.peers.join(",")),
+            format!("sizes={}", sizes.join(",")),
+            format!("rounds={}", self.rounds),
+            format!("timeout={}", self.timeout),
+        ];
+        arguments.extend(self.keep.then(|| "keep".to_owned()));
+        Ok(arguments)
+    }
 }
 
 impl Bench {
     /// Builds the benchmark with optimizations, and runs it.
     pub fn run(self) -> Result<()> {
+        let profile = format!("--profile={}", self.profile);
         let mut variables = Vec::new();
         let parts = match self.benchmark {
             Benchmark::Chain {
@@ -139,28 +197,12 @@ impl Bench {
             Benchmark::Tests => {
                 variables = controlplane::build(Optimize::Everything)?.variables();
                 guests::build_optimized(&["integration-test"])?;
-                // Including the benchmark's package gives the program and the benchmark the same features, so they share one build.
-                let packages = [
-                    "--package",
-                    "configurator-cli",
-                    "--package",
-                    "configurator-tests",
-                ];
-                cargo::run(
-                    &[
-                        &[
-                            "build",
-                            "--profile=dist",
-                            "--bin",
-                            "configurator",
-                            "--bench",
-                            "chain",
-                        ],
-                        &packages[..],
-                    ]
-                    .concat(),
-                )?;
+                build_program(&profile)?;
                 vec![format!("chainsaw={}", chainsaw::program()?.display())]
+            }
+            Benchmark::Peers(peers) => {
+                variables = controlplane::packaged()?.variables();
+                peers.prepare(&profile)?
             }
             Benchmark::Objects => {
                 variables = controlplane::build(Optimize::Everything)?.variables();
@@ -170,7 +212,7 @@ impl Bench {
         guests::build_optimized(&["pod-config", "nothing", "scripted"])?;
         let mut arguments = vec![
             "bench",
-            "--profile=dist",
+            profile.as_str(),
             "--package",
             "configurator-tests",
             "--bench",
@@ -180,4 +222,16 @@ impl Bench {
         arguments.extend(parts.iter().map(String::as_str));
         languages::run(cargo::in_workspace()?.args(arguments).envs(variables))
     }
+}
+
+/// Builds the program. Including the benchmark's package gives both the same features, so they share one build.
+fn build_program(profile: &str) -> Result<()> {
+    cargo::run(&[
+        "build",
+        profile,
+        "--bin=configurator",
+        "--bench=chain",
+        "--package=configurator-cli",
+        "--package=configurator-tests",
+    ])
 }

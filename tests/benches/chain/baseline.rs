@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, ensure};
 use configurator_tests::guests;
 use serde::{Deserialize, Serialize};
 
@@ -59,6 +59,22 @@ pub fn compare(figures: &[(String, f64)]) -> Result<()> {
                 baseline.figure
             );
         }
+    }
+    Ok(())
+}
+
+/// Fails if a figure has no baseline, or is more than 10 % worse than it.
+pub fn require(figures: &[(String, f64)]) -> Result<()> {
+    let baselines = read()?;
+    for (name, figure) in figures {
+        let baseline = baselines
+            .get(name)
+            .with_context(|| format!("{} lacks {name:?}", file().display()))?;
+        ensure!(
+            baseline.worse_by(*figure) <= TOLERANCE,
+            "{name}: {figure:.0}, but the baseline is {:.0}; fix the regression, or accept it with --keep",
+            baseline.figure
+        );
     }
     Ok(())
 }

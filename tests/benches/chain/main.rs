@@ -41,6 +41,7 @@ mod graph;
 mod measure;
 mod modules;
 mod objects;
+mod peers;
 mod real;
 mod replay;
 mod sets;
@@ -81,6 +82,12 @@ fn main() -> Result<()> {
         .worker_threads(2)
         .enable_all()
         .build()?;
+    if is_named("bare-peer") {
+        return runtime.block_on(peers::bare::run());
+    }
+    if is_named("peers") {
+        return runtime.block_on(peers::measure(&arguments));
+    }
     if is_named("modules") {
         let others = arguments
             .iter()

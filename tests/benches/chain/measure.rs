@@ -6,7 +6,7 @@
 )]
 
 use std::alloc::{GlobalAlloc, Layout};
-use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
@@ -18,10 +18,12 @@ pub struct CountingAllocator;
 
 static IS_COUNTING: AtomicBool = AtomicBool::new(false);
 static ALLOCATED: AtomicI64 = AtomicI64::new(0);
+static ALLOCATIONS: AtomicU64 = AtomicU64::new(0);
 
 fn count(bytes: usize, sign: i64) {
     if IS_COUNTING.load(Ordering::Relaxed) {
         ALLOCATED.fetch_add(sign * bytes as i64, Ordering::Relaxed);
+        ALLOCATIONS.fetch_add(u64::from(sign > 0), Ordering::Relaxed);
     }
 }
 
@@ -56,6 +58,7 @@ unsafe impl GlobalAlloc for CountingAllocator {
 /// Resets the counter and starts counting allocations.
 pub fn count_allocations() {
     ALLOCATED.store(0, Ordering::Relaxed);
+    ALLOCATIONS.store(0, Ordering::Relaxed);
     IS_COUNTING.store(true, Ordering::Relaxed);
 }
 
@@ -67,6 +70,11 @@ pub fn stop_counting() {
 /// Returns the bytes allocated minus the bytes freed since counting started.
 pub fn allocated() -> i64 {
     ALLOCATED.load(Ordering::Relaxed)
+}
+
+/// Returns the number of allocations and reallocations since counting started.
+pub fn allocations() -> u64 {
+    ALLOCATIONS.load(Ordering::Relaxed)
 }
 
 /// Returns the CPU time of this process.
@@ -120,16 +128,21 @@ fn ticks(process: u32, field: usize) -> Result<Duration> {
 
 /// Returns the resident memory of this process, in bytes.
 pub fn resident_bytes() -> Result<u64> {
-    status_bytes("VmRSS:")
+    status_bytes(std::process::id(), "VmRSS:")
 }
 
 /// Returns the peak resident memory of this process, in bytes.
 pub fn peak_resident_bytes() -> Result<u64> {
-    status_bytes("VmHWM:")
+    peak_resident_bytes_of(std::process::id())
 }
 
-fn status_bytes(field: &'static str) -> Result<u64> {
-    let status = std::fs::read_to_string("/proc/self/status")?;
+/// Returns the peak resident memory of a process, in bytes.
+pub fn peak_resident_bytes_of(process: u32) -> Result<u64> {
+    status_bytes(process, "VmHWM:")
+}
+
+fn status_bytes(process: u32, field: &'static str) -> Result<u64> {
+    let status = std::fs::read_to_string(format!("/proc/{process}/status"))?;
     let line = status
         .lines()
         .find(|line| line.starts_with(field))

@@ -2,7 +2,7 @@
 
 mod bare;
 mod host;
-mod request_logs;
+pub mod request_logs;
 
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -30,7 +30,7 @@ impl RequestLogs {
     }
 
     /// Returns the number of requests of each kind that each server received since the last call.
-    pub async fn read(&mut self) -> Result<RequestCounts> {
+    pub(super) async fn read(&mut self) -> Result<RequestCounts> {
         let mut counts = RequestCounts::new();
         for line in self.kubernetes.read()?.lines() {
             // Skip the setup requests. They are long and account for most of the log.
@@ -76,7 +76,7 @@ impl RequestLogs {
 }
 
 /// A file to which a server appends lines.
-struct Log {
+pub struct Log {
     path: PathBuf,
     read: u64,
 }
@@ -87,8 +87,15 @@ impl Log {
         Self { path, read: 0 }
     }
 
+    /// Opens a log, and skips the lines that it already has.
+    pub fn at_end(path: impl Into<PathBuf>) -> Result<Self> {
+        let path = path.into();
+        let read = path.metadata()?.len();
+        Ok(Self { path, read })
+    }
+
     /// Returns the complete lines added since the last read.
-    fn read(&mut self) -> Result<String> {
+    pub fn read(&mut self) -> Result<String> {
         let mut file = File::open(&self.path)?;
         file.seek(SeekFrom::Start(self.read))?;
         let mut text = String::new();
