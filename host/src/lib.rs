@@ -21,6 +21,7 @@ mod dry_run;
 pub mod executor;
 mod host_context;
 mod idempotency;
+mod informers;
 pub mod ledger;
 pub mod machine;
 mod mailbox;

@@ -15,7 +15,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use kube::Resource;
 use kube::api::{ApiResource, ObjectMeta};
 use serde::de::{DeserializeSeed, IgnoredAny, MapAccess, SeqAccess, Visitor};
-use serde::{Deserialize, Deserializer};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::value::{RawValue, to_raw_value};
 use serde_json::{Map, Value};
 
@@ -99,6 +99,14 @@ impl LazyObject {
         // Valid labels contain no escapes, so the parser can borrow them.
         let labels: BTreeMap<&str, &str> = serde_json::from_str(labels).ok()?;
         labels.get(name).copied().map(str::to_owned)
+    }
+
+    /// Returns all labels. Returns none if they are malformed.
+    pub(crate) fn parse_labels(&self) -> BTreeMap<Box<str>, Box<str>> {
+        let labels = self.labels.as_deref();
+        labels
+            .and_then(|labels| serde_json::from_str(labels.get()).ok())
+            .unwrap_or_default()
     }
 
     /// Returns the owner references. Returns an empty list if they are malformed.
@@ -278,6 +286,12 @@ pub(crate) fn is_marked_cancelled(metadata: Option<&Value>) -> bool {
     let annotations = metadata.and_then(|metadata| metadata.get("annotations"));
     let mark = annotations.and_then(|all| all.get(CANCELLED));
     mark.and_then(Value::as_str) == Some("true")
+}
+
+impl Serialize for LazyObject {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_map(self.fields.iter().map(|(name, text)| (name, text)))
+    }
 }
 
 impl<'de> Deserialize<'de> for LazyObject {

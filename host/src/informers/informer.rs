@@ -1,0 +1,338 @@
+//! A watch that keeps its objects in a store, and reports how they change.
+
+use std::collections::BTreeSet;
+use std::sync::{Arc, Weak};
+
+use configurator_core::request::ObjectRef;
+use futures::StreamExt as _;
+use kube::Client;
+use kube::runtime::watcher::Event;
+use parking_lot::{Mutex, RwLock};
+use tokio_util::sync::{CancellationToken, DropGuard};
+
+use super::connection::{Progress, observed};
+use super::{Budget, CachedObject, ObjectEvent, Registration, Store, WatchError};
+use crate::tasks::{TaskKind, Tasks};
+
+/// A watch with a store. It ends with the last reference to it.
+pub(crate) struct Informer {
+    /// Only the informer's task changes the state.
+    state: RwLock<State>,
+    listeners: Mutex<Arc<Vec<Weak<Callback>>>>,
+    budget: Budget,
+    started: CancellationToken,
+    registration: Registration,
+    _end: DropGuard,
+}
+
+/// The condition of an informer's store. The informer recovers from each failure by itself.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) enum SyncState {
+    /// The first listing is in progress.
+    #[default]
+    Starting,
+    /// The store is complete, the watch is open, and the server has authorized it within the last five minutes.
+    Synced,
+    /// The watch has failed, or is listing again.
+    Broken(String),
+    /// The server denies the watch. The informer has dropped its store.
+    Forbidden(String),
+    /// The informer has dropped its store, and still reports changes. It checks for room each time the watch resumes.
+    OverBudget,
+}
+
+/// A notification from an informer.
+#[derive(Debug)]
+pub(crate) enum Change<'a> {
+    /// An object was created, modified or deleted. This includes the differences that a relist finds, but not the first listing.
+    Object {
+        old: Option<&'a CachedObject>,
+        new: Option<&'a CachedObject>,
+    },
+    /// An object was created, modified or deleted while the informer had no store.
+    Unstored(&'a CachedObject),
+    /// The informer has listed again without a store to compare with. Any object may have changed.
+    Missed,
+    /// The informer has entered this state.
+    State(&'a SyncState),
+}
+
+type Callback = dyn Fn(&Change<'_>) + Send + Sync;
+
+/// Keeps a callback registered. It does not keep the informer running.
+pub(crate) struct Listener {
+    _callback: Arc<Callback>,
+}
+
+#[derive(Default)]
+struct State {
+    sync: SyncState,
+    store: Option<Store>,
+    /// The estimated size of a store that exceeded the budget.
+    needed_bytes: usize,
+    /// The stored objects that the listing in progress has not yet shown. `None` between listings.
+    unlisted: Option<BTreeSet<Arc<ObjectRef>>>,
+    /// True if the store has held a complete listing, so that the next listing can be compared with it.
+    is_comparable: bool,
+    has_listed: bool,
+    is_watch_open: bool,
+}
+
+impl State {
+    fn drop_store(&mut self) {
+        self.needed_bytes = self.store.take().map_or(0, |store| store.bytes());
+        self.is_comparable = false;
+    }
+}
+
+impl Informer {
+    pub(super) fn start(
+        registration: Registration,
+        client: &Client,
+        budget: &Budget,
+        tasks: &Tasks,
+        seed: u64,
+    ) -> Arc<Self> {
+        let (subject, end) = (registration.subject.clone(), CancellationToken::new());
+        let informer = Arc::new(Self {
+            state: RwLock::default(),
+            listeners: Mutex::default(),
+            budget: budget.clone(),
+            started: CancellationToken::new(),
+            registration,
+            _end: end.clone().drop_guard(),
+        });
+        let weak = Arc::downgrade(&informer);
+        let running = BreakOnDrop(weak.clone());
+        let observer = move |progress| {
+            weak.upgrade()
+                .is_some_and(|informer| informer.on_progress(progress))
+        };
+        let open = move |client: Client| subject.watch(&client).events(seed);
+        let mut events = observed(client.clone(), open, Arc::new(observer));
+        tasks.spawn_until_drained(TaskKind::Watch, async move {
+            while let Some(Some(event)) = end.run_until_cancelled(events.next()).await {
+                if let Some(informer) = running.informer() {
+                    informer.on_event(event);
+                }
+                tokio::task::coop::consume_budget().await;
+            }
+        });
+        informer
+    }
+
+    pub(crate) fn state(&self) -> SyncState {
+        self.state.read().sync.clone()
+    }
+
+    /// Waits until the informer has left [`SyncState::Starting`].
+    pub(crate) async fn started(&self) {
+        self.started.cancelled().await;
+    }
+
+    /// Reads the store. `read` must not call the informer.
+    ///
+    /// # Errors
+    /// Returns the state, unless it is [`SyncState::Synced`].
+    pub(crate) fn read<R>(&self, read: impl FnOnce(&Store) -> R) -> Result<R, SyncState> {
+        let state = self.state.read();
+        match (&state.sync, &state.store) {
+            (SyncState::Synced, Some(store)) => Ok(read(store)),
+            (SyncState::Synced, None) => Err(SyncState::OverBudget),
+            (sync, _) => Err(sync.clone()),
+        }
+    }
+
+    /// Calls `callback` after each change, on the informer's task and with no lock held. It must return quickly.
+    pub(crate) fn listen(
+        &self,
+        callback: impl Fn(&Change<'_>) + Send + Sync + 'static,
+    ) -> Listener {
+        let callback: Arc<Callback> = Arc::new(callback);
+        let mut listeners = self.listeners.lock();
+        let listeners = Arc::make_mut(&mut *listeners);
+        listeners.retain(|listener| listener.strong_count() > 0);
+        listeners.push(Arc::downgrade(&callback));
+        Listener {
+            _callback: callback,
+        }
+    }
+
+    /// Returns whether the watch must list again, because a dropped store now fits the budget.
+    fn on_progress(&self, progress: Progress) -> bool {
+        match progress {
+            Progress::Listing => {
+                if matches!(self.state(), SyncState::Synced | SyncState::OverBudget) {
+                    self.enter(SyncState::Broken("the watch is listing again".to_owned()));
+                }
+                let mut state = self.state.write();
+                let store = state
+                    .store
+                    .get_or_insert_with(|| Store::new(self.budget.clone()));
+                let unlisted = store.start_listing();
+                state.unlisted = Some(unlisted);
+                state.is_watch_open = false;
+            }
+            Progress::Stalled => {
+                self.enter(SyncState::Broken("the server does not respond".to_owned()))
+            }
+            Progress::Accepted(version) => {
+                let mut state = self.state.write();
+                if let Some(store) = &mut state.store {
+                    store.record_version(version);
+                } else if self.budget.has_room_for(state.needed_bytes) {
+                    return true;
+                }
+                state.is_watch_open = true;
+                drop(state);
+                self.update_sync();
+            }
+        }
+        false
+    }
+
+    fn on_event(&self, event: ObjectEvent) {
+        let cached = |object| CachedObject::new(object, &self.registration.subject.resource);
+        match event {
+            // `Progress::Listing` marks the start, because it precedes the request.
+            Ok(Event::Init) => {}
+            Ok(Event::InitApply(object) | Event::Apply(object)) => {
+                self.on_applied(Arc::new(cached(object)))
+            }
+            Ok(Event::Delete(object)) => self.on_deleted(&cached(object)),
+            Ok(Event::InitDone) => self.on_listed(),
+            Err(error) => self.on_error(error),
+        }
+    }
+
+    fn on_applied(&self, new: Arc<CachedObject>) {
+        let mut state = self.state.write();
+        let (is_listing, is_comparable) = (state.unlisted.is_some(), state.is_comparable);
+        if let Some(unlisted) = &mut state.unlisted {
+            unlisted.remove(&new.key);
+        }
+        let Some(store) = &mut state.store else {
+            if is_listing {
+                state.needed_bytes += new.size();
+                return;
+            }
+            drop(state);
+            return self.notify(&Change::Unstored(&new));
+        };
+        store.record_version(new.version);
+        let old = store.insert(new.clone());
+        let is_over_budget = !self.budget.has_room_for(0);
+        if is_over_budget {
+            state.drop_store();
+        }
+        drop(state);
+        let old = old.as_deref();
+        let is_same = old.is_some_and(|old| {
+            old.uid == new.uid && old.version.is_some() && old.version == new.version
+        });
+        if is_comparable && !is_same {
+            self.notify(&Change::Object {
+                old,
+                new: Some(&*new),
+            });
+        }
+        if is_over_budget {
+            self.update_sync();
+        }
+    }
+
+    fn on_deleted(&self, last: &CachedObject) {
+        let mut state = self.state.write();
+        let Some(store) = &mut state.store else {
+            state.needed_bytes = state.needed_bytes.saturating_sub(last.size());
+            drop(state);
+            return self.notify(&Change::Unstored(last));
+        };
+        store.record_version(last.version);
+        let old = store.remove(&last.key);
+        drop(state);
+        self.notify(&Change::Object {
+            old: old.as_deref().or(Some(last)),
+            new: None,
+        });
+    }
+
+    fn on_listed(&self) {
+        let mut state = self.state.write();
+        let unlisted = state.unlisted.take().unwrap_or_default();
+        let gone = Vec::from_iter(
+            unlisted
+                .iter()
+                .filter_map(|key| state.store.as_mut()?.remove(key)),
+        );
+        let (was_comparable, had_listed) = (state.is_comparable, state.has_listed);
+        state.is_comparable = state.store.is_some();
+        state.has_listed = true;
+        drop(state);
+        if was_comparable {
+            for old in gone {
+                self.notify(&Change::Object {
+                    old: Some(&*old),
+                    new: None,
+                });
+            }
+        } else if had_listed {
+            self.notify(&Change::Missed);
+        }
+        self.update_sync();
+    }
+
+    fn on_error(&self, error: WatchError) {
+        self.state.write().is_watch_open = false;
+        if error.is_denial() {
+            self.enter(SyncState::Forbidden(error.message));
+            self.state.write().drop_store();
+        } else {
+            self.enter(SyncState::Broken(error.message));
+        }
+    }
+
+    /// Enters `Synced` or `OverBudget` if the listing is complete and the watch is open.
+    fn update_sync(&self) {
+        let state = self.state.read();
+        let sync = match state.store {
+            _ if state.unlisted.is_some() || !state.is_watch_open => return,
+            Some(_) => SyncState::Synced,
+            None => SyncState::OverBudget,
+        };
+        drop(state);
+        self.enter(sync);
+    }
+
+    fn enter(&self, sync: SyncState) {
+        let before = std::mem::replace(&mut self.state.write().sync, sync.clone());
+        if before != sync {
+            self.notify(&Change::State(&sync));
+            self.started.cancel();
+        }
+    }
+
+    fn notify(&self, change: &Change<'_>) {
+        let listeners = self.listeners.lock().clone();
+        for listener in listeners.iter().filter_map(Weak::upgrade) {
+            listener(change);
+        }
+    }
+}
+
+/// Marks an informer as broken when its task ends, so that nobody reads a store that no longer changes.
+struct BreakOnDrop(Weak<Informer>);
+
+impl BreakOnDrop {
+    fn informer(&self) -> Option<Arc<Informer>> {
+        self.0.upgrade()
+    }
+}
+
+impl Drop for BreakOnDrop {
+    fn drop(&mut self) {
+        if let Some(informer) = self.informer() {
+            informer.enter(SyncState::Broken("the host is stopping".to_owned()));
+        }
+    }
+}

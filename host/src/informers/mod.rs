@@ -1,0 +1,193 @@
+//! Opens, relists and shares the watches of a host. No other module opens a watch.
+//!
+//! | to | use |
+//! |---|---|
+//! | follow objects that nobody else needs | [`Watch::events`] |
+//! | follow objects that other Configurators may follow too | [`Informers::subscribe`] |
+//! | look objects up without a request | [`Informers::informer`] |
+//! | learn what each listing contained | [`updates`] |
+//!
+//! Only an [`Informer`] keeps objects in memory. The account is part of a [`Subject`], so accounts share nothing. The server ends each watch
+//! request within five minutes, and authorizes the next one again.
+
+mod connection;
+mod informer;
+mod shared;
+mod store;
+pub(crate) mod updates;
+mod watch;
+
+use std::collections::HashMap;
+use std::sync::{Arc, Weak};
+
+use configurator_core::service_account::ServiceAccount;
+use futures::StreamExt as _;
+use kube::api::{Api, ApiResource};
+use kube::core::DynamicResourceScope;
+use kube::{Client, Resource};
+use parking_lot::Mutex;
+
+pub(crate) use self::connection::relisting_after_denial;
+pub(crate) use self::informer::{Change, Informer, Listener, SyncState};
+use self::shared::SharedWatch;
+pub(crate) use self::store::{Budget, CachedObject, Labels, Store};
+pub(crate) use self::watch::{Events, Watch, WatchError, WatchEvent};
+use crate::objects;
+use crate::tasks::Tasks;
+use crate::watched::LazyObject;
+
+/// An event of a watch of any kind.
+pub(crate) type ObjectEvent = WatchEvent<LazyObject>;
+
+/// The objects to watch, and the account that watches them.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub(crate) struct Subject {
+    /// The account whose permissions apply. `None` means the host's account.
+    pub account: Option<ServiceAccount>,
+    pub resource: ApiResource,
+    /// The namespace to watch. Empty means all namespaces.
+    pub namespace: String,
+    /// The label selector. Empty selects all objects.
+    pub label_selector: String,
+    /// The field selector. Empty selects all objects.
+    pub field_selector: String,
+}
+
+impl Subject {
+    /// Selects all objects of a kind in a namespace.
+    pub(crate) fn new(
+        account: Option<ServiceAccount>,
+        resource: ApiResource,
+        namespace: &str,
+    ) -> Self {
+        Self {
+            account,
+            resource,
+            namespace: namespace.to_owned(),
+            label_selector: String::new(),
+            field_selector: String::new(),
+        }
+    }
+
+    /// Selects only the object with this name.
+    pub(crate) fn named(mut self, name: &str) -> Self {
+        self.field_selector = objects::name_selector(name);
+        self
+    }
+
+    /// Describes the watch of these objects. `client` must act as the account.
+    pub(crate) fn watch(&self, client: &Client) -> Watch<LazyObject> {
+        Watch::new(api(client, &self.resource, &self.namespace))
+            .labels(&self.label_selector)
+            .fields(&self.field_selector)
+            .streamed()
+    }
+}
+
+/// Returns the API of a kind in one namespace, or in all namespaces if `namespace` is empty.
+pub(crate) fn api<K>(client: &Client, resource: &ApiResource, namespace: &str) -> Api<K>
+where
+    K: Resource<DynamicType = ApiResource, Scope = DynamicResourceScope>,
+{
+    match namespace {
+        "" => Api::all_with(client.clone(), resource),
+        _ => Api::namespaced_with(client.clone(), namespace, resource),
+    }
+}
+
+/// The shared watches of a host. Clones share them.
+#[derive(Clone, Default)]
+pub(crate) struct Informers(Arc<Mutex<HashMap<Subject, Users>>>);
+
+/// The users of one subject.
+#[derive(Default)]
+struct Users {
+    subscribers: usize,
+    shared: Weak<SharedWatch>,
+    informer: Weak<Informer>,
+}
+
+impl Informers {
+    /// Lists and then watches the objects. The listing is at least as recent as this call. `client` must act as the subject's account.
+    ///
+    /// The first subscriber reads its own watch at its own pace, without a task or a buffer. All further subscribers share a second watch.
+    pub(crate) fn subscribe(
+        &self,
+        subject: Subject,
+        client: &Client,
+        tasks: &Tasks,
+        seed: u64,
+    ) -> Events<LazyObject> {
+        let watch = subject.watch(client);
+        let mut all = self.0.lock();
+        let users = all.entry(subject.clone()).or_default();
+        users.subscribers += 1;
+        let events = if users.subscribers == 1 {
+            watch.events(seed)
+        } else {
+            let start = || SharedWatch::start(watch.events(seed), tasks);
+            get_or_start(&mut users.shared, start).subscribe(watch, seed)
+        };
+        let registration = self.registration(subject, true);
+        events
+            .inspect(move |_| {
+                let _registered = &registration;
+            })
+            .boxed()
+    }
+
+    /// Returns the informer of these objects, and starts it if necessary. `client` must act as the subject's account.
+    pub(crate) fn informer(
+        &self,
+        subject: Subject,
+        client: &Client,
+        budget: &Budget,
+        tasks: &Tasks,
+        seed: u64,
+    ) -> Arc<Informer> {
+        let mut all = self.0.lock();
+        let users = all.entry(subject.clone()).or_default();
+        get_or_start(&mut users.informer, || {
+            Informer::start(
+                self.registration(subject, false),
+                client,
+                budget,
+                tasks,
+                seed,
+            )
+        })
+    }
+
+    fn registration(&self, subject: Subject, is_subscriber: bool) -> Registration {
+        Registration {
+            informers: self.clone(),
+            subject,
+            is_subscriber,
+        }
+    }
+}
+
+fn get_or_start<T>(slot: &mut Weak<T>, start: impl FnOnce() -> Arc<T>) -> Arc<T> {
+    let running = slot.upgrade().unwrap_or_else(start);
+    *slot = Arc::downgrade(&running);
+    running
+}
+
+/// Removes a subject from the registry when its last user is dropped.
+struct Registration {
+    informers: Informers,
+    subject: Subject,
+    is_subscriber: bool,
+}
+
+impl Drop for Registration {
+    fn drop(&mut self) {
+        let mut all = self.informers.0.lock();
+        if let Some(users) = all.get_mut(&self.subject) {
+            users.subscribers -= usize::from(self.is_subscriber);
+            if users.subscribers == 0 && users.informer.strong_count() == 0 {
+                all.remove(&self.subject);
+            }
+        }
+    }
+}

@@ -1,0 +1,215 @@
+//! The objects of an informer, by namespace, name and label.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::hash::{BuildHasher as _, RandomState};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use configurator_core::document::Document;
+use configurator_core::request::ObjectRef;
+use kube::api::ApiResource;
+use tokio::time::Instant;
+
+use crate::watched::LazyObject;
+
+/// The estimated memory for an object's uid, pointers and map entry.
+const OBJECT_OVERHEAD_BYTES: usize = 320;
+/// The estimated memory for a label's pointers and index entry.
+const LABEL_OVERHEAD_BYTES: usize = 96;
+
+/// Whole objects. Their memory counts against a budget until the store is dropped.
+pub(crate) struct Store {
+    objects: BTreeMap<Arc<ObjectRef>, Arc<CachedObject>>,
+    /// The objects by the hash of each label's name and value.
+    by_label: BTreeSet<(u64, Arc<ObjectRef>)>,
+    hasher: RandomState,
+    bytes: usize,
+    budget: Budget,
+    version: Option<u64>,
+    listed_at: Instant,
+}
+
+impl Store {
+    pub(super) fn new(budget: Budget) -> Self {
+        Self {
+            objects: BTreeMap::new(),
+            by_label: BTreeSet::new(),
+            hasher: RandomState::new(),
+            bytes: 0,
+            budget,
+            version: None,
+            listed_at: Instant::now(),
+        }
+    }
+
+    pub(crate) fn get(&self, key: &ObjectRef) -> Option<&Arc<CachedObject>> {
+        self.objects.get(key)
+    }
+
+    /// Returns the objects that have this label, ordered by namespace and name. An empty namespace means all namespaces.
+    pub(crate) fn list(
+        &self,
+        namespace: &str,
+        label: Option<(&str, &str)>,
+    ) -> Vec<Arc<CachedObject>> {
+        let first = Arc::new(ObjectRef {
+            namespace: namespace.to_owned(),
+            name: String::new(),
+        });
+        let is_inside = |key: &ObjectRef| namespace.is_empty() || key.namespace == namespace;
+        let Some((name, value)) = label else {
+            let objects = self
+                .objects
+                .range::<Arc<ObjectRef>, _>(first..)
+                .map(|(_, object)| object);
+            return objects
+                .take_while(|object| is_inside(&object.key))
+                .cloned()
+                .collect();
+        };
+        let hash = self.hasher.hash_one((name, value));
+        self.by_label
+            .range((hash, first)..)
+            .take_while(|(found, key)| *found == hash && is_inside(key))
+            .filter_map(|(_, key)| self.get(key))
+            .filter(|object| object.labels.get(name) == Some(value))
+            .cloned()
+            .collect()
+    }
+
+    /// Returns the estimated memory of the objects.
+    pub(crate) const fn bytes(&self) -> usize {
+        self.bytes
+    }
+
+    /// Returns a resource version up to which the store reflects every change. The store may be more recent.
+    pub(crate) const fn version(&self) -> Option<u64> {
+        self.version
+    }
+
+    /// Returns the start of the last listing. The store reflects every write that ended earlier.
+    pub(crate) const fn listed_at(&self) -> Instant {
+        self.listed_at
+    }
+
+    /// Records the start of a listing. Returns the keys of the current objects.
+    pub(super) fn start_listing(&mut self) -> BTreeSet<Arc<ObjectRef>> {
+        // Versions decrease when the server is restored from a backup.
+        (self.version, self.listed_at) = (None, Instant::now());
+        self.objects.keys().cloned().collect()
+    }
+
+    pub(super) fn record_version(&mut self, version: Option<u64>) {
+        self.version = self.version.max(version);
+    }
+
+    /// Adds an object, and returns the object that it replaces.
+    pub(super) fn insert(&mut self, object: Arc<CachedObject>) -> Option<Arc<CachedObject>> {
+        let old = self.remove(&object.key);
+        for label in object.labels.iter() {
+            self.by_label
+                .insert((self.hasher.hash_one(label), object.key.clone()));
+        }
+        self.bytes += object.size();
+        self.budget.used.fetch_add(object.size(), Ordering::Relaxed);
+        self.objects.insert(object.key.clone(), object);
+        old
+    }
+
+    pub(super) fn remove(&mut self, key: &ObjectRef) -> Option<Arc<CachedObject>> {
+        let old = self.objects.remove(key)?;
+        for label in old.labels.iter() {
+            self.by_label
+                .remove(&(self.hasher.hash_one(label), old.key.clone()));
+        }
+        self.bytes -= old.size();
+        self.budget.used.fetch_sub(old.size(), Ordering::Relaxed);
+        Some(old)
+    }
+}
+
+impl Drop for Store {
+    fn drop(&mut self) {
+        self.budget.used.fetch_sub(self.bytes, Ordering::Relaxed);
+    }
+}
+
+/// An object in a store.
+#[derive(Debug)]
+pub(crate) struct CachedObject {
+    pub key: Arc<ObjectRef>,
+    pub uid: Box<str>,
+    /// The resource version, or `None` if the server's versions are not numbers.
+    pub version: Option<u64>,
+    pub labels: Labels,
+    /// The whole object, or `None` if it is nested too deeply for a document.
+    pub json: Option<Document>,
+}
+
+impl CachedObject {
+    pub(super) fn new(mut object: LazyObject, resource: &ApiResource) -> Self {
+        object.add_type_meta(&resource.api_version, &resource.kind);
+        let labels = object.parse_labels().into_iter();
+        Self {
+            labels: Labels(labels.collect()),
+            key: Arc::new(object.key()),
+            uid: object.uid().into(),
+            version: object.version(),
+            json: Document::of(&object).ok(),
+        }
+    }
+
+    /// Returns the estimated memory of the object in a store.
+    pub(super) fn size(&self) -> usize {
+        let labels = self
+            .labels
+            .iter()
+            .map(|(name, value)| name.len() + value.len() + LABEL_OVERHEAD_BYTES);
+        let key = self.key.namespace.len() + self.key.name.len();
+        self.json.as_ref().map_or(0, Document::size)
+            + key
+            + labels.sum::<usize>()
+            + OBJECT_OVERHEAD_BYTES
+    }
+}
+
+/// The labels of an object, ordered by name.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct Labels(Vec<(Box<str>, Box<str>)>);
+
+impl Labels {
+    pub(crate) fn get(&self, name: &str) -> Option<&str> {
+        self.iter()
+            .find(|label| label.0 == name)
+            .map(|label| label.1)
+    }
+
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.0.iter().map(|(name, value)| (&**name, &**value))
+    }
+}
+
+/// The memory that several stores may use together. Clones share it.
+#[derive(Debug, Clone)]
+pub(crate) struct Budget {
+    max_bytes: usize,
+    used: Arc<AtomicUsize>,
+}
+
+impl Budget {
+    pub(crate) fn new(max_bytes: usize) -> Self {
+        Self {
+            max_bytes,
+            used: Arc::default(),
+        }
+    }
+
+    /// Returns the bytes in use.
+    pub(crate) fn used(&self) -> usize {
+        self.used.load(Ordering::Relaxed)
+    }
+
+    pub(super) fn has_room_for(&self, bytes: usize) -> bool {
+        self.used().saturating_add(bytes) <= self.max_bytes
+    }
+}

@@ -1,0 +1,144 @@
+//! Lists and watches objects for a single reader.
+
+use std::fmt::Debug;
+
+use futures::stream::{self, BoxStream};
+use futures::{StreamExt as _, TryStreamExt as _};
+use kube::Resource;
+use kube::api::{Api, ListParams, ObjectList};
+use kube::runtime::WatchStreamExt as _;
+use kube::runtime::watcher::{self, Event};
+use serde::de::DeserializeOwned;
+
+use crate::cluster::faults::watch_status;
+use crate::cluster::{WatchBackoff, streaming_watcher};
+use crate::objects;
+
+/// The number of objects per page of a listing that is not streamed.
+const PAGE_SIZE: u32 = 500;
+
+/// An event of a watch. After an error, the watch retries.
+pub(crate) type WatchEvent<K> = Result<Event<K>, WatchError>;
+pub(crate) type Events<K> = BoxStream<'static, WatchEvent<K>>;
+
+/// The parameters for opening a watch.
+#[derive(Clone)]
+pub(crate) struct Watch<K> {
+    api: Api<K>,
+    config: watcher::Config,
+    is_streamed: bool,
+}
+
+impl<K: Resource + Clone + DeserializeOwned + Debug + Send + 'static> Watch<K> {
+    pub(crate) fn new(api: Api<K>) -> Self {
+        let config = watcher::Config::default().page_size(PAGE_SIZE);
+        Self {
+            api,
+            config,
+            is_streamed: false,
+        }
+    }
+
+    /// Sets the label selector. Empty selects all objects.
+    pub(crate) fn labels(mut self, selector: &str) -> Self {
+        self.config.label_selector = (!selector.is_empty()).then(|| selector.to_owned());
+        self
+    }
+
+    /// Sets the field selector. Empty selects all objects.
+    pub(crate) fn fields(mut self, selector: &str) -> Self {
+        self.config.field_selector = (!selector.is_empty()).then(|| selector.to_owned());
+        self
+    }
+
+    /// Asks the server to stream each listing as watch events. Neither side then buffers a page, and one request is enough.
+    pub(super) fn streamed(mut self) -> Self {
+        self.is_streamed = true;
+        self
+    }
+
+    /// Lists and watches the objects, and lists them again when the watch expires. `seed` determines the jitter of retries.
+    pub(crate) fn events(&self, seed: u64) -> Events<K> {
+        let (api, config) = (self.api.clone(), self.config.clone());
+        let events = match self.is_streamed {
+            true => streaming_watcher(api, config),
+            false => watcher::watcher(api, config).boxed(),
+        };
+        events
+            .backoff(WatchBackoff::new(seed))
+            .map_err(WatchError::from)
+            .boxed()
+    }
+
+    /// Lists the objects in pages. The list is at least as recent as this call.
+    pub(crate) fn pages(&self) -> BoxStream<'static, kube::Result<ObjectList<K>>> {
+        let params = ListParams {
+            label_selector: self.config.label_selector.clone(),
+            field_selector: self.config.field_selector.clone(),
+            ..ListParams::default().limit(PAGE_SIZE)
+        };
+        let first = Some((self.api.clone(), params));
+        stream::try_unfold(first, |next| async move {
+            let Some((api, params)) = next else {
+                return Ok::<_, kube::Error>(None);
+            };
+            let page = api.list(&params).await?;
+            let next = objects::next_page(params, &page.metadata).map(|params| (api, params));
+            Ok(Some((page, next)))
+        })
+        .boxed()
+    }
+
+    /// Lists the objects once, with the events of a watch that starts. Passes the version of the listing to `on_version`, if it is a
+    /// number. An error ends the stream.
+    pub(crate) fn listing(&self, on_version: impl Fn(u64) + Send + 'static) -> Events<K> {
+        let pages = self
+            .pages()
+            .map_err(|error| WatchError::from(watcher::Error::InitialListFailed(error)));
+        let pages = pages.map_ok(move |page| {
+            if let Some(Ok(version)) = page
+                .metadata
+                .resource_version
+                .as_deref()
+                .map(str::parse::<u64>)
+            {
+                on_version(version);
+            }
+            let is_last = page.metadata.continue_.as_deref().is_none_or(str::is_empty);
+            let events = page.items.into_iter().map(Event::InitApply);
+            stream::iter(
+                events
+                    .chain(is_last.then_some(Event::InitDone))
+                    .map(Ok::<_, WatchError>),
+            )
+        });
+        stream::iter([Ok(Event::Init)])
+            .chain(pages.try_flatten())
+            .boxed()
+    }
+}
+
+/// The reason why a watch failed.
+#[derive(Debug, Clone, thiserror::Error)]
+#[error("{message}")]
+pub(crate) struct WatchError {
+    /// The HTTP status, or `None` if the server did not respond.
+    pub status: Option<u16>,
+    pub message: String,
+}
+
+impl WatchError {
+    /// Returns whether the server refuses this watch. A connection error or an expired credential does not count.
+    pub(crate) const fn is_denial(&self) -> bool {
+        matches!(self.status, Some(403..=405))
+    }
+}
+
+impl From<watcher::Error> for WatchError {
+    fn from(error: watcher::Error) -> Self {
+        Self {
+            status: watch_status(&error),
+            message: objects::describe_error(&error),
+        }
+    }
+}
