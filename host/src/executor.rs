@@ -144,7 +144,7 @@ impl Executor {
                 .into_iter()
                 .filter_map(|index| Some((index, plan.steps.get(index)?)))
                 .collect();
-            if plan.is_serial || culprit.is_some() {
+            if plan.is_serial || steps.len() == 1 || culprit.is_some() {
                 for (index, step) in steps {
                     let result = match &culprit {
                         Some(culprit) => self.not_sent(step, culprit),

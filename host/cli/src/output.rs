@@ -4,6 +4,7 @@
 //! reader that closes its pipe early, such as `head`, causes no error.
 
 use std::io::{self, ErrorKind, IsTerminal as _, Write};
+use std::sync::LazyLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use anstream::{AutoStream, ColorChoice};
@@ -72,9 +73,11 @@ impl Stream {
 
     /// Returns whether the stream shows colors.
     pub fn has_colors(self) -> bool {
+static STDOUT: LazyLock<ColorChoice> = LazyLock::new(|| AutoStream::choice(&io::stdout()));
+static STDERR: LazyLock<ColorChoice> = LazyLock::new(|| AutoStream::choice(&io::stderr()));
         let choice = match self {
-            Self::Stdout => AutoStream::choice(&io::stdout()),
-            Self::Stderr => AutoStream::choice(&io::stderr()),
+            Self::Stdout => *STDOUT,
+            Self::Stderr => *STDERR,
         };
         choice != ColorChoice::Never
     }

@@ -16,7 +16,7 @@ use tracing::Level;
 use tracing_subscriber::field::RecordFields;
 use tracing_subscriber::filter::Targets;
 use tracing_subscriber::fmt::FormatFields;
-use tracing_subscriber::fmt::format::{DefaultFields, Writer};
+use tracing_subscriber::fmt::format::{DefaultFields, Writer, debug_fn};
 use tracing_subscriber::layer::SubscriberExt as _;
 use tracing_subscriber::util::SubscriberInitExt as _;
 use tracing_subscriber::{EnvFilter, Layer as _};
@@ -74,6 +74,8 @@ pub fn start(settings: &Settings) -> anyhow::Result<Telemetry> {
             // Each log line already includes the fields of its run.
             .with_current_span(false)
             .with_span_list(false)
+            // No line shows the fields of spans, so formatting them would be wasted.
+.fmt_fields(debug_fn(|_, _, _| Ok(())))
             .boxed(),
         LogFormat::Text => tracing_subscriber::fmt::layer()
             .with_writer(|| load_spinner::Stderr)

@@ -141,14 +141,16 @@ fn authorize_as(
             let target = (!request.plural.is_empty()).then_some(call.request().namespace.as_str());
             check_rules(&|rules| rules.check_kubernetes(&call, verb))
                 .map_err(|fault| with_reach(fault, caller.partition, target))?;
-            let may_read = check_rules(&|rules| rules.check_kubernetes(&call, KubernetesVerb::Get));
+            let may_read = match request.verb {
+ KubernetesVerb::Get | KubernetesVerb::List => Ok(()),
+ _ => check_rules(&|rules| rules.check_kubernetes(&call, KubernetesVerb::Get)),
+};
             if call.reads_uid() {
                 may_read.clone()?;
             }
             request.name.clone_from(&call.request().name);
-            let reads = matches!(request.verb, KubernetesVerb::Get | KubernetesVerb::List);
             kubernetes = Some(Box::new(call));
-            all_or_identity(reads || may_read.is_ok())
+            all_or_identity(may_read.is_ok())
         }
         Operation::Config(request) => {
             normalize_partition(&mut request.partition, caller);

@@ -120,7 +120,11 @@ impl PlanRules<'_> {
         &self,
         request: &Request,
     ) -> Result<AuthorizedOperation, AuthorizationError> {
-        let effect = self.entry.effect(&request.name);
+        // Only a generated name needs the effect, which is a digest.
+        let effect = match &request.operation {
+            Operation::Kubernetes(target) if target.name.is_empty() => self.entry.effect(&request.name),
+            _ => String::new(),
+        };
         let caller = Caller {
             field_manager: &field_manager::of_requests(self.configurator),
             namespace: namespace_of(request, self.namespace),

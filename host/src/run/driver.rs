@@ -7,6 +7,7 @@ mod calls;
 mod context;
 mod publishing;
 
+use std::pin::pin;
 use std::sync::Arc;
 
 use configurator_core::configurator::DeletionDetection;
@@ -142,13 +143,14 @@ struct Driver {
 }
 
 impl Driver {
+    /// Executes steps until the run ends or pauses. Boxes the futures of optional features, so that other runs do not copy them.
     async fn run_steps(mut self, mut step: Step) -> RunOutcome<Run> {
         loop {
             step = match step {
                 Step::Call(call) => self.call(&call).await,
                 Step::Execute(plan) => self.execute(&plan).await,
-                Step::Reconcile(request) => self.reconcile(&request).await,
-                Step::DeleteMembers => self.delete_members().await,
+                Step::Reconcile(request) => Box::pin(self.reconcile(&request)).await,
+                Step::DeleteMembers => Box::pin(self.delete_members()).await,
                 Step::Pause(pause) => {
                     // Publish the handler's status now, so that it is visible while the run waits for other objects.
                     if let Pause::Members { .. } | Pause::Unready { .. } = pause
@@ -222,11 +224,11 @@ impl Driver {
                         order,
                         ready_when: &ready_when,
                     };
-                    context.executor.execute_graph(graph, sending).await
+                    Box::pin(context.executor.execute_graph(graph, sending)).await
                 }
             }
         };
-        let mut executed = self.slot.send(executing, self.responses.slow()).await;
+        let mut executed = self.slot.send(pin!(executing), self.responses.slow()).await;
         let fences = Permit::fences_of(permit);
         context
             .effects
@@ -256,7 +258,6 @@ impl Driver {
         }
         self.own_writes.extend(executed.own_writes);
         self.has_written |= executed.has_written;
-        let phase = self.run.phase().to_owned();
         if let Some(unready) = executed.unready {
             return self.pause_until_ready(plan, *unready, &executed.sent, &executed.results);
         }
@@ -267,7 +268,7 @@ impl Driver {
             .any(|(step, result)| step.request.bootstrap_dep && result.error.is_some());
         context
             .observer
-            .after_requests(&self.run, &phase, plan, &executed.results);
+            .after_requests(&self.run, self.run.phase(), plan, &executed.results);
         if let Some(recording) = &mut self.recording {
             recording.results(&executed.results);
         }
@@ -413,7 +414,7 @@ impl Driver {
                 ledger.record(&objects, fences).await
             }
             DeletionDetection::Finalizer if self.needs_no_finalizer() => Ok(()),
-            DeletionDetection::Finalizer => self.place_finalizer().await.map(drop),
+            DeletionDetection::Finalizer => Box::pin(self.place_finalizer()).await.map(drop),
         }
     }
 
@@ -480,7 +481,7 @@ impl Driver {
         tracing::info!(target: "configurator::run", configurator = %key, run = self.run.id(), object, objects = members.len(), outcome, "a run ended");
         if let Some(recording) = self.recording.take() {
             let (guest, mode) = (&self.context.guest, &self.context.call_mode);
-            recording.finish(outcome, guest.clone(), mode.clone()).await;
+            Box::pin(recording.finish(outcome, guest.clone(), mode.clone())).await;
         }
         RunOutcome {
             end,

@@ -1,5 +1,6 @@
 //! Calls the handlers of a run, and redacts secrets from their logs and results.
 
+use std::pin::pin;
 use std::sync::Arc;
 
 use configurator_core::document::Document;
@@ -52,8 +53,7 @@ impl Driver {
             called.instrument(span.clone()).await
         };
         let has_reserve = || self.responses.has_reserve();
-        let called = self.slot.call(calling, &context.clock, has_reserve);
-        let CallReport { mut result, cost } = called.await;
+let CallReport { mut result, cost } = self.slot.call(pin!(calling), &context.clock, has_reserve).await;
         if self
             .recording
             .take_if(|recording| recording.is_full())
