@@ -73,8 +73,8 @@ impl Stream {
 
     /// Returns whether the stream shows colors.
     pub fn has_colors(self) -> bool {
-static STDOUT: LazyLock<ColorChoice> = LazyLock::new(|| AutoStream::choice(&io::stdout()));
-static STDERR: LazyLock<ColorChoice> = LazyLock::new(|| AutoStream::choice(&io::stderr()));
+        static STDOUT: LazyLock<ColorChoice> = LazyLock::new(|| AutoStream::choice(&io::stdout()));
+        static STDERR: LazyLock<ColorChoice> = LazyLock::new(|| AutoStream::choice(&io::stderr()));
         let choice = match self {
             Self::Stdout => *STDOUT,
             Self::Stderr => *STDERR,

@@ -75,7 +75,7 @@ pub fn start(settings: &Settings) -> anyhow::Result<Telemetry> {
             .with_current_span(false)
             .with_span_list(false)
             // No line shows the fields of spans, so formatting them would be wasted.
-.fmt_fields(debug_fn(|_, _, _| Ok(())))
+            .fmt_fields(debug_fn(|_, _, _| Ok(())))
             .boxed(),
         LogFormat::Text => tracing_subscriber::fmt::layer()
             .with_writer(|| load_spinner::Stderr)

@@ -142,9 +142,9 @@ fn authorize_as(
             check_rules(&|rules| rules.check_kubernetes(&call, verb))
                 .map_err(|fault| with_reach(fault, caller.partition, target))?;
             let may_read = match request.verb {
- KubernetesVerb::Get | KubernetesVerb::List => Ok(()),
- _ => check_rules(&|rules| rules.check_kubernetes(&call, KubernetesVerb::Get)),
-};
+                KubernetesVerb::Get | KubernetesVerb::List => Ok(()),
+                _ => check_rules(&|rules| rules.check_kubernetes(&call, KubernetesVerb::Get)),
+            };
             if call.reads_uid() {
                 may_read.clone()?;
             }

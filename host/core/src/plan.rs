@@ -122,7 +122,9 @@ impl PlanRules<'_> {
     ) -> Result<AuthorizedOperation, AuthorizationError> {
         // Only a generated name needs the effect, which is a digest.
         let effect = match &request.operation {
-            Operation::Kubernetes(target) if target.name.is_empty() => self.entry.effect(&request.name),
+            Operation::Kubernetes(target) if target.name.is_empty() => {
+                self.entry.effect(&request.name)
+            }
             _ => String::new(),
         };
         let caller = Caller {

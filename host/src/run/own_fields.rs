@@ -131,6 +131,14 @@ impl OwnFields {
         self.objects.lock().remove(key);
     }
 
+    /// Forgets the writes to an object, unless the watch has shown the object.
+    pub(crate) fn forget_unobserved(&self, key: &ObjectRef) {
+        let mut objects = self.objects.lock();
+        if objects.get(key).is_some_and(|owned| owned.version == 0) {
+            objects.remove(key);
+        }
+    }
+
     pub(crate) fn retain(&self, keeps: impl Fn(&ObjectRef) -> bool) {
         self.objects.lock().retain(|key, _| keeps(key));
     }

@@ -96,6 +96,12 @@ impl Worker {
         for key in &keys {
             outcome.has_written |= self.parts.context.own_fields.take_forced(key);
         }
+        // A run may write objects of the watched kind that the selectors exclude. No event would ever clear their records.
+        for (key, _) in &outcome.own_writes {
+            if self.queue.known(key).is_none() {
+                self.parts.context.own_fields.forget_unobserved(key);
+            }
+        }
         let actions = self.queue.end(ticket, outcome, now);
         self.execute_with_permit(actions, permit.as_ref());
         drop(permit);

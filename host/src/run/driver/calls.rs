@@ -53,7 +53,10 @@ impl Driver {
             called.instrument(span.clone()).await
         };
         let has_reserve = || self.responses.has_reserve();
-let CallReport { mut result, cost } = self.slot.call(pin!(calling), &context.clock, has_reserve).await;
+        let CallReport { mut result, cost } = self
+            .slot
+            .call(pin!(calling), &context.clock, has_reserve)
+            .await;
         if self
             .recording
             .take_if(|recording| recording.is_full())

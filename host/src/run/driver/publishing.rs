@@ -194,7 +194,9 @@ impl Driver {
                     machine.status.defer(&status).await;
                 }
             }
-            (Some(machine), status) => Box::pin(machine.status.apply(status.as_ref(), write)).await?,
+            (Some(machine), status) => {
+                Box::pin(machine.status.apply(status.as_ref(), write)).await?
+            }
         }
         Ok(())
     }
