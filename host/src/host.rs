@@ -146,7 +146,7 @@ impl Host {
             );
             tasks.spawn(
                 TaskKind::Election,
-                liveness.essential("the election", election.run(tasks.clone())),
+                liveness.essential("the election", election.run(tasks.clone(), context.seed)),
             );
         }
         if let Some(recorder) = context.recorder.clone() {

@@ -10,12 +10,11 @@ use futures::stream::{BoxStream, SelectAll};
 use k8s_openapi::api::core::v1::{ConfigMap, Secret};
 use kube::Client;
 use kube::api::{Api, ApiResource, PartialObjectMeta};
-use kube::runtime::watcher::{self, Event};
-use kube::runtime::{WatchStreamExt as _, watcher as watch_kind};
 use serde_json::{Map, Value, json};
 
-use crate::cluster::WatchBackoff;
 use crate::configurator::status::Refusal;
+use crate::informers::Watch;
+use crate::informers::updates::{self, Update};
 use crate::objects;
 use crate::resource::{ParametersReference, ParametersSourceSpec};
 
@@ -86,24 +85,17 @@ impl Source {
         let ObjectRef { namespace, name } = &self.key;
         let api: Api<PartialObjectMeta> =
             Api::namespaced_with(client.clone(), namespace, &resource);
-        let config = watcher::Config::default().fields(&format!("metadata.name={name}"));
-        let events = watch_kind(api, config).backoff(WatchBackoff::new(seed));
-        let mut exists = false;
-        let versions = events.filter_map(move |event| {
-            let version = match event {
-                Ok(Event::Init) => {
-                    exists = false;
-                    None
-                }
-                Ok(Event::InitApply(object) | Event::Apply(object)) => {
-                    exists = true;
-                    Some(object.metadata.resource_version)
-                }
-                Ok(Event::InitDone) if exists => None,
-                Ok(Event::InitDone | Event::Delete(_)) => Some(None),
-                Err(error) => {
-                    let error = objects::describe_error(&error);
-                    tracing::debug!(source = %self.key, error, "parameters cannot be watched; the host retries");
+        let watch = Watch::new(api).fields(&objects::name_selector(name));
+        let updates = updates::atomic::<_, _, Vec<_>>(watch.events(seed), |object| {
+            object.metadata.resource_version
+        });
+        let versions = updates.filter_map(move |update| {
+            let version = match update {
+                Update::Listed(mut versions) => Some(versions.pop().flatten()),
+                Update::Applied(object) => Some(object.metadata.resource_version),
+                Update::Deleted(_) => Some(None),
+                Update::Failed(error) => {
+                    tracing::debug!(source = %self.key, error = error.message, "parameters cannot be watched; the host retries");
                     None
                 }
             };

@@ -2,14 +2,14 @@
 
 use std::fmt::Debug;
 
-use futures::{Stream, StreamExt as _};
+use futures::StreamExt as _;
+use futures::stream::BoxStream;
 use kube::api::Api;
-use kube::runtime::watcher::{self, Event};
-use kube::runtime::{WatchStreamExt as _, watcher as watch_kind};
 use kube::{Client, Resource};
 use serde::de::DeserializeOwned;
 
-use crate::cluster::WatchBackoff;
+use crate::informers::updates::{Update, Updates};
+use crate::informers::{Events, Watch, try_map};
 use crate::resource::Stored;
 
 /// The kind that an event belongs to.
@@ -34,43 +34,28 @@ impl Scope {
 }
 
 /// An event of either kind. The watch converts cluster-scoped objects to the namespaced type, without a namespace.
-pub(crate) type KindEvent<N> = (Scope, watcher::Result<Event<Stored<N>>>);
+pub(crate) type KindEvent<N, L> = (Scope, Update<Stored<N>, L>);
 
-/// Watches both kinds in the whole cluster.
-pub(crate) fn watch_both<N, C>(
+type Collect<K, L> = fn(Events<K>) -> Updates<K, L>;
+
+/// Watches both kinds in the whole cluster. `collect` collects the listings of each kind.
+pub(crate) fn watch_both<N, C, L>(
     client: &Client,
     seed: u64,
-) -> impl Stream<Item = KindEvent<N>> + use<N, C>
+    collect: Collect<Stored<N>, L>,
+) -> BoxStream<'static, KindEvent<N, L>>
 where
     N: Resource<DynamicType = ()> + Clone + Debug + DeserializeOwned + Send + 'static,
     C: Resource<DynamicType = ()> + Clone + Debug + DeserializeOwned + Send + 'static + Into<N>,
+    L: 'static,
 {
-    let cluster = watch_one::<C>(client, seed).map(|event| {
-        let event =
-            event.map(|event| map_event(event, |stored: Stored<C>| Stored(stored.0.into())));
-        (Scope::Cluster, event)
-    });
-    let namespaces = watch_one::<N>(client, seed).map(|event| (Scope::Namespace, event));
-    futures::stream::select(cluster, namespaces)
-}
-
-fn watch_one<K>(
-    client: &Client,
-    seed: u64,
-) -> impl Stream<Item = watcher::Result<Event<Stored<K>>>> + use<K>
-where
-    K: Resource<DynamicType = ()> + Clone + Debug + DeserializeOwned + Send + 'static,
-{
-    let api: Api<Stored<K>> = Api::all(client.clone());
-    watch_kind(api, watcher::Config::default()).backoff(WatchBackoff::new(seed))
-}
-
-fn map_event<A, B>(event: Event<A>, convert: impl Fn(A) -> B) -> Event<B> {
-    match event {
-        Event::Apply(object) => Event::Apply(convert(object)),
-        Event::Delete(object) => Event::Delete(convert(object)),
-        Event::Init => Event::Init,
-        Event::InitApply(object) => Event::InitApply(convert(object)),
-        Event::InitDone => Event::InitDone,
-    }
+    let cluster = Watch::new(Api::<Stored<C>>::all(client.clone())).events(seed);
+    let cluster =
+        cluster.map(|event| try_map(event?, |Stored(object)| Ok(Stored::<N>(object.into()))));
+    let namespaced = Watch::new(Api::<Stored<N>>::all(client.clone())).events(seed);
+    futures::stream::select(
+        collect(cluster.boxed()).map(|update| (Scope::Cluster, update)),
+        collect(namespaced).map(|update| (Scope::Namespace, update)),
+    )
+    .boxed()
 }

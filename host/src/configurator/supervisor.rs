@@ -8,7 +8,6 @@ use std::sync::Arc;
 use configurator_core::request::ObjectRef;
 use futures::future::{BoxFuture, Fuse, FusedFuture as _};
 use futures::{FutureExt as _, StreamExt};
-use kube::runtime::watcher::Event;
 use kube::{Resource, ResourceExt};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -19,7 +18,7 @@ use crate::declaration::FlowSet;
 use crate::deletion::holders::KINDS_ANNOTATION;
 use crate::deletion::sweep::sweep;
 use crate::host_context::HostContext;
-use crate::objects;
+use crate::informers::updates::{self, Update};
 use crate::report::{HostReport, Reporter};
 use crate::resource::flow::{ClusterFlow, Flow};
 use crate::resource::key_of;
@@ -49,8 +48,6 @@ pub(crate) struct Supervisor {
     /// The reconcilers that are shutting down. A new reconciler with the same name waits for its predecessor.
     ending: BTreeMap<ObjectRef, ReconcilerHandle>,
     reports: watch::Sender<HostReport>,
-    /// The Configurators found by the listings in progress.
-    listing: BTreeMap<Scope, Vec<ObjectRef>>,
     /// The kinds that the supervisor has listed.
     listed: BTreeSet<Scope>,
     /// The watch error of each kind that the supervisor cannot watch.
@@ -59,8 +56,6 @@ pub(crate) struct Supervisor {
     /// no host was running.
     sweep_due: Option<bool>,
     flows: FlowSet,
-    /// The flows found by the listings in progress.
-    listing_flows: BTreeMap<Scope, BTreeSet<ObjectRef>>,
     /// The flow kinds whose listing has completed or failed.
     listed_flows: BTreeSet<Scope>,
 }
@@ -78,12 +73,10 @@ impl Supervisor {
             out_of_scope: BTreeMap::new(),
             ending: BTreeMap::new(),
             reports,
-            listing: BTreeMap::new(),
             listed: BTreeSet::new(),
             errors: BTreeMap::new(),
             sweep_due: None,
             flows: FlowSet::default(),
-            listing_flows: BTreeMap::new(),
             listed_flows: BTreeSet::new(),
         }
     }
@@ -91,8 +84,14 @@ impl Supervisor {
     /// Runs until the host drains.
     pub(crate) async fn run(mut self) {
         let (client, seed) = (&self.host.client, self.host.seed);
-        let mut events = watch_both::<Configurator, ClusterConfigurator>(client, seed).boxed();
-        let mut flows = watch_both::<Flow, ClusterFlow>(client, seed).boxed();
+        let mut events = watch_both::<Configurator, ClusterConfigurator, BTreeSet<ObjectRef>>(
+            client,
+            seed,
+            |events| updates::incremental(events, key_of),
+        );
+        let mut flows = watch_both::<Flow, ClusterFlow, Vec<Flow>>(client, seed, |events| {
+            updates::atomic(events, |flow| flow.0)
+        });
         let drain = self.tasks.drain_token().clone();
         let mut changes = self.host.shards.as_ref().map(|shards| shards.changes());
         let mut held = BTreeSet::new();
@@ -132,27 +131,21 @@ impl Supervisor {
         shards.map(|shards| shards.held()).unwrap_or_default()
     }
 
-    fn on_flow(&mut self, (scope, event): KindEvent<Flow>) {
-        match event {
-            Ok(Event::Init) => {
-                self.listing_flows.insert(scope, BTreeSet::new());
-                return;
-            }
-            Ok(Event::InitApply(flow)) => {
-                let listing = self.listing_flows.entry(scope).or_default();
-                listing.insert(key_of(&flow));
-                return self.flows.insert(flow.0);
-            }
-            Ok(Event::Apply(flow)) => self.flows.insert(flow.0),
-            Ok(Event::Delete(flow)) => self.flows.remove(&key_of(&flow)),
-            Ok(Event::InitDone) => {
-                let listed = self.listing_flows.remove(&scope).unwrap_or_default();
+    fn on_flow(&mut self, (scope, update): KindEvent<Flow, Vec<Flow>>) {
+        match update {
+            Update::Applied(flow) => self.flows.insert(flow.0),
+            Update::Deleted(flow) => self.flows.remove(&key_of(&flow)),
+            Update::Listed(flows) => {
+                let listed = BTreeSet::from_iter(flows.iter().map(key_of));
                 self.flows
                     .retain(|key| Scope::of(&key.namespace) != scope || listed.contains(key));
+                for flow in flows {
+                    self.flows.insert(flow);
+                }
                 self.listed_flows.insert(scope);
             }
-            Err(error) => {
-                let error = objects::describe_error(&error);
+            Update::Failed(error) => {
+                let error = error.message;
                 let message = "the Flows cannot be watched; the host retries";
                 // Configurators that need no flows of this kind can run without them.
                 match self.listed_flows.insert(scope) {
@@ -174,43 +167,31 @@ impl Supervisor {
         });
     }
 
-    fn on_event(&mut self, (scope, event): KindEvent<Configurator>) {
-        let event = match event {
-            Ok(event) => event,
-            Err(error) => {
-                let error = objects::describe_error(&error);
+    fn on_event(&mut self, (scope, update): KindEvent<Configurator, BTreeSet<ObjectRef>>) {
+        if !matches!(update, Update::Failed(_)) && self.errors.remove(&scope).is_some() {
+            self.report_watch_error();
+        }
+        match update {
+            Update::Applied(object) => self.apply(object),
+            Update::Deleted(object) => self.stop_reconciler(&key_of(&object)),
+            Update::Listed(listed) => self.on_listed(scope, &listed),
+            Update::Failed(error) => {
+                let error = error.message;
                 tracing::warn!(
                     error,
                     ?scope,
                     "the Configurators cannot be watched; the host retries"
                 );
                 self.errors.insert(scope, error);
-                return self.report_watch_error();
+                self.report_watch_error();
             }
-        };
-        // `Init` only means that a new listing starts, so it does not clear the error.
-        if !matches!(event, Event::Init) && self.errors.remove(&scope).is_some() {
-            self.report_watch_error();
-        }
-        match event {
-            Event::Init => {
-                self.listing.insert(scope, Vec::new());
-            }
-            Event::InitApply(object) => {
-                self.listing.entry(scope).or_default().push(key_of(&object));
-                self.apply(object);
-            }
-            Event::Apply(object) => self.apply(object),
-            Event::Delete(object) => self.stop_reconciler(&key_of(&object)),
-            Event::InitDone => self.on_listed(scope),
         }
     }
 
     /// Handles the end of the listing of one kind.
-    fn on_listed(&mut self, scope: Scope) {
-        let listed = self.listing.remove(&scope).unwrap_or_default();
+    fn on_listed(&mut self, scope: Scope, listed: &BTreeSet<ObjectRef>) {
         let is_gone =
-            |key: &&ObjectRef| Scope::of(&key.namespace) == scope && !listed.contains(key);
+            |key: &&ObjectRef| Scope::of(&key.namespace) == scope && !listed.contains(*key);
         let out_of_scope: Vec<ObjectRef> =
             self.out_of_scope.keys().filter(is_gone).cloned().collect();
         for key in out_of_scope {

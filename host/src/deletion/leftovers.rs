@@ -3,17 +3,17 @@
 //! Either the removal of the finalizer failed, or the object is an owner that the Configurator no longer selects. Such an owner keeps its
 //! set until it is deleted, and the worker's watch does not show that deletion.
 
-use std::pin::pin;
 use std::time::Duration;
 
 use configurator_core::fault::{Fault, Reaction};
 use configurator_core::request::ObjectRef;
 use configurator_core::run::host_failure;
-use futures::TryStreamExt as _;
+use futures::StreamExt as _;
 use kube::ResourceExt as _;
-use kube::runtime::watcher::{self, Event};
 use tokio::sync::Semaphore;
 
+use crate::informers::updates::{self, Update};
+use crate::informers::{Watch, WatchError};
 use crate::objects;
 use crate::run::driver::RunContext;
 use crate::watched::ORPHAN;
@@ -65,23 +65,20 @@ impl Leftover {
         self
     }
 
-    async fn until_deleted(&self, context: &RunContext) -> Result<(), watcher::Error> {
+    async fn until_deleted(&self, context: &RunContext) -> Result<(), WatchError> {
         let api = objects::api_for(
             context.client.clone(),
             &context.resource,
             &self.key.namespace,
         );
-        let mut events = pin!(watcher::watcher(
-            api,
-            watcher::Config::default().fields(&objects::name_selector(&self.key.name))
-        ));
-        let mut exists = false;
-        while let Some(event) = events.try_next().await? {
-            match event {
-                Event::InitApply(object) | Event::Apply(object)
-                    if object.metadata.uid.as_ref() == Some(&self.uid) =>
-                {
-                    exists = true;
+        let watch = Watch::new(api).fields(&objects::name_selector(&self.key.name));
+        // The first error ends this watch, so it needs no seed for retries.
+        let mut updates = updates::incremental::<_, _, Vec<_>>(watch.events(0), |object| {
+            object.uid().unwrap_or_default()
+        });
+        while let Some(update) = updates.next().await {
+            match update {
+                Update::Applied(object) if object.metadata.uid.as_ref() == Some(&self.uid) => {
                     if let (Some(_), Some(sets)) =
                         (&object.metadata.deletion_timestamp, &context.sets)
                     {
@@ -91,8 +88,9 @@ impl Leftover {
                         break;
                     }
                 }
-                Event::InitDone if !exists => break,
-                Event::Delete(_) => break,
+                Update::Listed(uids) if !uids.contains(&self.uid) => break,
+                Update::Deleted(_) => break,
+                Update::Failed(error) => return Err(error),
                 _ => {}
             }
         }

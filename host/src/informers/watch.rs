@@ -118,6 +118,20 @@ impl<K: Resource + Clone + DeserializeOwned + Debug + Send + 'static> Watch<K> {
     }
 }
 
+/// Converts the object of an event.
+pub(crate) fn try_map<A, B>(
+    event: Event<A>,
+    convert: impl FnOnce(A) -> Result<B, WatchError>,
+) -> WatchEvent<B> {
+    Ok(match event {
+        Event::Init => Event::Init,
+        Event::InitApply(object) => Event::InitApply(convert(object)?),
+        Event::InitDone => Event::InitDone,
+        Event::Apply(object) => Event::Apply(convert(object)?),
+        Event::Delete(object) => Event::Delete(convert(object)?),
+    })
+}
+
 /// The reason why a watch failed.
 #[derive(Debug, Clone, thiserror::Error)]
 #[error("{message}")]

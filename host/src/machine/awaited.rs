@@ -4,20 +4,16 @@
 //! machine's state records the last version it saw, so a restart wakes only the machines whose objects have changed since.
 
 use std::collections::{BTreeSet, HashMap};
-use std::pin::Pin;
 use std::task::{Context, Poll};
 
 use configurator_core::machine::state::ObservedVersion;
 use configurator_core::request::{ObjectKey, ObjectRef, api_version};
-use futures::stream::BoxStream;
-use futures::{Stream, StreamExt};
-use kube::api::{Api, ApiResource, DynamicObject, PartialObjectMeta};
-use kube::runtime::watcher::{self, Event};
-use kube::runtime::{WatchStreamExt, watcher as watch_kind};
+use futures::StreamExt as _;
+use kube::api::{ApiResource, DynamicObject, PartialObjectMeta};
 use kube::{Client, ResourceExt};
 
-use crate::cluster::WatchBackoff;
-use crate::objects;
+use crate::informers::updates::{self, Update, Updates};
+use crate::informers::{self, Watch};
 
 type Metadata = PartialObjectMeta<DynamicObject>;
 
@@ -42,14 +38,13 @@ impl Kind {
     }
 }
 
-struct Watch {
-    events: BoxStream<'static, watcher::Result<Event<Metadata>>>,
-    /// The resource version of each object, by name.
-    versions: HashMap<String, String>,
-    /// The resource versions from the listing in progress.
-    listing: HashMap<String, String>,
-    /// True once the first listing is complete.
-    is_listed: bool,
+/// The resource version of each object, by name.
+type Versions = HashMap<String, String>;
+
+struct AwaitedKind {
+    updates: Updates<Metadata, Versions>,
+    /// `None` until the first listing is complete.
+    versions: Option<Versions>,
     /// The waiting machines, by the name of the object they wait for.
     machines: HashMap<String, BTreeSet<ObjectRef>>,
 }
@@ -69,7 +64,7 @@ pub(crate) type Wakeup = (ObjectRef, ObservedVersion);
 pub(crate) struct AwaitedWatches {
     client: Client,
     seed: u64,
-    watches: HashMap<Kind, Watch>,
+    watches: HashMap<Kind, AwaitedKind>,
     machines: HashMap<ObjectRef, Vec<AwaitedObject>>,
     woken: Vec<Wakeup>,
 }
@@ -90,13 +85,14 @@ impl AwaitedWatches {
         for awaited in &objects {
             let object = &awaited.object;
             let kind = kind_of(object);
-            let watch = self.watches.entry(kind).or_insert_with_key(|kind| Watch {
-                events: watch_metadata(&self.client, kind, self.seed),
-                versions: HashMap::new(),
-                listing: HashMap::new(),
-                is_listed: false,
-                machines: HashMap::new(),
-            });
+            let watch = self
+                .watches
+                .entry(kind)
+                .or_insert_with_key(|kind| AwaitedKind {
+                    updates: watch_metadata(&self.client, kind, self.seed),
+                    versions: None,
+                    machines: HashMap::new(),
+                });
             let machines = watch.machines.entry(object.name.clone()).or_default();
             machines.insert(machine.clone());
             // The watch does not repeat earlier events, so check the version that it already reported.
@@ -140,12 +136,11 @@ impl AwaitedWatches {
             }
             let mut has_event = false;
             for (kind, watch) in &mut self.watches {
-                let Poll::Ready(Some(event)) = Pin::new(&mut watch.events).poll_next(context)
-                else {
+                let Poll::Ready(Some(update)) = watch.updates.poll_next_unpin(context) else {
                     continue;
                 };
                 has_event = true;
-                for name in watch.apply_event(kind, event) {
+                for name in watch.apply(kind, update) {
                     let version = watch.version(&name).unwrap_or_default();
                     let object = kind.object(&name);
                     for machine in watch.machines.get(&name).into_iter().flatten() {
@@ -175,38 +170,26 @@ impl AwaitedObject {
     }
 }
 
-impl Watch {
+impl AwaitedKind {
     /// Returns the object's version: empty if the object does not exist, `None` if that is not known yet.
     fn version(&self, name: &str) -> Option<&str> {
-        let version = self.versions.get(name).map(String::as_str);
-        version.or_else(|| self.is_listed.then_some(""))
+        Some(self.versions.as_ref()?.get(name).map_or("", String::as_str))
     }
 
-    /// Applies a watch event. Returns the names of the awaited objects that it affects.
-    fn apply_event(&mut self, kind: &Kind, event: watcher::Result<Event<Metadata>>) -> Vec<String> {
-        let (name, version) = match event {
-            Ok(Event::Init) => {
-                self.listing.clear();
-                return Vec::new();
-            }
-            Ok(Event::InitApply(object)) => {
-                let version = object.resource_version().unwrap_or_default();
-                self.listing.insert(object.name_any(), version);
-                return Vec::new();
-            }
-            Ok(Event::InitDone) => {
-                self.is_listed = true;
-                self.versions = std::mem::take(&mut self.listing);
+    /// Applies an update. Returns the names of the awaited objects that it affects.
+    fn apply(&mut self, kind: &Kind, update: Update<Metadata, Versions>) -> Vec<String> {
+        let (name, version) = match update {
+            Update::Listed(versions) => {
+                self.versions = Some(versions);
                 return self.machines.keys().cloned().collect();
             }
-            Ok(Event::Apply(object)) => (object.name_any(), object.resource_version()),
-            Ok(Event::Delete(object)) => (object.name_any(), None),
-            Err(error) => {
-                let error = objects::describe_error(&error);
+            Update::Applied(object) => (object.name_any(), object.resource_version()),
+            Update::Deleted(object) => (object.name_any(), None),
+            Update::Failed(error) => {
                 tracing::warn!(
                     plural = kind.plural,
                     group = kind.group,
-                    error,
+                    error = error.message,
                     "objects that machines wait for cannot be watched; the host retries"
                 );
                 return Vec::new();
@@ -214,9 +197,10 @@ impl Watch {
         };
         let is_awaited = self.machines.contains_key(&name);
         let changed = is_awaited.then(|| name.clone());
+        let versions = self.versions.get_or_insert_default();
         match version {
-            Some(version) => self.versions.insert(name, version),
-            None => self.versions.remove(&name),
+            Some(version) => versions.insert(name, version),
+            None => versions.remove(&name),
         };
         changed.into_iter().collect()
     }
@@ -231,11 +215,7 @@ fn kind_of(key: &ObjectKey) -> Kind {
     }
 }
 
-fn watch_metadata(
-    client: &Client,
-    kind: &Kind,
-    seed: u64,
-) -> BoxStream<'static, watcher::Result<Event<Metadata>>> {
+fn watch_metadata(client: &Client, kind: &Kind, seed: u64) -> Updates<Metadata, Versions> {
     let resource = ApiResource {
         group: kind.group.clone(),
         version: kind.version.clone(),
@@ -244,12 +224,15 @@ fn watch_metadata(
         kind: String::new(),
         plural: kind.plural.clone(),
     };
-    let client = client.clone();
-    let api: Api<Metadata> = match kind.namespace.as_str() {
-        "" => Api::all_with(client, &resource),
-        namespace => Api::namespaced_with(client, namespace, &resource),
-    };
-    watch_kind(api, watcher::Config::default())
-        .backoff(WatchBackoff::new(seed))
-        .boxed()
+    let watch = Watch::new(informers::api::<Metadata>(
+        client,
+        &resource,
+        &kind.namespace,
+    ));
+    updates::atomic(watch.events(seed), |object| {
+        (
+            object.name_any(),
+            object.resource_version().unwrap_or_default(),
+        )
+    })
 }

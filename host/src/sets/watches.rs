@@ -13,32 +13,27 @@ use configurator_core::desired::marks::{self, CONFIGURATOR};
 use configurator_core::graph::member::MemberKey;
 use configurator_core::request::{ObjectRef, api_version};
 use configurator_core::time::Timestamp;
-use futures::stream::{self, BoxStream, Fuse};
+use futures::stream::{self, Fuse};
 use futures::{FutureExt as _, Stream, StreamExt};
 use kube::Client;
-use kube::api::{Api, ApiResource, ListParams};
-use kube::runtime::watcher::{self, Event};
-use kube::runtime::{WatchStreamExt, watcher as watch_kind};
+use kube::api::ApiResource;
 
 use super::registry::{MemberObservation, Sets};
 use super::watched_kinds::WatchedKind;
 use crate::clock::SharedClock;
-use crate::cluster::WatchBackoff;
-use crate::cluster::faults::watch_status;
-use crate::objects;
+use crate::informers::updates::{self, Update, Updates};
+use crate::informers::{self, Events, Watch, WatchError};
 use crate::watched::LazyObject;
 
 /// The number of namespaces at which the host watches a kind cluster-wide. The cluster-wide watch stays until the number drops to half of
 /// this.
 const CLUSTER_WIDE_THRESHOLD: usize = 8;
-/// The page size of a listing.
-const PAGE_SIZE: u32 = 500;
 /// The number of listings after a refused watch before the host tries to watch the kind again.
 const LISTINGS_BEFORE_RETRY: u32 = 10;
 /// The maximum number of events that a worker applies before it polls its other sources.
 const MAX_BATCH: usize = 32;
 
-type WatchResult = watcher::Result<Event<LazyObject>>;
+type MemberUpdate = Update<LazyObject, HashSet<MemberKey>>;
 
 /// The options for watching members.
 pub(crate) struct WatchOptions {
@@ -62,14 +57,12 @@ pub(crate) struct MemberWatches {
     desired: HashSet<WatchedKind>,
     /// The groups and kinds that the host may not watch cluster-wide.
     cluster_wide_denied: HashSet<(String, String)>,
-    watches: HashMap<WatchedKind, Watch>,
+    watches: HashMap<WatchedKind, KindWatch>,
 }
 
-struct Watch {
+struct KindWatch {
     source: EventSource,
-    events: Fuse<BoxStream<'static, WatchResult>>,
-    /// The objects of the listing in progress.
-    listing: HashSet<MemberKey>,
+    events: Fuse<Updates<LazyObject, HashSet<MemberKey>>>,
 }
 
 /// The source of the events.
@@ -86,7 +79,7 @@ enum EventSource {
 /// An event of a watch.
 pub(crate) struct MemberEvent {
     watched: WatchedKind,
-    event: WatchResult,
+    event: MemberUpdate,
 }
 
 impl MemberWatches {
@@ -111,7 +104,7 @@ impl MemberWatches {
         let needed = self.needed();
         self.watches.retain(|watched, _| needed.contains(watched));
         // The host retries a refused watch later, so the watch keeps its slot.
-        let has_slot = |watch: &&Watch| watch.source != EventSource::Listings;
+        let has_slot = |watch: &&KindWatch| watch.source != EventSource::Listings;
         let watches = self.watches.values().filter(has_slot).count();
         let mut free_slots = self.options.max_watches.saturating_sub(watches);
         for watched in needed {
@@ -157,27 +150,18 @@ impl MemberWatches {
             kind: watched.kind.clone(),
             plural: watched.plural.clone(),
         };
-        let client = self.client.clone();
-        let api: Api<LazyObject> = match watched.namespace.as_str() {
-            "" => Api::all_with(client, &resource),
-            namespace => Api::namespaced_with(client, namespace, &resource),
-        };
         let selector = format!("{CONFIGURATOR}={}", self.options.configurator);
+        let watch =
+            Watch::<LazyObject>::new(informers::api(&self.client, &resource, &watched.namespace))
+                .labels(&selector);
         let events = match source {
-            EventSource::Watch => watch_kind(api, watcher::Config::default().labels(&selector))
-                .backoff(WatchBackoff::new(self.options.seed))
-                .boxed(),
-            EventSource::Listings => listings(api, selector, &self.options, u32::MAX).boxed(),
-            EventSource::Refused => {
-                listings(api, selector, &self.options, LISTINGS_BEFORE_RETRY).boxed()
-            }
+            EventSource::Watch => watch.events(self.options.seed),
+            EventSource::Listings => listings(watch, &self.options, u32::MAX),
+            EventSource::Refused => listings(watch, &self.options, LISTINGS_BEFORE_RETRY),
         };
-        let watch = Watch {
-            source,
-            events: events.fuse(),
-            listing: HashSet::new(),
-        };
-        self.watches.insert(watched, watch);
+        let kind = watched.clone();
+        let events = updates::incremental(events, move |object| key_of(&kind, object)).fuse();
+        self.watches.insert(watched, KindWatch { source, events });
     }
 
     /// Returns the next event.
@@ -227,28 +211,14 @@ impl MemberWatches {
     fn apply(
         &mut self,
         watched: &WatchedKind,
-        event: WatchResult,
+        event: MemberUpdate,
         sets: &Sets,
         now: Timestamp,
     ) -> Vec<ObjectRef> {
-        let Some(watch) = self.watches.get_mut(watched) else {
-            return Vec::new();
-        };
         match event {
-            Ok(Event::Init) => {
-                watch.listing.clear();
-                Vec::new()
-            }
-            Ok(Event::InitApply(object)) => {
-                watch.listing.insert(key_of(watched, &object));
-                observe(watched, object, sets, now).into_iter().collect()
-            }
-            Ok(Event::InitDone) => {
-                let listed = std::mem::take(&mut watch.listing);
-                sets.apply_listing(watched, listed, now)
-            }
-            Ok(Event::Apply(object)) => observe(watched, object, sets, now).into_iter().collect(),
-            Ok(Event::Delete(object)) => {
+            Update::Listed(listed) => sets.apply_listing(watched, listed, now),
+            Update::Applied(object) => observe(watched, object, sets, now).into_iter().collect(),
+            Update::Deleted(object) => {
                 let key = key_of(watched, &object);
                 let id = object.label(marks::PART_OF);
                 let observation = match super::jobs::is_job(&key) {
@@ -259,9 +229,9 @@ impl MemberWatches {
                     .into_iter()
                     .collect()
             }
-            Err(error) => {
+            Update::Failed(error) => {
                 self.on_error(watched.clone(), &error);
-                match watch_status(&error) {
+                match error.status {
                     // The API no longer serves the kind, so its members may have been deleted without an event.
                     Some(404) => sets.apply_listing(watched, HashSet::new(), now),
                     _ => Vec::new(),
@@ -272,10 +242,10 @@ impl MemberWatches {
 
     /// Handles a watch error. A refused cluster-wide watch falls back to one watch per namespace. Any other refused watch falls back to
     /// periodic listings.
-    fn on_error(&mut self, watched: WatchedKind, error: &watcher::Error) {
-        let is_refusal = matches!(watch_status(error), Some(403 | 405));
+    fn on_error(&mut self, watched: WatchedKind, error: &WatchError) {
+        let is_refusal = matches!(error.status, Some(403 | 405));
         let source = self.watches.get(&watched).map(|watch| watch.source);
-        let message = objects::describe_error(error);
+        let message = error.message.as_str();
         if is_refusal && source == Some(EventSource::Watch) {
             let is_wide = !self.desired.contains(&watched);
             tracing::info!(
@@ -305,50 +275,18 @@ impl MemberWatches {
 }
 
 /// Lists the objects `rounds` times. Each listing yields the same events as a restarted watch.
-fn listings(
-    api: Api<LazyObject>,
-    selector: String,
-    options: &WatchOptions,
-    rounds: u32,
-) -> impl Stream<Item = WatchResult> + use<> {
+fn listings(watch: Watch<LazyObject>, options: &WatchOptions, rounds: u32) -> Events<LazyObject> {
     let (interval, clock) = (options.interval, options.clock.clone());
-    let listings = stream::unfold(0, move |round| {
-        let (api, selector, clock) = (api.clone(), selector.clone(), clock.clone());
+    let listings = stream::iter(0..rounds).then(move |round| {
+        let (watch, clock) = (watch.clone(), clock.clone());
         async move {
-            if round == rounds {
-                return None;
-            }
             if round > 0 {
                 clock.sleep(interval).await;
             }
-            let events = match list(&api, &selector).await {
-                Ok(objects) => {
-                    let objects = objects
-                        .into_iter()
-                        .map(|object| Ok(Event::InitApply(object)));
-                    let events = std::iter::once(Ok(Event::Init)).chain(objects);
-                    events.chain([Ok(Event::InitDone)]).collect()
-                }
-                Err(error) => vec![Err(watcher::Error::InitialListFailed(error))],
-            };
-            Some((stream::iter(events), round.saturating_add(1)))
+            watch.listing(drop)
         }
     });
-    listings.flatten()
-}
-
-/// Lists all objects that a selector selects.
-async fn list(api: &Api<LazyObject>, selector: &str) -> Result<Vec<LazyObject>, kube::Error> {
-    let mut params = ListParams::default().labels(selector).limit(PAGE_SIZE);
-    let mut objects = Vec::new();
-    loop {
-        let page = api.list(&params).await?;
-        objects.extend(page.items);
-        match objects::next_page(params, &page.metadata) {
-            Some(next) => params = next,
-            None => return Ok(objects),
-        }
-    }
+    listings.flatten().boxed()
 }
 
 fn observe(
@@ -440,9 +378,9 @@ mod tests {
                 std::future::poll_fn(|context| watches.poll(context)).await;
             let source = watches.watches[&watched].source;
             match event {
-                Err(error) => watches.on_error(watched, &error),
-                Ok(Event::InitDone) if source == EventSource::Refused => listed += 1,
-                Ok(_) => {}
+                Update::Failed(error) => watches.on_error(watched, &error),
+                Update::Listed(_) if source == EventSource::Refused => listed += 1,
+                _ => {}
             }
         }
         assert_eq!(watches.watches.len(), CLUSTER_WIDE_THRESHOLD);

@@ -18,8 +18,7 @@ use futures::stream::FuturesUnordered;
 use futures::{FutureExt as _, StreamExt as _};
 use k8s_openapi::api::coordination::v1 as api;
 use kube::api::{Api, Patch, PatchParams, PostParams};
-use kube::runtime::watcher::{self, Event};
-use kube::runtime::{WatchStreamExt as _, watcher as watch};
+use kube::runtime::watcher::Event;
 use kube::{Client, ResourceExt as _};
 use serde_json::{Value, json};
 use tokio::time::Instant;
@@ -28,6 +27,7 @@ use super::Shards;
 use super::leases::{self, GROUP_LABEL, fence_name, wall_clock};
 use crate::clock::SharedClock;
 use crate::events::{HostEvent, Publisher, Subject};
+use crate::informers::{Watch, WatchEvent};
 use crate::metrics::Metrics;
 use crate::sinks::configstore::{ConfigStore, CurrentFence, Fence};
 use crate::tasks::Tasks;
@@ -141,16 +141,10 @@ impl Election {
     }
 
     /// Runs until the host has drained and released its Leases.
-    pub(crate) async fn run(mut self, tasks: Tasks) {
+    pub(crate) async fn run(mut self, tasks: Tasks, seed: u64) {
         let labels = format!("{GROUP_LABEL}={}", self.shards.sharding.name);
-        let config = watcher::Config::default().labels(&labels);
-        let leases = self.leases.clone();
-        let watch = || {
-            watch(leases.clone(), config.clone())
-                .default_backoff()
-                .boxed()
-        };
-        let mut events = watch();
+        let watch = Watch::new(self.leases.clone()).labels(&labels);
+        let mut events = watch.events(seed);
         let drain = tasks.drain_token().clone();
         let mut is_leaving = false;
         let shards = self.shards.clone();
@@ -170,7 +164,7 @@ impl Election {
                     self.warn_rollback(&lease, message);
                 }
                 // Restart the watch. Its resource version is now ahead of the server's, so it would report nothing.
-                events = watch();
+                events = watch.events(seed);
                 // The claims of Configurators are Leases too, so they may also have been rolled back.
                 self.shards.renew_tenure();
             }
@@ -201,7 +195,7 @@ impl Election {
         Timestamp::from_millis(i64::try_from(elapsed).unwrap_or(i64::MAX))
     }
 
-    fn on_event(&mut self, event: watcher::Result<Event<api::Lease>>) {
+    fn on_event(&mut self, event: WatchEvent<api::Lease>) {
         match event {
             Ok(Event::Init) => {
                 self.listing.clear();

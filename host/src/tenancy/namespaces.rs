@@ -8,14 +8,12 @@ use futures::StreamExt as _;
 use k8s_openapi::api::core::v1::Namespace;
 use kube::api::{Api, PartialObjectMeta};
 use kube::core::{Selector, SelectorExt as _};
-use kube::runtime::watcher::{self, Event};
-use kube::runtime::{WatchStreamExt as _, watcher as watch_kind};
 use kube::{Client, ResourceExt as _};
 use tokio::sync::watch;
 
-use crate::cluster::WatchBackoff;
 use crate::host_context::HostContext;
-use crate::objects;
+use crate::informers::Watch;
+use crate::informers::updates::{self, Update};
 
 /// The longest wait for the first listing.
 const LIST_TIMEOUT: Duration = Duration::from_secs(5);
@@ -133,66 +131,53 @@ impl SelectedNamespaces {
 /// Watches the namespaces.
 pub(crate) async fn run(host: Arc<HostContext>) {
     let api: Api<PartialObjectMeta<Namespace>> = Api::all(host.client.clone());
-    let mut events = watch_kind(api, watcher::Config::default())
-        .backoff(WatchBackoff::new(host.seed))
-        .boxed();
-    let known = &host.namespaces.known;
-    let mut listed = NamespaceSet::new();
+    let mut updates =
+        updates::atomic::<_, _, Vec<_>>(Watch::new(api).events(host.seed), |namespace| {
+            (
+                namespace.metadata.deletion_timestamp.is_some(),
+                into_entry(namespace),
+            )
+        });
+    let Namespaces { known, terminating } = &host.namespaces;
     let mut has_failed = false;
-    while let Some(event) = events.next().await {
-        host.namespaces
-            .terminating
-            .send_if_modified(|names| match &event {
-                Ok(Event::InitApply(namespace) | Event::Apply(namespace))
-                    if namespace.metadata.deletion_timestamp.is_some() =>
-                {
-                    names.insert(namespace.name_any())
-                }
-                Ok(
-                    Event::InitApply(namespace)
-                    | Event::Apply(namespace)
-                    | Event::Delete(namespace),
-                ) => names.remove(&namespace.name_any()),
-                Ok(Event::InitDone) => {
-                    names
-                        .extract_if(.., |name| !listed.contains_key(name))
-                        .count()
-                        > 0
-                }
-                Ok(Event::Init) | Err(_) => false,
-            });
-        match event {
-            Ok(Event::Init) => listed.clear(),
-            Ok(Event::InitApply(namespace)) => {
-                let (name, namespace) = into_entry(namespace);
-                listed.insert(name, namespace);
-            }
-            Ok(Event::InitDone) => {
+    while let Some(update) = updates.next().await {
+        match update {
+            Update::Listed(listed) => {
                 has_failed = false;
-                let listed = Arc::new(std::mem::take(&mut listed));
+                let deleted = listed.iter().filter(|(is_terminating, _)| *is_terminating);
+                let deleted = BTreeSet::from_iter(deleted.map(|(_, (name, _))| name.clone()));
+                terminating.send_if_modified(|names| std::mem::replace(names, deleted) != *names);
+                let listed = Arc::new(NamespaceSet::from_iter(
+                    listed.into_iter().map(|(_, entry)| entry),
+                ));
                 known.send_if_modified(|known| {
                     let is_changed = known.as_ref() != Some(&listed);
                     *known = Some(listed);
                     is_changed
                 });
             }
-            Ok(Event::Apply(namespace)) => {
+            Update::Applied(namespace) => {
+                terminating.send_if_modified(|names| match namespace.metadata.deletion_timestamp {
+                    Some(_) => names.insert(namespace.name_any()),
+                    None => names.remove(&namespace.name_any()),
+                });
                 let (name, namespace) = into_entry(namespace);
                 known.send_if_modified(|known| {
                     let known = Arc::make_mut(known.get_or_insert_default());
                     known.insert(name, namespace.clone()) != Some(namespace)
                 });
             }
-            Ok(Event::Delete(namespace)) => {
-                let (name, _) = into_entry(namespace);
+            Update::Deleted(namespace) => {
+                let name = namespace.name_any();
+                terminating.send_if_modified(|names| names.remove(&name));
                 known.send_if_modified(|known| {
                     let known = Arc::make_mut(known.get_or_insert_default());
                     known.remove(&name).is_some()
                 });
             }
-            Err(error) => {
+            Update::Failed(error) => {
                 if !std::mem::replace(&mut has_failed, true) {
-                    let error = objects::describe_error(&error);
+                    let error = error.message;
                     tracing::warn!(error, "the Namespaces cannot be watched; the host retries");
                 }
             }

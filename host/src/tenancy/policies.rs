@@ -10,23 +10,20 @@ use configurator_core::ceiling::Ceiling;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::result::SinkResponse;
 use configurator_core::service_account::ServiceAccount;
-use futures::{FutureExt as _, StreamExt as _};
+use futures::StreamExt as _;
 use kube::ResourceExt as _;
 use kube::api::Api;
 use kube::core::{Selector, SelectorExt as _};
-use kube::runtime::watcher::{self, Event};
-use kube::runtime::{WatchStreamExt as _, watcher as watch_kind};
 use tokio::sync::watch;
 
 use super::namespaces::{KnownNamespace, NamespaceSet};
 use super::quota_usage::QuotaUsage;
-use crate::cluster::WatchBackoff;
-use crate::cluster::faults::watch_status;
 use crate::declaration::policy::{Policy, PolicyLimits, Quotas, lower, selector};
 use crate::declaration::{self, DeclarationError};
 use crate::host_context::HostContext;
+use crate::informers::updates::{self, Update};
+use crate::informers::{Watch, relisting_after_denial};
 use crate::modules::ModulePolicies;
-use crate::objects;
 use crate::resource::policy::ConfiguratorPolicy;
 use crate::resource::{Configurator, Stored};
 use crate::sinks::{Scope, Sink, Sinks};
@@ -329,45 +326,37 @@ pub(crate) async fn run(host: Arc<HostContext>) {
         seed,
         ..
     } = &*host;
-    let api: Api<Stored<ConfiguratorPolicy>> = Api::all(client.clone());
-    let open = || {
-        watch_kind(api.clone(), watcher::Config::default())
-            .backoff(WatchBackoff::new(*seed))
-            .boxed()
-    };
-    let mut events = open();
+    let seed = *seed;
+    let events = relisting_after_denial(client.clone(), move |client| {
+        Watch::new(Api::<Stored<ConfiguratorPolicy>>::all(client)).events(seed)
+    });
+    let mut updates = updates::atomic::<_, _, BTreeMap<String, ParsedPolicy>>(events, read_policy);
     let mut namespaces = namespaces.subscribe();
-    let mut listing = BTreeMap::new();
     let mut parsed: Option<BTreeMap<String, ParsedPolicy>> = None;
     let mut has_failed = false;
     loop {
         tokio::select! {
             Ok(()) = namespaces.changed() => {}
-            Some(event) = events.next() => match event {
-                Ok(Event::Init) => listing.clear(),
-                Ok(Event::InitApply(policy)) => {
-                    let (name, policy) = read_policy(policy);
-                    listing.insert(name, policy);
-                }
-                Ok(Event::InitDone) => {
+            Some(update) = updates.next() => match update {
+                Update::Listed(listed) => {
                     has_failed = false;
-                    parsed = Some(std::mem::take(&mut listing));
+                    parsed = Some(listed);
                 }
-                Ok(Event::Apply(policy)) => {
+                Update::Applied(policy) => {
                     let (name, policy) = read_policy(policy);
                     parsed.get_or_insert_default().insert(name, policy);
                 }
-                Ok(Event::Delete(policy)) => {
+                Update::Deleted(policy) => {
                     parsed.get_or_insert_default().remove(&policy.name_any());
                 }
-                Err(failure) => {
-                    let error = objects::describe_error(&failure);
+                Update::Failed(failure) => {
+                    let error = failure.message.as_str();
                     if !std::mem::replace(&mut has_failed, true) {
                         tracing::warn!(error, "the ConfiguratorPolicies cannot be watched; the host retries");
                     }
-                    // A resumed watch would deliver only the policies that change, and a part of the policies allows too much.
-                    if is_access_denied(&failure) && parsed.take().is_some() {
-                        events = when_permitted(api.clone(), open()).flatten_stream().boxed();
+                    // After a denial, the host would miss changes. After any other error, the watch resumes where it stopped.
+                    if failure.is_denial() {
+                        parsed = None;
                     }
                     if parsed.is_none() {
                         policies.snapshot.send_modify(|snapshot| {
@@ -383,30 +372,6 @@ pub(crate) async fn run(host: Arc<HostContext>) {
             policies.publish(parsed, &all);
         }
     }
-}
-
-/// Returns `events` as soon as the host may watch the policies.
-async fn when_permitted<S>(api: Api<Stored<ConfiguratorPolicy>>, events: S) -> S {
-    const INTERVAL: std::time::Duration = std::time::Duration::from_secs(10);
-    let url = format!("{}?watch=true&timeoutSeconds=1", api.resource_url());
-    let client = api.into_client();
-    loop {
-        tokio::time::sleep(INTERVAL).await;
-        if let Ok(request) = http::Request::get(&url).body(kube::client::Body::empty())
-            && client
-                .send(request)
-                .await
-                .is_ok_and(|response| response.status().is_success())
-        {
-            return events;
-        }
-    }
-}
-
-/// Returns whether the API server denied access to the policies, in which case the host would miss changes. A connection error or an
-/// expired credential does not count, because the watch resumes where it stopped.
-fn is_access_denied(error: &watcher::Error) -> bool {
-    matches!(watch_status(error), Some(403 | 404))
 }
 
 fn read_policy(Stored(policy): Stored<ConfiguratorPolicy>) -> (String, ParsedPolicy) {

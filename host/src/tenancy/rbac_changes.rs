@@ -7,12 +7,10 @@ use futures::stream::{BoxStream, select_all};
 use k8s_openapi::api::rbac::v1::{ClusterRole, ClusterRoleBinding, Role, RoleBinding};
 use kube::Client;
 use kube::api::{Api, ApiResource, PartialObjectMeta};
-use kube::runtime::watcher::{self, Event};
-use kube::runtime::{WatchStreamExt as _, watcher as watch_kind};
 
-use crate::cluster::WatchBackoff;
 use crate::host_context::HostContext;
-use crate::objects;
+use crate::informers::Watch;
+use crate::informers::updates::{self, Update};
 
 /// Watches roles and their bindings.
 pub(crate) async fn run(host: Arc<HostContext>) {
@@ -38,30 +36,28 @@ fn watch_changes(
 ) -> BoxStream<'static, Arc<str>> {
     let api: Api<PartialObjectMeta> = Api::all_with(client.clone(), &resource);
     let mut has_warned = false;
-    watch_kind(api, watcher::Config::default())
-        .backoff(WatchBackoff::new(seed))
-        .filter_map(move |event| {
-            std::future::ready(changed_namespace(&resource.kind, event, &mut has_warned))
+    updates::atomic(Watch::new(api).events(seed), drop)
+        .filter_map(move |update| {
+            std::future::ready(changed_namespace(&resource.kind, update, &mut has_warned))
         })
         .boxed()
 }
 
 fn changed_namespace(
     kind: &str,
-    event: Result<Event<PartialObjectMeta>, watcher::Error>,
+    update: Update<PartialObjectMeta, ()>,
     has_warned: &mut bool,
 ) -> Option<Arc<str>> {
-    match event {
-        Ok(Event::Init | Event::InitApply(_)) => None,
-        Ok(Event::InitDone) => Some("".into()),
-        Ok(Event::Apply(object) | Event::Delete(object)) => {
+    match update {
+        Update::Listed(()) => Some("".into()),
+        Update::Applied(object) | Update::Deleted(object) => {
             Some(object.metadata.namespace.unwrap_or_default().into())
         }
-        Err(error) => {
+        Update::Failed(error) => {
             if !std::mem::replace(has_warned, true) {
                 tracing::warn!(
                     %kind,
-                    error = objects::describe_error(&error),
+                    error = error.message,
                     "RBAC changes cannot be watched, so the host may notice a revoked permission only minutes later; the host retries"
                 );
             }

@@ -8,9 +8,7 @@ use configurator_core::fault::Fault;
 use configurator_core::graph::observation::Health;
 use configurator_core::request::{ObjectRef, Readiness};
 use futures::StreamExt as _;
-use futures::stream::BoxStream;
 use kube::api::{ApiResource, DynamicObject, GroupVersionKind};
-use kube::runtime::watcher::{self, Event, watcher};
 use kube::{Client, ResourceExt as _};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
@@ -20,6 +18,8 @@ use tokio::time::Instant;
 use super::refusal;
 use crate::clock::SharedClock;
 use crate::cluster::impersonation::acting_as;
+use crate::informers::Watch;
+use crate::informers::updates::{self, Update, Updates};
 use crate::objects;
 use crate::readiness::ReadyWhen;
 use crate::sinks::Scope;
@@ -34,7 +34,7 @@ const MAX_WATCHES: usize = 32;
 /// The maximum number of objects per watch, and of events buffered for the next poll.
 const MAX_EVENTS: usize = 20_000;
 
-type Changes = BoxStream<'static, watcher::Result<Event<DynamicObject>>>;
+type Changes = Updates<DynamicObject, ()>;
 
 /// The body of a request.
 #[derive(Deserialize)]
@@ -119,17 +119,9 @@ impl ReadyWatches {
             .map_or(Readiness::Healthy, Readiness::Expression);
         let ready_when = ReadyWhen::new(&readiness).map_err(refusal)?;
         let mut changes = self.changes(namespace, poll, scope)?;
-        loop {
-            match changes.next().await {
-                Some(Ok(Event::InitDone)) | None => break,
-                Some(Ok(_)) => {}
-                Some(Err(error)) => {
-                    return Err(refusal(format!(
-                        "cannot watch the load: {}",
-                        objects::describe_error(&error)
-                    )));
-                }
-            }
+        // The first update is the listing, unless the watch fails.
+        if let Some(Update::Failed(error)) = changes.next().await {
+            return Err(refusal(format!("cannot watch the load: {error}")));
         }
         let mut logs = self.logs.lock();
         if logs.keys().filter(|(owner, _)| *owner == key.0).count() >= MAX_WATCHES {
@@ -175,8 +167,10 @@ impl ReadyWatches {
         let kind = GroupVersionKind::gvk(&poll.group, &poll.version, &poll.kind);
         let resource = ApiResource::from_gvk_with_plural(&kind, &poll.plural);
         let client = acting_as(&self.client, scope.service_account.as_ref());
-        let config = watcher::Config::default().labels(&format!("{LABEL}={}", poll.load));
-        Ok(watcher(objects::api_for(client, &resource, namespace), config).boxed())
+        let watch = Watch::new(objects::api_for(client, &resource, namespace))
+            .labels(&format!("{LABEL}={}", poll.load));
+        // The first error ends this watch, so it needs no seed for retries.
+        Ok(updates::atomic(watch.events(0), drop))
     }
 }
 
@@ -199,13 +193,13 @@ async fn follow(
             continue;
         };
         let time = clock.now().as_millis();
-        let object = match change?.ok()? {
-            Event::Apply(object) => object,
-            Event::Delete(object) => {
+        let object = match change? {
+            Update::Applied(object) => object,
+            Update::Deleted(object) => {
                 ready_revisions.remove(&object.name_any());
                 continue;
             }
-            Event::Init | Event::InitApply(_) | Event::InitDone => return None,
+            Update::Listed(()) | Update::Failed(_) => return None,
         };
         let revision = object
             .annotations()
