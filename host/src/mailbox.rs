@@ -1,7 +1,10 @@
 //! Messages for a task.
 
+use futures::future::BoxFuture;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Notify;
+
+use crate::tasks::if_some;
 
 /// Messages for one task, which takes all of them at once. Unlike a channel, an empty mailbox allocates nothing. That matters because every
 /// Configurator has several mailboxes.
@@ -45,6 +48,13 @@ impl<T> Mailbox<T> {
     fn messages(&self) -> MutexGuard<'_, Vec<T>> {
         self.messages.lock()
     }
+}
+
+/// Waits for the future in the slot, and then empties the slot. If you drop the wait, the future stays in the slot.
+pub(crate) async fn take_output<T>(slot: &mut Option<BoxFuture<'static, T>>) -> T {
+    let output = if_some(slot.as_mut()).await;
+    *slot = None;
+    output
 }
 
 #[cfg(test)]

@@ -5,10 +5,12 @@
 //! Configurator's newest generation.
 
 mod account;
+mod admission;
 mod check;
 mod claim;
 mod events;
 mod handlers;
+mod inputs;
 mod load;
 mod modules;
 mod notices;
@@ -25,35 +27,33 @@ mod terminating;
 
 use std::sync::Arc;
 
-use configurator_core::time::Timestamp;
-use configurator_guest::module::Module;
-use futures::future::BoxFuture;
 use kube::ResourceExt as _;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
+use self::admission::Admission;
+use self::claim::Claim;
+use self::inputs::Inputs;
 pub use self::load::check_memory;
 pub use self::modules::check_module;
-use self::reload::LoadResult;
+use self::release::Finalizers;
+use self::reload::Loads;
+use self::rollout::CanaryState;
+use self::source::SourcePoll;
+use self::terminating::Terminating;
 use super::status::ObservedState;
 use super::status_reporter::{HostStatuses, StatusReporter};
-use crate::declaration::{self, FlowSet};
 use crate::deletion::sweep::{remove_records, retire_records};
 use crate::events::{HostEvent, Subject};
 use crate::host_context::HostContext;
-use crate::modules::SourceError;
 use crate::observer::Notice;
-use crate::parameters::ParameterSources;
 use crate::report::Reporter;
-use crate::resource::{self, SetsDeletionSpec};
-use crate::rollout::canary::{Canary, ROLLBACK_ANNOTATION};
-use crate::shards::{ClaimFault, ConfiguratorClaim, Shards};
+use crate::resource;
+use crate::shards::Shards;
 use crate::tasks::{TaskKind, Tasks};
-use crate::tenancy::namespace_changes::NamespaceReceiver;
 use crate::tenancy::permissions::{
     PermissionReview, PermissionVerdict, ReviewOutcome, may_wait_for_permissions,
 };
-use crate::tenancy::policies::{NamespacePolicy, PolicyChanges};
 use crate::worker::WorkerHandle;
 
 /// The annotation that requests a retry. When its value changes, the host immediately retries every object that has failed permanently.
@@ -90,52 +90,14 @@ pub(crate) struct Reconciler {
     permissions: PermissionReview,
     observed: ObservedState,
     status_reporter: StatusReporter,
-    recheck_at: Option<Timestamp>,
-    canary: Option<Canary>,
-    /// The time of the next decision about the canary.
-    decide_at: Option<Timestamp>,
-    /// The digest of the last canary that was promoted, and the module that it replaced. Another host may still roll the canary back.
-    promoted: Option<(String, Arc<Module>)>,
-    /// The fetch and check of a module, if one is in progress. The current worker keeps running meanwhile.
-    loading: Option<BoxFuture<'static, LoadResult>>,
-    /// The version that the module's source reported at the last fetch.
-    source_version: Option<String>,
-    /// The time of the next poll of the source.
-    poll_source_at: Option<Timestamp>,
-    source_poll: Option<BoxFuture<'static, Result<Option<String>, SourceError>>>,
-    failures: u32,
-    last_retry_request: Option<String>,
-    /// The digest of the last requested rollback, which applies to all objects at once.
-    requested_rollback: Option<String>,
-    /// The kinds whose objects may have the finalizer, from this generation or earlier ones.
-    finalized_kinds: std::collections::BTreeSet<String>,
-    /// The namespaces that are being deleted, and that may wait for the finalizer.
-    terminating: terminating::Terminating,
-    /// The set deletion policy that the host last reported in an Event while the Configurator is being deleted.
-    reported_sets_policy: Option<SetsDeletionSpec>,
-    flows: watch::Receiver<Option<Arc<FlowSet>>>,
-    /// The change count of the flows at the last check.
-    flow_changes: u64,
-    /// Changes to the policies for the Configurator's namespace. `None` for a ClusterConfigurator.
-    policies: Option<PolicyChanges>,
-    /// The namespace policy at the last load.
-    policy: Arc<NamespacePolicy>,
-    /// The external sources of the Configurator's parameters.
-    parameters: Option<ParameterSources>,
-    /// Changes to the permissions of the Configurator's ServiceAccount. `None` if the Configurator acts as the host.
-    rbac: Option<NamespaceReceiver>,
-    /// Changes to the quota usage in the Configurator's namespace. `None` for a ClusterConfigurator.
-    usage: Option<NamespaceReceiver>,
-    /// The claim of this Configurator. `None` if sharding is disabled.
-    claim: Option<ConfiguratorClaim>,
-    /// The claim attempt in progress.
-    claiming: Option<BoxFuture<'static, Result<(), ClaimFault>>>,
-    /// The time of the next claim attempt.
-    retry_claim_at: Option<Timestamp>,
-    /// The error of the last claim attempt. The reconciler logs a repeated error only once.
-    last_claim_error: Option<String>,
-    /// True if, at the last check, older Configurators had used up the Configurator quota.
-    is_over_quota: bool,
+    inputs: Inputs,
+    admission: Admission,
+    loads: Loads,
+    source: SourcePoll,
+    canary: CanaryState,
+    claim: Claim,
+    finalizers: Finalizers,
+    terminating: Terminating,
 }
 
 /// The reason why a reconciler ends.
@@ -167,23 +129,12 @@ impl Reconciler {
         let claim = host.shards.as_ref().map(Shards::configurator_claim);
         let status_reporter =
             StatusReporter::new(&host, &desired.borrow(), host_statuses, claim.clone());
-        let flows = host.flows.subscribe();
         let namespace = desired.borrow().key().namespace;
-        let is_namespaced = !namespace.is_empty();
         Self {
-            policies: is_namespaced.then(|| host.policies.changes()),
-            policy: host.policies.of(&namespace),
-            rbac: is_namespaced.then(|| host.rbac_changes.subscribe(&namespace)),
-            usage: is_namespaced.then(|| host.quota_usage.subscribe(&namespace)),
-            is_over_quota: false,
-            terminating: terminating::Terminating::new(&host),
-            claim,
-            claiming: None,
-            retry_claim_at: None,
-            last_claim_error: None,
-            parameters: None,
-            flows,
-            flow_changes: 0,
+            inputs: Inputs::new(&host),
+            admission: Admission::new(&host, &namespace),
+            terminating: Terminating::new(&host),
+            claim: Claim::new(claim),
             host,
             tasks,
             desired,
@@ -193,19 +144,10 @@ impl Reconciler {
             permissions,
             observed,
             status_reporter,
-            recheck_at: None,
-            canary: None,
-            decide_at: None,
-            promoted: None,
-            loading: None,
-            source_version: None,
-            poll_source_at: None,
-            source_poll: None,
-            failures: 0,
-            last_retry_request: None,
-            requested_rollback: None,
-            finalized_kinds: std::collections::BTreeSet::new(),
-            reported_sets_policy: None,
+            loads: Loads::default(),
+            source: SourcePoll::default(),
+            canary: CanaryState::default(),
+            finalizers: Finalizers::default(),
         }
     }
 
@@ -242,65 +184,10 @@ impl Reconciler {
 
     async fn initialize(&mut self) {
         let resource = self.desired.borrow_and_update().clone();
-        self.flows.mark_unchanged();
-        self.take_flow_change(&resource);
-        self.last_retry_request = resource.annotations().get(RETRY_ANNOTATION).cloned();
-        self.take_rollback_request(&resource);
+        self.mark_inputs_seen(&resource);
         self.claim_if_due();
         self.reconcile(&resource).await;
         self.publish_status_unless_loading().await;
-    }
-
-    /// Returns the Flow and ClusterFlow resources.
-    fn shared_flows(&self) -> Arc<FlowSet> {
-        self.flows.borrow().clone().unwrap_or_default()
-    }
-
-    /// Returns whether the flows available to the Configurator have changed since the last call.
-    fn take_flow_change(&mut self, resource: &resource::Configurator) -> bool {
-        let changes = self.shared_flows().changes(&resource.key().namespace);
-        std::mem::replace(&mut self.flow_changes, changes) != changes
-    }
-
-    /// Returns whether a change of flows requires a reload. That is the case if the current flows yield a different machine than the
-    /// running one, or if a pending load or a refusal may be based on outdated flows.
-    fn needs_reload_for_flows(&self, resource: &resource::Configurator) -> bool {
-        if resource.spec.machine.is_none() || resource.metadata.deletion_timestamp.is_some() {
-            return false;
-        }
-        if self.loading.is_some() || self.observed.refusal.is_some() {
-            return true;
-        }
-        let current = declaration::check(resource, &self.shared_flows());
-        let running = self
-            .worker
-            .as_ref()
-            .map(|worker| &worker.configurator.machine);
-        match (current, running) {
-            (Ok(current), Some(running)) => current.machine != *running,
-            _ => true,
-        }
-    }
-
-    /// Retries permanently failed objects if the retry annotation has a new value.
-    fn retry(&mut self, resource: &resource::Configurator) {
-        let requested = resource.annotations().get(RETRY_ANNOTATION).cloned();
-        if requested == self.last_retry_request || requested.is_none() {
-            return;
-        }
-        self.last_retry_request = requested;
-        if let Some(worker) = &self.worker {
-            worker.retry();
-        }
-    }
-
-    /// Returns whether a user has just requested a rollback, which applies to all objects at once. The requested module may already be
-    /// pinned and running as the canary.
-    fn take_rollback_request(&mut self, resource: &resource::Configurator) -> bool {
-        let requested = resource.annotations().get(ROLLBACK_ANNOTATION).cloned();
-        let is_new = requested.is_some() && requested != self.requested_rollback;
-        self.requested_rollback = requested;
-        is_new && resource.metadata.deletion_timestamp.is_none()
     }
 
     /// Reports the permissions that the cluster denies. Once the cluster grants a missing permission, retries the objects that waited for
@@ -339,6 +226,7 @@ impl Reconciler {
         if let Some(worker) = self.worker.take() {
             worker.stop().await;
         }
+        self.status_reporter.finish_write().await;
         let is_machine = self.desired.borrow().spec.machine.is_some();
         let removing = async {
             remove_records(&self.host, &uid).await?;
@@ -357,13 +245,9 @@ impl Reconciler {
     }
 
     async fn reconcile(&mut self, resource: &Arc<resource::Configurator>) {
-        self.recheck_at = None;
+        self.loads.cancel_recheck();
         let generation = resource.metadata.generation.unwrap_or_default();
-        if let Some(kinds) = crate::deletion::holders::finalized_kinds(resource)
-            .filter(|_| release::has_own_finalizer(resource))
-        {
-            self.finalized_kinds = kinds;
-        }
+        self.finalizers.restore(resource);
         // `kubectl replace` removes the finalizer.
         if let Some(kind) = self.finalized_kind() {
             self.guard(kind).await;
@@ -373,8 +257,8 @@ impl Reconciler {
         // owners.
         if resource.metadata.deletion_timestamp.is_some() && !self.is_blocked(resource).await {
             self.observed.generation = generation;
-            self.loading = None;
-            self.source_poll = None;
+            self.loads.cancel();
+            self.source.cancel();
             self.release(resource).await;
             return;
         }
@@ -391,7 +275,7 @@ impl Reconciler {
 
     /// Writes the status, unless a load in progress is about to change it.
     async fn publish_status_unless_loading(&mut self) {
-        if self.loading.is_none() {
+        if self.loads.is_idle() {
             self.write_status().await;
         }
     }
@@ -410,7 +294,7 @@ impl Reconciler {
                 return;
             }
         } else if self.worker.is_some()
-            && self.loading.is_none()
+            && self.loads.is_idle()
             && self.observed.refusal.is_none()
             && self.observed.generation == resource.metadata.generation.unwrap_or_default()
             && self.status_reporter.is_status_writer()
@@ -418,9 +302,7 @@ impl Reconciler {
         {
             Box::pin(self.release_stale_finalizers(self.finalized_kind())).await;
         }
-        self.status_reporter
-            .publish(&resource, &self.observed)
-            .await;
+        self.status_reporter.publish(resource, &self.observed);
     }
 }
 

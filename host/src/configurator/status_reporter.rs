@@ -5,14 +5,17 @@ use std::time::Duration;
 
 use configurator_core::request::ObjectRef;
 use configurator_core::time::Timestamp;
+use futures::future::BoxFuture;
 use kube::{Client, ResourceExt as _};
 use tokio::sync::watch;
 
 use super::status::{self, ObservedState, PublishedStatus, transitions};
 use crate::clock::SharedClock;
 use crate::host_context::HostContext;
+use crate::mailbox::take_output;
 use crate::resource::{Configurator, HostStatus};
 use crate::shards::{ConfiguratorClaim, Shards};
+use crate::tasks::in_background;
 
 /// The delay before a scheduled status write.
 const INTERVAL: Duration = Duration::from_secs(1);
@@ -22,7 +25,23 @@ const RETRY_DELAY: Duration = Duration::from_secs(5);
 /// The status entries of the hosts that share the objects.
 pub type HostStatuses = watch::Receiver<Vec<HostStatus>>;
 
+pub(crate) enum StatusEvent {
+    /// The status entry of a host has changed.
+    HostsChanged,
+    /// A write has ended.
+    Written,
+}
+
+/// Schedules the writes, and runs one at a time in the background.
 pub(crate) struct StatusReporter {
+    writer: Writer,
+    /// The write in progress, which returns the next state of the writer.
+    writing: Option<BoxFuture<'static, Writer>>,
+    due: Option<Timestamp>,
+}
+
+#[derive(Clone)]
+struct Writer {
     client: Client,
     clock: SharedClock,
     shards: Option<Arc<Shards>>,
@@ -34,7 +53,8 @@ pub(crate) struct StatusReporter {
     written: Option<PublishedStatus>,
     /// The last published entry of this host.
     host_entry: Option<Box<HostStatus>>,
-    due: Option<Timestamp>,
+    /// The time of the next attempt after a failed write.
+    retry_at: Option<Timestamp>,
 }
 
 impl StatusReporter {
@@ -44,7 +64,7 @@ impl StatusReporter {
         host_statuses: HostStatuses,
         claim: Option<ConfiguratorClaim>,
     ) -> Self {
-        Self {
+        let writer = Writer {
             client: host.client.clone(),
             clock: host.clock.clone(),
             shards: host.shards.clone(),
@@ -54,36 +74,87 @@ impl StatusReporter {
             host_statuses,
             written: configurator.status.as_ref().map(PublishedStatus::new),
             host_entry: None,
+            retry_at: None,
+        };
+        Self {
+            writer,
+            writing: None,
             due: None,
         }
     }
 
     /// Returns when the next status write is due.
     pub(crate) fn due(&self) -> Option<Timestamp> {
-        self.due
+        self.due.filter(|_| self.writing.is_none())
     }
 
     /// Schedules a status write. Further changes within the interval join the same write.
     pub(crate) fn schedule_write(&mut self) {
-        self.due.get_or_insert(self.clock.now().after(INTERVAL));
+        self.due
+            .get_or_insert(self.writer.clock.now().after(INTERVAL));
     }
 
-    /// Waits until the status entry of any host changes.
-    pub(crate) async fn host_statuses_changed(&mut self) {
-        if self.host_statuses.changed().await.is_err() {
-            std::future::pending().await
+    pub(crate) async fn next(&mut self) -> StatusEvent {
+        let writer = tokio::select! {
+            biased;
+            writer = take_output(&mut self.writing) => writer,
+            Ok(()) = self.writer.host_statuses.changed() => return StatusEvent::HostsChanged,
+        };
+        self.on_written(writer);
+        StatusEvent::Written
+    }
+
+    pub(crate) fn is_status_writer(&self) -> bool {
+        self.writer.is_status_writer()
+    }
+
+    pub(crate) fn other_hosts(&self) -> Vec<HostStatus> {
+        self.writer.other_hosts()
+    }
+
+    /// Starts a write. If one is in progress, the next one is due as soon as it ends.
+    pub(crate) fn publish(&mut self, configurator: Arc<Configurator>, state: &ObservedState) {
+        self.due = self.writing.is_some().then(|| self.writer.clock.now());
+        if self.writing.is_none() {
+            let (mut writer, state) = (self.writer.clone(), state.clone());
+            self.writing = Some(in_background(Box::pin(async move {
+                writer.publish(&configurator, &state).await;
+                writer
+            })));
         }
     }
 
+    /// Waits for the write in progress.
+    pub(crate) async fn finish_write(&mut self) {
+        if let Some(writing) = self.writing.take() {
+            let writer = writing.await;
+            self.on_written(writer);
+        }
+    }
+
+    /// Removes this host's entry, after any write that could restore it.
+    pub(crate) async fn remove_host_entry(&mut self) {
+        self.finish_write().await;
+        self.writer.remove_host_entry().await;
+        self.due = self.writer.retry_at.take();
+    }
+
+    fn on_written(&mut self, writer: Writer) {
+        (self.writer.written, self.writer.host_entry) = (writer.written, writer.host_entry);
+        self.due = writer.retry_at.or(self.due);
+    }
+}
+
+impl Writer {
     /// Returns whether this host writes the combined status. If hosts share the objects, one host of the group that claimed the
     /// Configurator writes it. Without sharding, returns true.
-    pub(crate) fn is_status_writer(&self) -> bool {
+    fn is_status_writer(&self) -> bool {
         let claim = self.claim.as_ref();
         claim.is_none_or(|claim| claim.holds_shard_of(&self.uid))
     }
 
     /// Returns the status entries of the other running hosts.
-    pub(crate) fn other_hosts(&self) -> Vec<HostStatus> {
+    fn other_hosts(&self) -> Vec<HostStatus> {
         let Some(shards) = &self.shards else {
             return Vec::new();
         };
@@ -104,8 +175,7 @@ impl StatusReporter {
 
     /// Writes the status if it has changed, and schedules a retry if the write fails. `configurator` is the newest known version of the
     /// resource.
-    pub(crate) async fn publish(&mut self, configurator: &Configurator, state: &ObservedState) {
-        self.due = None;
+    async fn publish(&mut self, configurator: &Configurator, state: &ObservedState) {
         if self.claim.as_ref().is_some_and(|claim| !claim.is_open()) {
             return self.remove_host_entry().await;
         }
@@ -169,8 +239,7 @@ impl StatusReporter {
     }
 
     /// Removes this host's entry. If the write fails, another host eventually removes the entry.
-    pub(crate) async fn remove_host_entry(&mut self) {
-        self.due = None;
+    async fn remove_host_entry(&mut self) {
         let (Some(shards), true) = (&self.shards, self.host_entry.is_some()) else {
             return;
         };
@@ -182,6 +251,6 @@ impl StatusReporter {
 
     fn on_write_error(&mut self, error: &kube::Error) {
         tracing::warn!(configurator = %self.key, %error, "the status could not be written");
-        self.due = Some(self.clock.now().after(RETRY_DELAY));
+        self.retry_at = Some(self.clock.now().after(RETRY_DELAY));
     }
 }

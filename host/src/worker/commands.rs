@@ -8,13 +8,13 @@ use futures::future::BoxFuture;
 use kube::ResourceExt as _;
 use kube::runtime::watcher::Event;
 
-use super::events::take_output;
 use super::{CommandStream, EndedRun, Worker, WorkerEvent, WorkerParts};
 use crate::machine::commands::{
     self, CommandEvent, CommandRef, CommandTask, CommandTasks, PendingCommand,
 };
 use crate::machine::inbox::InboxEvent;
 use crate::machine::pending::{EnqueueOutcome, ExpiredCommand, PendingCommands};
+use crate::mailbox::take_output;
 use crate::objects;
 use crate::resource::command::{Command, CommandTarget};
 use crate::resource::{key_of, spec_error};

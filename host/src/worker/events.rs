@@ -11,7 +11,6 @@ use std::task::Poll;
 use configurator_core::machine::state::ObservedVersion;
 use configurator_core::parking::{Server, UnavailableReason};
 use configurator_core::request::ObjectRef;
-use futures::future::BoxFuture;
 use futures::stream::SelectAll;
 use futures::{Stream, StreamExt};
 use tokio::sync::{Notify, watch};
@@ -309,13 +308,6 @@ impl Worker {
             }
         }
     }
-}
-
-/// Waits for the future in the slot, and then empties the slot. If you drop the wait, the future stays in the slot.
-pub(super) async fn take_output<T>(slot: &mut Option<BoxFuture<'static, T>>) -> T {
-    let output = if_some(slot.as_mut()).await;
-    *slot = None;
-    output
 }
 
 /// Returns the next event. Polls runs and watches alternately. Otherwise a steady stream of ending runs would hide all changes and

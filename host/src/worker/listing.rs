@@ -19,11 +19,11 @@ use kube::Resource as _;
 use kube::runtime::watcher::Event;
 
 use super::Worker;
-use super::events::take_output;
 use super::watch_states::WatchStates;
 use crate::clock::SharedClock;
 use crate::deletion::finalizer::finalizer_name;
 use crate::machine::inbox::InboxEvent;
+use crate::mailbox::take_output;
 use crate::object_watches::ObjectEvent;
 use crate::objects::describe_error;
 use crate::watched::LazyObject;

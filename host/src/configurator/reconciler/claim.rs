@@ -2,30 +2,68 @@
 //!
 //! A *claim* is a Lease that records which group of hosts runs a Configurator.
 
+use configurator_core::time::Timestamp;
 use futures::FutureExt as _;
+use futures::future::BoxFuture;
 use kube::ResourceExt as _;
 
 use super::Reconciler;
+use crate::mailbox::take_output;
 use crate::observer::Notice;
 use crate::shards::{ClaimFault, ConfiguratorClaim};
 use crate::tasks::in_background;
 
+#[derive(Default)]
+pub(super) struct Claim {
+    /// `None` if sharding is disabled.
+    handle: Option<ConfiguratorClaim>,
+    attempt: Option<BoxFuture<'static, Result<(), ClaimFault>>>,
+    retry_at: Option<Timestamp>,
+    /// The error of the last attempt. The reconciler logs a repeated error only once.
+    last_error: Option<String>,
+}
+
+impl Claim {
+    pub(super) fn new(handle: Option<ConfiguratorClaim>) -> Self {
+        Self {
+            handle,
+            ..Self::default()
+        }
+    }
+
+    pub(super) fn handle(&self) -> Option<ConfiguratorClaim> {
+        self.handle.clone()
+    }
+
+    pub(super) fn next_deadline(&self) -> Option<Timestamp> {
+        self.retry_at
+    }
+
+    pub(super) async fn next(&mut self) -> Result<(), ClaimFault> {
+        take_output(&mut self.attempt).await
+    }
+}
+
 impl Reconciler {
     /// Starts a claim attempt if one is due. An attempt is due at startup, and when the host gains its first shard.
     pub(super) fn claim_if_due(&mut self) {
-        let is_due = self.claim.as_ref().is_some_and(ConfiguratorClaim::is_due);
-        if is_due && self.retry_claim_at.is_none() {
+        let is_due = self
+            .claim
+            .handle
+            .as_ref()
+            .is_some_and(ConfiguratorClaim::is_due);
+        if is_due && self.claim.retry_at.is_none() {
             self.try_claim();
         }
     }
 
     /// Starts a claim attempt, unless one is in progress.
     pub(super) fn try_claim(&mut self) {
-        self.retry_claim_at = None;
-        let (Some(claim), Some(claims)) = (&self.claim, &self.host.claims) else {
+        self.claim.retry_at = None;
+        let (Some(claim), Some(claims)) = (&self.claim.handle, &self.host.claims) else {
             return;
         };
-        if self.claiming.is_some() {
+        if self.claim.attempt.is_some() {
             return;
         }
         let (claim, claims) = (claim.clone(), claims.clone());
@@ -34,21 +72,21 @@ impl Reconciler {
             let uid = resource.uid().unwrap_or_default();
             claims.claim(&claim, &resource.key(), &uid).await
         };
-        self.claiming = Some(in_background(claiming.boxed()));
+        self.claim.attempt = Some(in_background(claiming.boxed()));
     }
 
     /// Handles the end of an attempt. After a failure, schedules the next one.
     pub(super) fn on_claimed(&mut self, claimed: Result<(), ClaimFault>) {
         let Err(fault) = claimed else {
-            self.last_claim_error = None;
+            self.claim.last_error = None;
             // The host may have lost and gained shards meanwhile.
             return self.claim_if_due();
         };
         if let Some(claims) = &self.host.claims {
-            self.retry_claim_at = Some(self.host.clock.now().after(claims.interval()));
+            self.claim.retry_at = Some(self.host.clock.now().after(claims.interval()));
         }
         let message = fault.to_string();
-        if self.last_claim_error.as_ref() == Some(&message) {
+        if self.claim.last_error.as_ref() == Some(&message) {
             return;
         }
         let key = self.desired.borrow().key();
@@ -64,7 +102,7 @@ impl Reconciler {
             message: message.clone(),
         };
         self.announce(&notice);
-        self.last_claim_error = Some(message);
+        self.claim.last_error = Some(message);
     }
 
     /// Ends the runs of a Configurator that has left the scope of this host, then releases the claim.
@@ -84,11 +122,11 @@ impl Reconciler {
     /// Removes this host from the claim. Retries until it succeeds or the host drains. A drained host has no Leases, so other groups do not
     /// wait for it.
     pub(super) async fn release_claim(&mut self, uid: &str) {
-        if let Some(claiming) = self.claiming.take() {
+        if let Some(claiming) = self.claim.attempt.take() {
             // Wait for the attempt, so that it cannot add the host to the claim after the release.
             let _ = claiming.await;
         }
-        let (Some(claim), Some(claims)) = (&self.claim, &self.host.claims) else {
+        let (Some(claim), Some(claims)) = (&self.claim.handle, &self.host.claims) else {
             return;
         };
         let drain = self.tasks.drain_token();

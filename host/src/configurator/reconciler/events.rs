@@ -4,19 +4,16 @@ use std::pin::pin;
 use std::time::Duration;
 
 use configurator_core::time::Timestamp;
-use futures::future::BoxFuture;
 use tokio::sync::watch;
 
 use super::reload::LoadResult;
+use super::terminating::Checks;
 use super::{Reconciler, StopReason};
 use crate::clock::sleep_until;
+use crate::configurator::status_reporter::StatusEvent;
 use crate::modules::SourceError;
-use crate::parameters::ParameterSources;
 use crate::shards::{ClaimFault, changed};
-use crate::tasks::if_some;
-use crate::tenancy::namespace_changes::NamespaceReceiver;
 use crate::tenancy::permissions::ReviewOutcome;
-use crate::tenancy::policies::PolicyChanges;
 use crate::worker::{WorkerHandle, WorkerReport};
 
 /// The delay between an RBAC change and the next check of a refused Configurator. RBAC changes often arrive in bursts.
@@ -64,10 +61,12 @@ pub(super) enum ReconcilerEvent {
     Namespaces,
     /// A check of the namespaces that are being deleted is due.
     NamespacesDue,
+    /// The check of this namespace has ended.
+    NamespaceChecked(String, Checks),
 }
 
 impl Reconciler {
-    /// Waits for the next event. Returns `None` when a deadline is reached.
+    /// Waits for the next event. Returns `None` when a deadline is reached or may have changed.
     pub(super) async fn next(
         &mut self,
         changes: &mut Option<watch::Receiver<()>>,
@@ -77,17 +76,13 @@ impl Reconciler {
         let drained = pin!(self.tasks.drain_token().cancelled());
         let leaving = pin!(self.leaving.cancelled());
         let desired = pin!(self.desired.changed());
-        let namespaces = pin!(self.terminating.names.changed());
-        let flows = pin!(self.flows.changed());
-        let policies = pin!(if_some(self.policies.as_mut().map(PolicyChanges::next)));
-        let parameters = self.parameters.as_mut().map(ParameterSources::changed);
-        let parameters = pin!(if_some(parameters));
-        let rbac = pin!(if_some(self.rbac.as_mut().map(NamespaceReceiver::changed)));
-        let usage = pin!(if_some(self.usage.as_mut().map(NamespaceReceiver::changed)));
+        let namespaces = pin!(self.terminating.next());
+        let inputs = pin!(self.inputs.next());
+        let admission = pin!(self.admission.next());
         let permissions = pin!(self.permissions.next());
         let report = pin!(next_report(self.worker.as_mut()));
         let shards = pin!(changed(changes.as_mut()));
-        let host_statuses = pin!(self.status_reporter.host_statuses_changed());
+        let status = pin!(self.status_reporter.next());
         let event = tokio::select! {
             biased;
             () = drained => return Err(StopReason::Drained),
@@ -99,19 +94,19 @@ impl Reconciler {
                 Err(_) if self.leaving.is_cancelled() => return Err(StopReason::OutOfScope),
                 Err(_) => return Err(StopReason::Deleted),
             },
-            Ok(()) = flows => ReconcilerEvent::Flows,
-            Ok(()) = namespaces => ReconcilerEvent::Namespaces,
-            () = policies => ReconcilerEvent::Policies,
-            () = parameters => ReconcilerEvent::Parameters,
-            () = rbac => ReconcilerEvent::Rbac,
-            () = usage => ReconcilerEvent::Usage,
+            event = inputs => event,
+            event = namespaces => event,
+            event = admission => event,
             reviewed = permissions => ReconcilerEvent::Reviewed(reviewed),
             report = report => ReconcilerEvent::Report(report),
             () = shards => ReconcilerEvent::Shards,
-            claimed = take_output(&mut self.claiming) => ReconcilerEvent::Claimed(claimed),
-            () = host_statuses => ReconcilerEvent::HostStatuses,
-            version = take_output(&mut self.source_poll) => ReconcilerEvent::Version(version),
-            result = take_output(&mut self.loading) => ReconcilerEvent::Loaded(Box::new(result)),
+            claimed = self.claim.next() => ReconcilerEvent::Claimed(claimed),
+            event = status => match event {
+                StatusEvent::HostsChanged => ReconcilerEvent::HostStatuses,
+                StatusEvent::Written => return Ok(None),
+            },
+            version = self.source.next() => ReconcilerEvent::Version(version),
+            result = self.loads.next() => ReconcilerEvent::Loaded(Box::new(result)),
             () = due => return Ok(None),
         };
         Ok(Some(event))
@@ -120,15 +115,18 @@ impl Reconciler {
     /// Returns each timer's deadline and event. The order decides between equal deadlines.
     fn deadlines(&self) -> [(Option<Timestamp>, ReconcilerEvent); 6] {
         [
-            (self.retry_claim_at, ReconcilerEvent::ClaimDue),
+            (self.claim.next_deadline(), ReconcilerEvent::ClaimDue),
             (self.status_reporter.due(), ReconcilerEvent::StatusDue),
-            (self.poll_source_at, ReconcilerEvent::SourceDue),
-            (self.decide_at, ReconcilerEvent::CanaryDecisionDue),
+            (self.source.next_deadline(), ReconcilerEvent::SourceDue),
+            (
+                self.canary.next_deadline(),
+                ReconcilerEvent::CanaryDecisionDue,
+            ),
             (
                 self.terminating.next_deadline(),
                 ReconcilerEvent::NamespacesDue,
             ),
-            (self.recheck_at, ReconcilerEvent::RecheckDue),
+            (self.loads.next_deadline(), ReconcilerEvent::RecheckDue),
         ]
     }
 
@@ -148,7 +146,7 @@ impl Reconciler {
         match event {
             ReconcilerEvent::Desired => {
                 let resource = self.desired.borrow_and_update().clone();
-                self.failures = 0;
+                self.loads.reset_backoff();
                 self.retry(&resource);
                 let is_rollback = self.take_rollback_request(&resource);
                 self.reconcile(&resource).await;
@@ -161,7 +159,7 @@ impl Reconciler {
             ReconcilerEvent::Flows => {
                 let resource = self.desired.borrow().clone();
                 if self.take_flow_change(&resource) && self.needs_reload_for_flows(&resource) {
-                    self.recheck_at = None;
+                    self.loads.cancel_recheck();
                     self.load(&resource);
                     self.publish_status_unless_loading().await;
                 }
@@ -169,8 +167,10 @@ impl Reconciler {
             ReconcilerEvent::Policies => {
                 let resource = self.desired.borrow().clone();
                 let policy = self.host.policies.of(&resource.key().namespace);
-                if policy != self.policy && resource.metadata.deletion_timestamp.is_none() {
-                    self.failures = 0;
+                if policy != *self.admission.policy()
+                    && resource.metadata.deletion_timestamp.is_none()
+                {
+                    self.loads.reset_backoff();
                     self.load(&resource);
                     // New runs use the new policy, so failed objects may now succeed.
                     if let Some(worker) = &self.worker {
@@ -181,27 +181,16 @@ impl Reconciler {
             ReconcilerEvent::Parameters => {
                 let resource = self.desired.borrow().clone();
                 if resource.metadata.deletion_timestamp.is_none() {
-                    self.failures = 0;
+                    self.loads.reset_backoff();
                     self.load(&resource);
                 }
             }
-            ReconcilerEvent::Usage => {
-                let resource = self.desired.borrow().clone();
-                let was_over = self.is_over_quota;
-                let is_deleted = resource.metadata.deletion_timestamp.is_some();
-                if !is_deleted
-                    && (self.update_quota_state(&resource) != was_over
-                        || self.has_too_many_objects(&resource))
-                {
-                    self.failures = 0;
-                    self.load(&resource);
-                }
-            }
+            ReconcilerEvent::Usage => self.on_usage(),
             ReconcilerEvent::Rbac => {
                 self.permissions.schedule_review();
                 // The missing permission may have been granted.
                 let now = self.host.clock.now();
-                self.recheck_at = self.recheck_at.map(|due| due.min(now.after(RBAC_DEBOUNCE)));
+                self.loads.advance_recheck(now.after(RBAC_DEBOUNCE));
             }
             ReconcilerEvent::Reviewed(reviewed) => {
                 self.on_reviewed(reviewed);
@@ -218,7 +207,9 @@ impl Reconciler {
                 self.observed.report = report;
                 self.status_reporter.schedule_write();
                 // Until the worker has listed the objects, the count from load time applies.
-                if self.policy.quotas.objects.is_some() && self.observed.report.is_listed {
+                if self.admission.policy().quotas.objects.is_some()
+                    && self.observed.report.is_listed
+                {
                     let resource = self.desired.borrow().clone();
                     let usage = &self.host.quota_usage;
                     usage.set_objects(&resource.key(), &resource.metadata, self.objects());
@@ -230,7 +221,10 @@ impl Reconciler {
             }
             ReconcilerEvent::Claimed(claimed) => self.on_claimed(claimed),
             ReconcilerEvent::Namespaces => self.follow_terminating_namespaces(),
-            ReconcilerEvent::NamespacesDue => Box::pin(self.check_terminating_namespace()).await,
+            ReconcilerEvent::NamespacesDue => self.check_terminating_namespace(),
+            ReconcilerEvent::NamespaceChecked(namespace, checks) => {
+                self.terminating.on_checked(&namespace, checks)
+            }
             ReconcilerEvent::ClaimDue => self.try_claim(),
             ReconcilerEvent::HostStatuses => {
                 self.follow_other_hosts();
@@ -257,16 +251,6 @@ impl Reconciler {
             }
         }
     }
-}
-
-/// Waits for the future in progress and clears it. Stays pending if `in_flight` is `None`.
-async fn take_output<T>(in_flight: &mut Option<BoxFuture<'static, T>>) -> T {
-    let Some(future) = in_flight else {
-        return std::future::pending().await;
-    };
-    let output = future.await;
-    *in_flight = None;
-    output
 }
 
 async fn next_report(worker: Option<&mut WorkerHandle>) -> WorkerReport {

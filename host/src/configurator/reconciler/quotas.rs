@@ -3,7 +3,6 @@
 use configurator_core::configurator::Configurator;
 use kube::api::{ApiResource, ListParams};
 
-use super::Reconciler;
 use crate::cluster::impersonation::acting_as;
 use crate::configurator::status::Refusal;
 use crate::host_context::HostContext;
@@ -89,32 +88,5 @@ pub(super) async fn check_objects(
                 return Ok(());
             }
         }
-    }
-}
-
-impl Reconciler {
-    /// Checks whether older Configurators use up the Configurator quota. Records and returns the result.
-    pub(super) fn update_quota_state(&mut self, resource: &resource::Configurator) -> bool {
-        let usage = &self.host.quota_usage;
-        self.is_over_quota = self.policy.exceeds_configurators(usage, resource);
-        self.is_over_quota
-    }
-
-    /// Returns whether the Configurator is running with more objects than the remaining quota allows. Returns false during a load, which
-    /// checks the quota itself.
-    pub(super) fn has_too_many_objects(&self, resource: &resource::Configurator) -> bool {
-        let remaining = self
-            .policy
-            .remaining_objects(&self.host.quota_usage, resource);
-        let has_more = remaining.is_some_and(|remaining| self.objects() > remaining);
-        self.worker.is_some() && self.loading.is_none() && has_more
-    }
-
-    /// Returns the number of the Configurator's objects on all hosts.
-    pub(super) fn objects(&self) -> u64 {
-        let local = self.observed.report.counts.objects as u64;
-        let others = self.status_reporter.other_hosts();
-        let others = others.iter().map(|other| other.counts.objects);
-        others.fold(local, u64::saturating_add)
     }
 }

@@ -32,6 +32,32 @@ const HOSTS_POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// The interval for checking whether a Configurator that is being deleted still has desired sets.
 const SETS_POLL_INTERVAL: Duration = Duration::from_secs(2);
 
+#[derive(Default)]
+pub(super) struct Finalizers {
+    /// The kinds whose objects may have the finalizer, from this generation or earlier ones.
+    kinds: BTreeSet<String>,
+    /// The set deletion policy that the host last reported in an Event while the Configurator is being deleted.
+    reported_policy: Option<SetsDeletionSpec>,
+}
+
+impl Finalizers {
+    /// Adopts the kinds that the resource lists.
+    pub(super) fn restore(&mut self, resource: &resource::Configurator) {
+        if let Some(kinds) =
+            holders::finalized_kinds(resource).filter(|_| has_own_finalizer(resource))
+        {
+            self.kinds = kinds;
+        }
+    }
+
+    /// Assumes that objects of this kind have the finalizer, unless the kinds are known.
+    pub(super) fn assume(&mut self, kind: String) {
+        if self.kinds.is_empty() {
+            self.kinds.insert(kind);
+        }
+    }
+}
+
 impl Reconciler {
     /// Returns the kind on whose objects the running generation places finalizers.
     pub(super) fn finalized_kind(&self) -> Option<String> {
@@ -46,24 +72,25 @@ impl Reconciler {
 
     /// Puts the host's finalizer on the Configurator, with the list of kinds that it guards, unless both are there.
     pub(super) async fn guard(&mut self, kind: String) {
-        self.finalized_kinds.insert(kind);
+        self.finalizers.kinds.insert(kind);
         let resource = self.desired.borrow().clone();
         let is_guarded = has_own_finalizer(&resource)
-            && holders::finalized_kinds(&resource).as_ref() == Some(&self.finalized_kinds);
+            && holders::finalized_kinds(&resource).as_ref() == Some(&self.finalizers.kinds);
         if !is_guarded
             && resource.metadata.deletion_timestamp.is_none()
             && let Err(error) =
-                add_own_finalizer(&self.host.client, &resource.key(), &self.finalized_kinds).await
+                add_own_finalizer(&self.host.client, &resource.key(), &self.finalizers.kinds).await
         {
             tracing::warn!(configurator = %resource.key(), %error, "cannot add the finalizer to the Configurator; the host retries");
-            self.recheck_at = Some(self.host.clock.now().after(RELEASE_RETRY_DELAY));
+            self.loads
+                .schedule_recheck(self.host.clock.now().after(RELEASE_RETRY_DELAY));
         }
     }
 
     /// Removes the finalizers that earlier generations placed on other kinds than the `current` one.
     pub(super) async fn release_stale_finalizers(&mut self, current: Option<String>) {
         let resource = self.desired.borrow().clone();
-        let mut stale = self.finalized_kinds.clone();
+        let mut stale = self.finalizers.kinds.clone();
         stale.retain(|kind| Some(kind) != current.as_ref());
         self.observed.unreleased = None;
         if stale.is_empty() || !has_own_finalizer(&resource) {
@@ -73,7 +100,7 @@ impl Reconciler {
             .release_kinds(&resource, stale, current.is_none())
             .await
         {
-            self.finalized_kinds.clear();
+            self.finalizers.kinds.clear();
             if let Some(kind) = current {
                 self.guard(kind).await;
             }
@@ -115,7 +142,8 @@ impl Reconciler {
             "the host cannot remove its finalizers: {}",
             fault.message
         ));
-        self.recheck_at = Some(host.clock.now().after(RELEASE_RETRY_DELAY));
+        self.loads
+            .schedule_recheck(host.clock.now().after(RELEASE_RETRY_DELAY));
         false
     }
 
@@ -129,7 +157,8 @@ impl Reconciler {
                 tracing::warn!(configurator = %resource.key(), error, "the ObjectSets cannot be listed; the host retries");
                 self.observed.unreleased =
                     Some(format!("the ObjectSets cannot be listed: {error}"));
-                self.recheck_at = Some(self.host.clock.now().after(SETS_POLL_INTERVAL));
+                self.loads
+                    .schedule_recheck(self.host.clock.now().after(SETS_POLL_INTERVAL));
                 return true;
             }
         };
@@ -151,7 +180,8 @@ impl Reconciler {
         }
         let is_blocked = self.observed.unreleased.is_some();
         if is_blocked {
-            self.recheck_at = Some(host.clock.now().after(SETS_POLL_INTERVAL));
+            self.loads
+                .schedule_recheck(host.clock.now().after(SETS_POLL_INTERVAL));
         }
         is_blocked
     }
@@ -176,7 +206,7 @@ impl Reconciler {
         );
         self.observed.unreleased = Some(message.clone());
         if !self.status_reporter.is_status_writer()
-            || self.reported_sets_policy.replace(policy) == Some(policy)
+            || self.finalizers.reported_policy.replace(policy) == Some(policy)
         {
             return;
         }
@@ -204,10 +234,11 @@ impl Reconciler {
         let awaits_hosts = !self.status_reporter.other_hosts().is_empty()
             && !super::terminating::is_terminating(&self.host, &resource.key().namespace).await;
         if !self.status_reporter.is_status_writer() || awaits_hosts {
-            self.recheck_at = Some(self.host.clock.now().after(HOSTS_POLL_INTERVAL));
+            self.loads
+                .schedule_recheck(self.host.clock.now().after(HOSTS_POLL_INTERVAL));
             return;
         }
-        let mut kinds = self.finalized_kinds.clone();
+        let mut kinds = self.finalizers.kinds.clone();
         if kinds.is_empty() {
             kinds.insert(kind_name(
                 &resource.spec.watch.api_version,

@@ -4,13 +4,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use configurator_core::backoff::jittered;
+use configurator_core::time::Timestamp;
 use futures::FutureExt as _;
+use futures::future::BoxFuture;
 
 use super::check::check;
 use super::load::{LoadedConfigurator, load};
 use super::quotas::QUOTA_EXCEEDED;
 use super::{Reconciler, source};
 use crate::configurator::status::Refusal;
+use crate::mailbox::take_output;
 use crate::modules::SourceError;
 use crate::observer::Notice;
 use crate::report::ReconcilerReport;
@@ -30,12 +33,54 @@ pub(super) struct LoadResult {
     loaded: Result<LoadedConfigurator, Refusal>,
 }
 
+#[derive(Default)]
+pub(super) struct Loads {
+    current: Option<BoxFuture<'static, LoadResult>>,
+    /// The number of consecutive refusals.
+    failures: u32,
+    /// The time at which the reconciler looks at the Configurator again.
+    recheck_at: Option<Timestamp>,
+}
+
+impl Loads {
+    pub(super) fn is_idle(&self) -> bool {
+        self.current.is_none()
+    }
+
+    pub(super) async fn next(&mut self) -> LoadResult {
+        take_output(&mut self.current).await
+    }
+
+    pub(super) fn cancel(&mut self) {
+        self.current = None;
+    }
+
+    pub(super) fn reset_backoff(&mut self) {
+        self.failures = 0;
+    }
+
+    pub(super) fn next_deadline(&self) -> Option<Timestamp> {
+        self.recheck_at
+    }
+
+    pub(super) fn schedule_recheck(&mut self, at: Timestamp) {
+        self.recheck_at = Some(at);
+    }
+
+    pub(super) fn advance_recheck(&mut self, latest: Timestamp) {
+        self.recheck_at = self.recheck_at.map(|due| due.min(latest));
+    }
+
+    pub(super) fn cancel_recheck(&mut self) {
+        self.recheck_at = None;
+    }
+}
+
 impl Reconciler {
     /// Starts to fetch and check the module while the worker keeps running. Replaces any load in progress.
     pub(super) fn load(&mut self, resource: &Arc<resource::Configurator>) {
-        self.source_poll = None;
-        self.policy = self.host.policies.of(&resource.key().namespace);
-        self.update_quota_state(resource);
+        self.source.cancel();
+        self.admission.refresh(&self.host, resource);
         let (host, flows) = (self.host.clone(), self.shared_flows());
         let resource = resource.clone();
         // A running worker already has the stable module, so the host need not fetch it.
@@ -65,7 +110,7 @@ impl Reconciler {
                 loaded,
             }
         };
-        self.loading = Some(in_background(loading.boxed()));
+        self.loads.current = Some(in_background(loading.boxed()));
         self.status_reporter.schedule_write();
     }
 
@@ -83,20 +128,15 @@ impl Reconciler {
             None => ModeStatus::Chain,
             Some(_) => ModeStatus::Machine,
         });
-        // The host does not poll a source that reports no versions.
-        self.poll_source_at = None;
-        if !matches!(version, Ok(None)) {
-            self.schedule_source_poll();
-        }
-        self.source_version = version.ok().flatten();
+        self.on_fetched(version);
         match loaded.and_then(|loaded| self.attach_stable_module(&resource, loaded)) {
             Ok(mut loaded) => {
-                self.parameters = loaded.parameters.take();
-                self.failures = 0;
+                self.inputs.follow_parameters(loaded.parameters.take());
+                self.loads.failures = 0;
                 self.observed.refusal = None;
                 // The version of a stored copy is unknown, so the host fetches the module again as soon as the source responds.
                 if loaded.fallback_reason.is_some() {
-                    self.source_version = None;
+                    self.source.forget_version();
                 }
                 self.report_source_error(loaded.fallback_reason.clone());
                 self.roll_out(&resource, loaded).await;
@@ -116,12 +156,13 @@ impl Reconciler {
                 if refusal.may_change {
                     let previous = self.observed.refusal.as_ref();
                     if previous.is_some_and(|previous| previous.reason != refusal.reason) {
-                        self.failures = 0;
+                        self.loads.failures = 0;
                     }
-                    self.failures = self.failures.saturating_add(1);
-                    let wait = recheck_delay(refusal.reason, self.failures, self.source_interval());
-                    let wait = jittered(wait, self.host.seed ^ u64::from(self.failures));
-                    self.recheck_at = Some(self.host.clock.now().after(wait));
+                    self.loads.failures = self.loads.failures.saturating_add(1);
+                    let wait =
+                        recheck_delay(refusal.reason, self.loads.failures, self.source_interval());
+                    let wait = jittered(wait, self.host.seed ^ u64::from(self.loads.failures));
+                    self.loads.recheck_at = Some(self.host.clock.now().after(wait));
                 }
                 if self.observed.refusal.as_ref() != Some(&refusal) {
                     self.report_refusal(&resource, &refusal);

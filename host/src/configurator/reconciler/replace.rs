@@ -67,8 +67,8 @@ impl Reconciler {
         let kind = crate::deletion::holders::kind_name(&resource.api_version, &resource.kind);
         if by_finalizer {
             self.guard(kind.clone()).await;
-        } else if self.finalized_kinds.is_empty() && has_own_finalizer(declared) {
-            self.finalized_kinds.insert(kind.clone());
+        } else if has_own_finalizer(declared) {
+            self.finalizers.assume(kind.clone());
         }
         if self.host.shards.is_none() && declared.metadata.deletion_timestamp.is_none() {
             self.release_stale_finalizers(by_finalizer.then_some(kind))
@@ -170,7 +170,7 @@ impl Reconciler {
             requesters: host.requesters.clone(),
             tasks: self.tasks.clone(),
             seed: host.seed,
-            claim: self.claim.clone(),
+            claim: self.claim.handle(),
             reporter: self.reporter.clone(),
         }));
         self.announce(&Notice::Started { digest });

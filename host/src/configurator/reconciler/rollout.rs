@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use configurator_core::canary::{CanaryDecision, CanaryPolicy, RunCounts};
+use configurator_core::time::Timestamp;
 use configurator_guest::module::Module;
 
 use super::Reconciler;
@@ -16,6 +17,20 @@ use crate::rollout::canary::{self, Canary, CanaryEnd};
 
 /// The time between two decisions about a canary.
 const DECISION_INTERVAL: Duration = Duration::from_secs(1);
+
+#[derive(Default)]
+pub(super) struct CanaryState {
+    running: Option<Canary>,
+    decide_at: Option<Timestamp>,
+    /// The digest of the last canary that was promoted, and the module that it replaced. Another host may still roll the canary back.
+    promoted: Option<(String, Arc<Module>)>,
+}
+
+impl CanaryState {
+    pub(super) fn next_deadline(&self) -> Option<Timestamp> {
+        self.decide_at
+    }
+}
 
 impl Reconciler {
     /// Adds the stable module to `loaded` if the loaded module will be a canary and the stable module is compatible with the current
@@ -43,7 +58,7 @@ impl Reconciler {
         let fits = |before: &Arc<Module>| {
             check_handlers(
                 &loaded.configurator,
-                Some(&self.policy.ceiling),
+                Some(&self.admission.policy().ceiling),
                 None,
                 before,
             )
@@ -73,7 +88,7 @@ impl Reconciler {
     ) {
         let candidate = loaded.module.clone();
         let is_same = self.is_same_except_module(&loaded);
-        self.promoted = None;
+        self.canary.promoted = None;
         let (Some(policy), Some(stable)) = (canary::policy(resource), loaded.stable.take()) else {
             self.end_canary(None);
             return match is_same {
@@ -85,7 +100,7 @@ impl Reconciler {
             let digest = stable.digest().to_string();
             self.observed.running = Some((loaded.configurator.generation, digest));
         } else {
-            self.canary = None;
+            self.canary.running = None;
             loaded.module = stable;
             self.replace(resource, loaded).await;
         }
@@ -98,7 +113,7 @@ impl Reconciler {
             canary.candidate.digest() == candidate.digest()
                 && canary.policy.fraction == policy.fraction
         };
-        match self.canary.as_mut().filter(is_same_canary) {
+        match self.canary.running.as_mut().filter(is_same_canary) {
             Some(canary) => canary.policy = policy,
             None => self.start_canary(policy, candidate),
         }
@@ -124,8 +139,8 @@ impl Reconciler {
         self.observed.rolled_back = None;
         self.observed.canary = Some(canary.status(progress, now));
         self.observed.local_canary = Some(local);
-        self.canary = Some(canary);
-        self.decide_at = Some(now.after(DECISION_INTERVAL));
+        self.canary.running = Some(canary);
+        self.canary.decide_at = Some(now.after(DECISION_INTERVAL));
         self.status_reporter.schedule_write();
     }
 
@@ -134,8 +149,8 @@ impl Reconciler {
         self.observed.canary = None;
         self.observed.local_canary = None;
         self.observed.rolled_back = rolled_back;
-        self.decide_at = None;
-        if self.canary.take().is_some()
+        self.canary.decide_at = None;
+        if self.canary.running.take().is_some()
             && self.observed.rolled_back.is_some()
             && let Some(worker) = &mut self.worker
         {
@@ -147,8 +162,8 @@ impl Reconciler {
     /// Promotes the canary, rolls it back, or lets it continue. If hosts share the objects, the host that writes the status decides, and
     /// the others follow.
     pub(super) fn decide_canary(&mut self) {
-        self.decide_at = None;
-        let (Some(canary), Some(worker)) = (&self.canary, &self.worker) else {
+        self.canary.decide_at = None;
+        let (Some(canary), Some(worker)) = (&self.canary.running, &self.worker) else {
             return;
         };
         let now = self.host.clock.now();
@@ -175,7 +190,7 @@ impl Reconciler {
                 .flatten()
         }) {
             None => {
-                self.decide_at = Some(now.after(DECISION_INTERVAL));
+                self.canary.decide_at = Some(now.after(DECISION_INTERVAL));
                 let current = (Some(status), Some(local));
                 if (&self.observed.canary, &self.observed.local_canary) != (&current.0, &current.1)
                 {
@@ -188,7 +203,7 @@ impl Reconciler {
                 let before = worker.stable().clone();
                 self.swap(self.running_generation(), candidate);
                 self.end_canary(None);
-                self.promoted = Some((digest, before));
+                self.canary.promoted = Some((digest, before));
             }
             Some(CanaryEnd::RollBack(rolled_back)) => self.roll_back(rolled_back),
         }
@@ -196,16 +211,16 @@ impl Reconciler {
 
     /// Follows the decision of another host about the canary, or about the last canary that this host promoted.
     pub(super) fn follow_other_hosts(&mut self) {
-        if self.canary.is_some() {
+        if self.canary.running.is_some() {
             return self.decide_canary();
         }
-        let Some((digest, before)) = &self.promoted else {
+        let Some((digest, before)) = &self.canary.promoted else {
             return;
         };
         let ended = canary::ended_by(digest, &self.status_reporter.other_hosts());
         if let Some(CanaryEnd::RollBack(rolled_back)) = ended {
             let before = before.clone();
-            self.promoted = None;
+            self.canary.promoted = None;
             self.swap(self.running_generation(), before);
             self.roll_back(rolled_back);
         }

@@ -2,9 +2,12 @@
 
 use std::time::Duration;
 
+use configurator_core::time::Timestamp;
 use futures::FutureExt as _;
+use futures::future::BoxFuture;
 
 use super::Reconciler;
+use crate::mailbox::take_output;
 use crate::modules::{ModulePolicies, ModuleSource, SourceError};
 use crate::resource::ConfiguratorSpec;
 use crate::tasks::in_background;
@@ -22,39 +25,74 @@ pub(super) async fn version(
     Ok((!versions.is_empty()).then(|| versions.join("\n")))
 }
 
+#[derive(Default)]
+pub(super) struct SourcePoll {
+    /// The version that the source reported at the last fetch.
+    version: Option<String>,
+    due: Option<Timestamp>,
+    current: Option<BoxFuture<'static, Result<Option<String>, SourceError>>>,
+}
+
+impl SourcePoll {
+    pub(super) fn next_deadline(&self) -> Option<Timestamp> {
+        self.due
+    }
+
+    pub(super) async fn next(&mut self) -> Result<Option<String>, SourceError> {
+        take_output(&mut self.current).await
+    }
+
+    pub(super) fn cancel(&mut self) {
+        self.current = None;
+    }
+
+    pub(super) fn forget_version(&mut self) {
+        self.version = None;
+    }
+}
+
 impl Reconciler {
     /// Polls the source for a change since the last fetch.
     pub(super) fn poll_source(&mut self) {
-        self.poll_source_at = None;
+        self.source.due = None;
         let resource = self.desired.borrow().clone();
         // A newer generation has not passed the checks. Its load schedules the next poll.
         let is_newer = resource.metadata.generation.unwrap_or_default() != self.observed.generation;
-        if is_newer || resource.metadata.deletion_timestamp.is_some() || self.loading.is_some() {
+        if is_newer || resource.metadata.deletion_timestamp.is_some() || !self.loads.is_idle() {
             return;
         }
         let modules = self.host.modules.clone();
-        let policy = self.policy.clone();
+        let policy = self.admission.policy().clone();
         let polling = async move { version(&*modules, &resource.spec, &policy.modules).await };
-        self.source_poll = Some(in_background(polling.boxed()));
+        self.source.current = Some(in_background(polling.boxed()));
     }
 
     pub(super) fn on_version(&mut self, result: Result<Option<String>, SourceError>) {
         self.schedule_source_poll();
         match result {
-            Ok(version) if version == self.source_version => {
+            Ok(version) if version == self.source.version => {
                 self.report_source_error(None);
             }
             Ok(_) => {
                 let resource = self.desired.borrow().clone();
-                self.failures = 0;
+                self.loads.reset_backoff();
                 self.load(&resource);
             }
             Err(error) => self.report_source_error(Some(error.to_string())),
         }
     }
 
-    pub(super) fn schedule_source_poll(&mut self) {
-        self.poll_source_at = Some(self.host.clock.now().after(self.source_interval()));
+    /// Records the version of a fetch. The host does not poll a source that reports no versions.
+    pub(super) fn on_fetched(&mut self, version: Result<Option<String>, SourceError>) {
+        self.source.due = None;
+        if !matches!(version, Ok(None)) {
+            self.schedule_source_poll();
+        }
+        self.source.version = version.ok().flatten();
+    }
+
+    fn schedule_source_poll(&mut self) {
+        self.source.due = Some(self.host.clock.now().after(self.source_interval()));
     }
 
     pub(super) fn source_interval(&self) -> Duration {

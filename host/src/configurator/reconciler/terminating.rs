@@ -9,15 +9,20 @@ use std::time::Duration;
 use configurator_core::backoff::doubled;
 use configurator_core::request::ObjectRef;
 use configurator_core::time::Timestamp;
+use futures::future::BoxFuture;
 use k8s_openapi::api::core::v1::Namespace;
 use kube::Api;
 use tokio::sync::watch;
 
 use super::Reconciler;
+use super::events::ReconcilerEvent;
 use super::release::has_own_finalizer;
 use crate::deletion::holders::Holder;
 use crate::events::{HostEvent, Subject};
 use crate::host_context::HostContext;
+use crate::mailbox::take_output;
+use crate::resource::Configurator;
+use crate::tasks::in_background;
 
 /// The interval of the first checks of a namespace. It doubles after every fourth check.
 const FIRST_INTERVAL: Duration = Duration::from_secs(4);
@@ -26,12 +31,14 @@ const MAX_INTERVAL: Duration = Duration::from_mins(1);
 
 /// The namespaces that are being deleted, as far as they concern one Configurator.
 pub(super) struct Terminating {
-    pub(super) names: watch::Receiver<BTreeSet<String>>,
+    names: watch::Receiver<BTreeSet<String>>,
     checks: BTreeMap<String, Checks>,
+    /// The check in progress.
+    current: Option<BoxFuture<'static, ReconcilerEvent>>,
 }
 
 #[derive(Default, Clone, Copy)]
-struct Checks {
+pub(super) struct Checks {
     /// The time of the next check, or `None` if the namespace has no holders.
     due: Option<Timestamp>,
     count: u32,
@@ -44,11 +51,27 @@ impl Terminating {
         Self {
             names: host.namespaces.terminating(),
             checks: BTreeMap::new(),
+            current: None,
         }
     }
 
     pub(super) fn next_deadline(&self) -> Option<Timestamp> {
-        self.checks.values().filter_map(|checks| checks.due).min()
+        let due = self.checks.values().filter_map(|checks| checks.due).min();
+        due.filter(|_| self.current.is_none())
+    }
+
+    pub(super) async fn next(&mut self) -> ReconcilerEvent {
+        tokio::select! {
+            biased;
+            Ok(()) = self.names.changed() => ReconcilerEvent::Namespaces,
+            checked = take_output(&mut self.current) => checked,
+        }
+    }
+
+    pub(super) fn on_checked(&mut self, namespace: &str, checks: Checks) {
+        if let Some(known) = self.checks.get_mut(namespace) {
+            *known = checks;
+        }
     }
 }
 
@@ -67,7 +90,7 @@ impl Reconciler {
     pub(super) fn follow_terminating_namespaces(&mut self) {
         let resource = self.desired.borrow().clone();
         let own = resource.key().namespace;
-        let Terminating { names, checks } = &mut self.terminating;
+        let Terminating { names, checks, .. } = &mut self.terminating;
         let names = names.borrow_and_update();
         checks.retain(|name, _| names.contains(name));
         let first = Checks {
@@ -82,8 +105,8 @@ impl Reconciler {
         }
     }
 
-    /// Checks the namespace that is due.
-    pub(super) async fn check_terminating_namespace(&mut self) {
+    /// Starts to check the namespace that is due.
+    pub(super) fn check_terminating_namespace(&mut self) {
         let due = self.terminating.next_deadline();
         let Some((namespace, &(mut checks))) = self
             .terminating
@@ -94,76 +117,90 @@ impl Reconciler {
             return;
         };
         let namespace = namespace.clone();
-        let has_holders = !self.status_reporter.is_status_writer()
-            || self
-                .release_if_stuck(&namespace, &mut checks.was_stuck)
-                .await;
-        checks.count = checks.count.saturating_add(1);
-        // A run can still add a finalizer until Kubernetes starts to delete the contents, a few seconds after the request.
-        checks.due = (has_holders || checks.count < 3).then(|| {
-            self.host
-                .clock
-                .now()
-                .after(doubled(FIRST_INTERVAL, checks.count / 4, MAX_INTERVAL))
-        });
-        self.terminating.checks.insert(namespace, checks);
-    }
-
-    /// Releases the deleted objects of a namespace if their cleanup cannot run. Returns whether the namespace may have holders.
-    async fn release_if_stuck(&mut self, namespace: &str, was_stuck: &mut bool) -> bool {
+        let is_status_writer = self.status_reporter.is_status_writer();
         let (host, resource) = (self.host.clone(), self.desired.borrow().clone());
-        let key = resource.key();
-        let holders = Holder::find(&host.client, &resource, namespace).await;
-        let cause = match (&holders, &self.observed.refusal) {
-            (Ok(holders), _) if holders.is_empty() => return false,
-            (Err(fault), _) if fault.kind.is_outage() => None,
-            (Ok(holders), _) if holders.iter().all(Holder::is_forgotten) => {
-                Some("the owner lost its finalizer and is gone".to_owned())
-            }
-            // A ClusterConfigurator outlives the namespace, and can be repaired.
-            (_, Some(refusal)) if self.worker.is_none() && !key.namespace.is_empty() => {
-                Some(refusal.message.clone())
-            }
-            _ => {
-                let refused = self
-                    .permissions
-                    .first_refusal_in(namespace.to_owned())
-                    .await;
-                refused.map(|permission| format!("the cluster refuses to {permission}"))
+        // A ClusterConfigurator outlives the namespace, and can be repaired.
+        let is_stopped = self.worker.is_none() && !resource.key().namespace.is_empty();
+        let refusal = self.observed.refusal.clone().filter(|_| is_stopped);
+        let refused = self.permissions.first_refusal_in(namespace.clone());
+        let obstacle = async move {
+            match refusal {
+                Some(refusal) => Some(refusal.message),
+                None => Some(format!("the cluster refuses to {}", refused.await?)),
             }
         };
-        let (true, Some(cause)) = (std::mem::replace(was_stuck, cause.is_some()), cause) else {
-            return true;
+        let check = async move {
+            let has_holders = !is_status_writer
+                || release_if_stuck(
+                    &host,
+                    &resource,
+                    &namespace,
+                    obstacle,
+                    &mut checks.was_stuck,
+                )
+                .await;
+            checks.count = checks.count.saturating_add(1);
+            // A run can still add a finalizer until Kubernetes starts to delete the contents, a few seconds after the request.
+            checks.due = (has_holders || checks.count < 3).then(|| {
+                host.clock
+                    .now()
+                    .after(doubled(FIRST_INTERVAL, checks.count / 4, MAX_INTERVAL))
+            });
+            ReconcilerEvent::NamespaceChecked(namespace, checks)
         };
-        if !is_terminating(&host, namespace).await {
-            return true;
-        }
-        let releasing = async {
-            for holder in holders? {
-                if holder.is_deleted() {
-                    holder.release(&host.client).await?;
-                    let remaining = match holder.members(Some(namespace)).join(", ") {
-                        members if members.is_empty() => members,
-                        members => format!("; these members may remain: {members}"),
-                    };
-                    let message = format!(
-                        "{key} skipped the cleanup of the {} {}: {cause}{remaining}",
-                        holder.kind, holder.key
-                    );
-                    report(&host, namespace, "CleanupSkipped", message);
-                }
-            }
-            Ok::<(), configurator_core::fault::Fault>(())
-        };
-        if let Err(fault) = releasing.await {
-            let message = format!(
-                "{key} cannot remove its finalizers; apply the output of `configurator rbac`, or run `{}`: {fault}",
-                super::release::command(&key)
-            );
-            report(&host, namespace, "FinalizersRemain", message);
-        }
-        true
+        self.terminating.current = Some(in_background(Box::pin(check)));
     }
+}
+
+/// Releases the deleted objects of a namespace if their cleanup cannot run. Returns whether the namespace may have holders.
+async fn release_if_stuck(
+    host: &HostContext,
+    resource: &Configurator,
+    namespace: &str,
+    obstacle: impl Future<Output = Option<String>>,
+    was_stuck: &mut bool,
+) -> bool {
+    let key = resource.key();
+    let holders = Holder::find(&host.client, resource, namespace).await;
+    let cause = match &holders {
+        Ok(holders) if holders.is_empty() => return false,
+        Err(fault) if fault.kind.is_outage() => None,
+        Ok(holders) if holders.iter().all(Holder::is_forgotten) => {
+            Some("the owner lost its finalizer and is gone".to_owned())
+        }
+        _ => obstacle.await,
+    };
+    let (true, Some(cause)) = (std::mem::replace(was_stuck, cause.is_some()), cause) else {
+        return true;
+    };
+    if !is_terminating(host, namespace).await {
+        return true;
+    }
+    let releasing = async {
+        for holder in holders? {
+            if holder.is_deleted() {
+                holder.release(&host.client).await?;
+                let remaining = match holder.members(Some(namespace)).join(", ") {
+                    members if members.is_empty() => members,
+                    members => format!("; these members may remain: {members}"),
+                };
+                let message = format!(
+                    "{key} skipped the cleanup of the {} {}: {cause}{remaining}",
+                    holder.kind, holder.key
+                );
+                report(host, namespace, "CleanupSkipped", message);
+            }
+        }
+        Ok::<(), configurator_core::fault::Fault>(())
+    };
+    if let Err(fault) = releasing.await {
+        let message = format!(
+            "{key} cannot remove its finalizers; apply the output of `configurator rbac`, or run `{}`: {fault}",
+            super::release::command(&key)
+        );
+        report(host, namespace, "FinalizersRemain", message);
+    }
+    true
 }
 
 /// Logs a warning, and publishes it as an Event about the Namespace. Such an Event is stored outside that namespace.

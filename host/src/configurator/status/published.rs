@@ -7,12 +7,14 @@ use super::conditions;
 use crate::resource::ConfiguratorStatus;
 
 /// A compact summary of a published status. It suffices to detect a changed status and to preserve the transition times of the conditions.
+#[derive(Clone)]
 pub struct PublishedStatus {
     digest: String,
     transitions: Box<[Transition]>,
 }
 
 /// The last transition time of a condition.
+#[derive(Clone)]
 pub struct Transition {
     condition: &'static str,
     status: &'static str,

@@ -1,0 +1,110 @@
+//! Detects the changes that do not raise a Configurator's generation: those of flows, parameters and annotations.
+
+use std::sync::Arc;
+
+use kube::ResourceExt as _;
+use tokio::sync::watch;
+
+use super::events::ReconcilerEvent;
+use super::{RETRY_ANNOTATION, Reconciler};
+use crate::declaration::{self, FlowSet};
+use crate::host_context::HostContext;
+use crate::parameters::ParameterSources;
+use crate::resource;
+use crate::rollout::canary::ROLLBACK_ANNOTATION;
+use crate::tasks::if_some;
+
+pub(super) struct Inputs {
+    flows: watch::Receiver<Option<Arc<FlowSet>>>,
+    /// The change count of the flows at the last check.
+    flow_changes: u64,
+    parameters: Option<ParameterSources>,
+    last_retry_request: Option<String>,
+    /// The digest of the last requested rollback.
+    requested_rollback: Option<String>,
+}
+
+impl Inputs {
+    pub(super) fn new(host: &HostContext) -> Self {
+        Self {
+            flows: host.flows.subscribe(),
+            flow_changes: 0,
+            parameters: None,
+            last_retry_request: None,
+            requested_rollback: None,
+        }
+    }
+
+    pub(super) fn follow_parameters(&mut self, parameters: Option<ParameterSources>) {
+        self.parameters = parameters;
+    }
+
+    pub(super) async fn next(&mut self) -> ReconcilerEvent {
+        tokio::select! {
+            biased;
+            Ok(()) = self.flows.changed() => ReconcilerEvent::Flows,
+            () = if_some(self.parameters.as_mut().map(ParameterSources::changed)) => ReconcilerEvent::Parameters,
+        }
+    }
+}
+
+impl Reconciler {
+    pub(super) fn mark_inputs_seen(&mut self, resource: &resource::Configurator) {
+        self.inputs.flows.mark_unchanged();
+        self.take_flow_change(resource);
+        self.inputs.last_retry_request = resource.annotations().get(RETRY_ANNOTATION).cloned();
+        self.take_rollback_request(resource);
+    }
+
+    /// Returns the Flow and ClusterFlow resources.
+    pub(super) fn shared_flows(&self) -> Arc<FlowSet> {
+        self.inputs.flows.borrow().clone().unwrap_or_default()
+    }
+
+    /// Returns whether the flows available to the Configurator have changed since the last call.
+    pub(super) fn take_flow_change(&mut self, resource: &resource::Configurator) -> bool {
+        let changes = self.shared_flows().changes(&resource.key().namespace);
+        std::mem::replace(&mut self.inputs.flow_changes, changes) != changes
+    }
+
+    /// Returns whether a change of flows requires a reload. That is the case if the current flows yield a different machine than the
+    /// running one, or if a pending load or a refusal may be based on outdated flows.
+    pub(super) fn needs_reload_for_flows(&self, resource: &resource::Configurator) -> bool {
+        if resource.spec.machine.is_none() || resource.metadata.deletion_timestamp.is_some() {
+            return false;
+        }
+        if !self.loads.is_idle() || self.observed.refusal.is_some() {
+            return true;
+        }
+        let current = declaration::check(resource, &self.shared_flows());
+        let running = self
+            .worker
+            .as_ref()
+            .map(|worker| &worker.configurator.machine);
+        match (current, running) {
+            (Ok(current), Some(running)) => current.machine != *running,
+            _ => true,
+        }
+    }
+
+    /// Retries permanently failed objects if the retry annotation has a new value.
+    pub(super) fn retry(&mut self, resource: &resource::Configurator) {
+        let requested = resource.annotations().get(RETRY_ANNOTATION).cloned();
+        if requested == self.inputs.last_retry_request || requested.is_none() {
+            return;
+        }
+        self.inputs.last_retry_request = requested;
+        if let Some(worker) = &self.worker {
+            worker.retry();
+        }
+    }
+
+    /// Returns whether a user has just requested a rollback, which applies to all objects at once. The requested module may already be
+    /// pinned and running as the canary.
+    pub(super) fn take_rollback_request(&mut self, resource: &resource::Configurator) -> bool {
+        let requested = resource.annotations().get(ROLLBACK_ANNOTATION).cloned();
+        let is_new = requested.is_some() && requested != self.inputs.requested_rollback;
+        self.inputs.requested_rollback = requested;
+        is_new && resource.metadata.deletion_timestamp.is_none()
+    }
+}
