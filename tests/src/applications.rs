@@ -34,6 +34,16 @@ pub struct Application {
     workloads: usize,
 }
 
+impl Application {
+    /// Returns the objects, in an order in which an API accepts them.
+    ///
+    /// # Errors
+    /// Fails if a file cannot be read or is not valid YAML.
+    pub fn manifests(&self) -> Result<Vec<Value>> {
+        manifests(self.paths)
+    }
+}
+
 /// Google's sample shop.
 pub const ONLINE_BOUTIQUE: Application = Application {
     name: "online-boutique",

@@ -21,6 +21,7 @@ mod foreign_clients;
 mod manifests;
 mod registry;
 mod samples;
+mod savings;
 mod sets;
 mod shards;
 mod sink_conformance;

@@ -1,0 +1,8 @@
+//! The cache saves requests, and changes no outcome.
+
+mod counts;
+mod differential;
+mod equivalence;
+mod stage;
+mod tap;
+mod workloads;

@@ -1,0 +1,2 @@
+# The third-party manifests that the host applies again although they are unchanged.
+[]
