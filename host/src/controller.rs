@@ -5,7 +5,6 @@ pub use crate::configurator::status;
 pub use crate::configurator::status_reporter;
 pub use crate::configurator::supervisor;
 pub use crate::deletion::finalizer;
-pub use crate::deletion::holders;
 pub use crate::machine::pending;
 pub use crate::machine::{config_map_name, read_unverified};
 pub use crate::parking;

@@ -13,6 +13,7 @@ pub use self::builder::{
     BuildError, DEFAULT_PARTITION_GRACE, DEFAULT_STATE_RETENTION, HostBuilder,
 };
 use crate::configurator::supervisor::Supervisor;
+use crate::deletion::partitions;
 use crate::events;
 use crate::host_context::HostContext;
 use crate::metrics::Metrics;
@@ -22,7 +23,6 @@ use crate::report::HostReport;
 use crate::shards::Election;
 use crate::tasks::{TaskKind, Tasks};
 use crate::tenancy::namespaces;
-use crate::tenancy::partitions;
 use crate::tenancy::policies;
 pub use crate::tenancy::policies::DefaultPolicy;
 use crate::tenancy::rbac_changes;
@@ -154,17 +154,27 @@ impl Host {
             tasks.spawn_until_drained(TaskKind::Worker, expiry);
         }
         let watch = TaskKind::Watch;
+        let (tenancy, client, seed) = (&context.tenancy, &context.client, context.seed);
         tasks.spawn_until_drained(
             watch,
-            liveness.essential("the watch of roles", rbac_changes::run(context.clone())),
+            liveness.essential(
+                "the watch of roles",
+                rbac_changes::run(tenancy.clone(), client.clone(), seed),
+            ),
         );
         tasks.spawn_until_drained(
             watch,
-            liveness.essential("the watch of policies", policies::run(context.clone())),
+            liveness.essential(
+                "the watch of policies",
+                policies::run(tenancy.clone(), client.clone(), seed),
+            ),
         );
         tasks.spawn_until_drained(
             watch,
-            liveness.essential("the watch of namespaces", namespaces::run(context.clone())),
+            liveness.essential(
+                "the watch of namespaces",
+                namespaces::run(tenancy.clone(), client.clone(), seed),
+            ),
         );
         tasks.spawn_until_drained(watch, partitions::run(context.clone()));
         tasks.spawn(

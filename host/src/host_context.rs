@@ -7,7 +7,7 @@ use configurator_core::configurator::Configurator;
 use configurator_core::request::ObjectRef;
 use configurator_guest::runtime::GuestRuntime;
 use kube::Client;
-use tokio::sync::{Semaphore, watch};
+use tokio::sync::watch;
 
 use crate::call_mode::CallMode;
 use crate::clock::SharedClock;
@@ -31,12 +31,7 @@ use crate::sinks::configstore::ConfigStore;
 use crate::sinks::partitions::Partitions;
 use crate::sinks::response_budget::ResponseBudget;
 use crate::sinks::secretstore::{SecretGenerator, SecretStore};
-use crate::tenancy::namespace_changes::NamespaceChanges;
-use crate::tenancy::namespaces::Namespaces;
-use crate::tenancy::policies::Policies;
-use crate::tenancy::quota_usage::QuotaUsage;
-use crate::tenancy::requesters::Requesters;
-use crate::tenancy::run_rates::RunRates;
+use crate::tenancy::Tenancy;
 
 /// The state that all Configurators of a host share.
 pub(crate) struct HostContext {
@@ -54,8 +49,7 @@ pub(crate) struct HostContext {
     pub(crate) executor: Executor,
     pub(crate) declarative: DeclarativeRequests,
     pub(crate) clock: SharedClock,
-    /// The policies for the Configurators of each namespace.
-    pub(crate) policies: Policies,
+    pub(crate) tenancy: Arc<Tenancy>,
     pub(crate) publisher: Publisher,
     pub(crate) observer: SharedObserver,
     pub(crate) recorder: Option<Arc<Recorder>>,
@@ -64,18 +58,8 @@ pub(crate) struct HostContext {
     pub(crate) max_retry_after: Duration,
     pub(crate) max_status_size: u64,
     pub(crate) command_limits: CommandLimits,
-    pub(crate) requesters: Arc<Requesters>,
-    /// Changes of roles and their bindings.
-    pub(crate) rbac_changes: NamespaceChanges,
-    /// Limits concurrent permission reviews.
-    pub(crate) reviews: Arc<Semaphore>,
     /// The Configurator whose permissions the host does not review.
     pub(crate) unreviewed: Option<ObjectRef>,
-    /// Limits the rate at which runs start in each namespace.
-    pub(crate) run_rates: RunRates,
-    /// The quota usage of the Configurators in each namespace.
-    pub(crate) quota_usage: QuotaUsage,
-    pub(crate) namespaces: Namespaces,
     /// The watches of objects.
     pub(crate) object_watches: ObjectWatches,
     /// True if requests to Kubernetes name their Configurator. Configurators then share no watch.

@@ -12,10 +12,10 @@ use kube::Client;
 use kube::api::{Api, ApiResource, PartialObjectMeta};
 use serde_json::{Map, Value, json};
 
-use crate::configurator::status::Refusal;
 use crate::informers::Watch;
 use crate::informers::updates::{self, Update};
 use crate::objects;
+use crate::report::verdicts::Refusal;
 use crate::resource::{ParametersReference, ParametersSourceSpec};
 
 /// A ConfigMap or a Secret.

@@ -2,11 +2,17 @@
 //!
 //! An object has *settled* when it no longer delays the host's readiness.
 
+pub(crate) mod verdicts;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use configurator_core::queue::{CanaryObjects, Counts};
+use configurator_core::request::{ObjectRef, SinkName};
 use tokio::sync::watch;
+
+use crate::resource::{DelayStatus, FailureStatus};
 
 /// The readiness report of a host.
 ///
@@ -106,6 +112,38 @@ impl Reporter {
             !was_retired && host_report.reconcilers.remove(&*self.name).is_some()
         });
     }
+}
+
+/// The maximum number of failed objects that the status lists. The same limit applies to delayed objects.
+pub const MAX_LISTED: usize = 50;
+
+/// The status report of a worker.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub struct WorkerReport {
+    /// True once the first listing is complete.
+    pub is_listed: bool,
+    /// True once every object that existed at startup has settled.
+    pub is_bootstrapped: bool,
+    /// The object counts.
+    pub counts: Counts,
+    /// True if nothing is running, queued or waiting for a retry.
+    pub is_settled: bool,
+    /// True if runs have been polling for a while for objects that are still not ready.
+    pub has_stalled_poll: bool,
+    /// The digest of the canary, and the number of objects that it handles.
+    pub canary: Option<(String, CanaryObjects)>,
+    /// The objects that have failed permanently, oldest first.
+    pub failures: Vec<FailureStatus>,
+    /// The objects whose last attempt failed, and that have attempts left.
+    pub retrying: Vec<FailureStatus>,
+    /// The objects that a server has refused temporarily, most recently refused last.
+    pub delayed: Vec<DelayStatus>,
+    /// Objects that keep changing because of their own runs.
+    pub looping: Vec<ObjectRef>,
+    /// The sinks whose server is unavailable to runs, each with the reason.
+    pub parked: BTreeMap<SinkName, String>,
+    /// The reason why the worker currently cannot watch objects.
+    pub watch_error: Option<String>,
 }
 
 #[cfg(test)]

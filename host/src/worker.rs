@@ -4,10 +4,12 @@
 //! objects, keys and secrets (its *members*) that should exist for one watched object (its *owner*).
 
 mod cleaning;
+mod cleanup;
 mod commands;
 mod events;
 mod failures;
 mod handle;
+mod leftovers;
 mod listing;
 mod machines;
 mod objects;
@@ -41,7 +43,6 @@ pub use self::handle::WorkerHandle;
 use self::listing::Listing;
 use self::machines::Machines;
 use self::report::Reporting;
-pub use self::report::WorkerReport;
 use self::runs::Runs;
 use crate::declarative::DeclarativeRequests;
 use crate::machine::commands::CommandEvent;
@@ -51,6 +52,7 @@ use crate::mailbox::Mailbox;
 use crate::object_watches::{ObjectEvent, ObjectWatches};
 use crate::parking::Availability;
 use crate::report::Reporter;
+pub use crate::report::{MAX_LISTED, WorkerReport};
 use crate::run::driver::{PausedWork, RunContext, RunReport};
 use crate::sets::{self, WatchOptions};
 use crate::shards::{ConfiguratorClaim, Permit};
@@ -60,9 +62,6 @@ use crate::tenancy::policies::Policies;
 use crate::tenancy::requesters::Requesters;
 use crate::tenancy::run_rates::{NamespaceRateLimiter, RunRates};
 use crate::worker::related::{RelatedChanges, RelatedWatch};
-
-/// The maximum number of failed objects that the status lists. The same limit applies to delayed objects.
-pub const MAX_LISTED: usize = 50;
 
 /// The inputs of a worker.
 pub struct WorkerParts {

@@ -1,6 +1,7 @@
 //! Logs and traces.
 
 mod environment;
+mod moved_targets;
 
 use std::fmt;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -55,7 +56,7 @@ pub fn check(settings: &Settings) -> anyhow::Result<()> {
 
 fn log_filter(settings: &Settings) -> anyhow::Result<EnvFilter> {
     let filter = settings.log_filter();
-    EnvFilter::try_new(filter).with_context(|| {
+    EnvFilter::try_new(moved_targets::extend(filter)).with_context(|| {
         format!("{filter:?} is not a valid log filter; try info,configurator=debug")
     })
 }

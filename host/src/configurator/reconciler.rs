@@ -122,7 +122,7 @@ impl Reconciler {
         let observed = restore_observed_state(&desired.borrow());
         let permissions = PermissionReview::new(
             host.client.clone(),
-            host.reviews.clone(),
+            host.tenancy.reviews.clone(),
             host.clock.clone(),
             host.seed,
         );

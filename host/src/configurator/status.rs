@@ -6,7 +6,7 @@ mod published;
 use configurator_core::field_manager;
 use configurator_core::request::ObjectRef;
 use configurator_core::time::Timestamp;
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use kube::Client;
 use kube::api::{Patch, PatchParams};
 use kube::core::Request;
@@ -15,12 +15,14 @@ use serde_json::json;
 
 pub use self::published::{PublishedStatus, Transition, transitions};
 use crate::objects::{self, WrittenObject};
+use crate::report::verdicts::to_kubernetes_time;
+pub use crate::report::verdicts::{Refusal, conditions};
+use crate::report::{MAX_LISTED, WorkerReport};
 use crate::resource::{
     self, CanaryStatus, ConfiguratorStatus, CountsStatus, DegradedStatus, DelayStatus,
     FailureStatus, HostCanaryStatus, HostStatus, ModeStatus, RolledBackStatus,
 };
 use crate::tenancy::permissions::PermissionVerdict;
-use crate::worker::{MAX_LISTED, WorkerReport};
 
 /// The maximum size of a list of objects in a status, in bytes. Servers reject objects above about 1.5 MiB.
 const MAX_LIST_SIZE: usize = 64 << 10;
@@ -30,80 +32,6 @@ const MAX_HOST_LISTS_SIZE: usize = 512 << 10;
 
 /// The number of digits of a short digest.
 const SHORT_DIGEST: usize = 12;
-
-/// Names of conditions.
-pub mod conditions {
-    /// The newest generation runs, and its objects are listed.
-    pub const READY: &str = "Ready";
-    /// The host is working toward running the newest generation.
-    pub const RECONCILING: &str = "Reconciling";
-    /// The newest generation cannot run until a user changes the Configurator or the rule that forbids it.
-    pub const STALLED: &str = "Stalled";
-    /// The host has fetched and checked the module of this generation, and has read its description.
-    pub const MODULE_LOADED: &str = "ModuleLoaded";
-    /// Every object that existed at startup has settled, which means that it no longer delays the host's readiness.
-    pub const BOOTSTRAPPED: &str = "Bootstrapped";
-    /// Something is wrong, but the Configurator keeps running.
-    pub const DEGRADED: &str = "Degraded";
-    /// The cluster grants the permissions that the Configurator needs.
-    pub const PERMITTED: &str = "Permitted";
-    /// All condition names.
-    pub const ALL: [&str; 7] = [
-        READY,
-        RECONCILING,
-        STALLED,
-        MODULE_LOADED,
-        BOOTSTRAPPED,
-        DEGRADED,
-        PERMITTED,
-    ];
-}
-
-/// The reason why the newest generation of a Configurator does not run.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Refusal {
-    /// The reason, in CamelCase.
-    pub reason: &'static str,
-    /// A description of the problem and how to fix it.
-    pub message: String,
-    /// True if the cause may disappear without a change to the Configurator. The host then retries.
-    pub may_change: bool,
-    /// True if an external rule forbids the Configurator, so that an earlier generation must stop as well.
-    pub is_denial: bool,
-}
-
-impl Refusal {
-    /// Creates a refusal that only a change to the Configurator resolves.
-    pub(crate) fn new(reason: &'static str, message: String) -> Self {
-        Self {
-            reason,
-            message,
-            may_change: false,
-            is_denial: false,
-        }
-    }
-
-    /// Creates a temporary refusal. The host retries, and an earlier generation keeps running.
-    pub(crate) fn temporary(reason: &'static str, message: String) -> Self {
-        Self {
-            may_change: true,
-            ..Self::new(reason, message)
-        }
-    }
-
-    /// Creates a refusal for a Configurator that an external rule forbids. The host stops an earlier generation, and retries.
-    pub(crate) fn denied(reason: &'static str, message: String) -> Self {
-        Self {
-            is_denial: true,
-            ..Self::temporary(reason, message)
-        }
-    }
-
-    /// Returns whether the refusal lasts until a user changes something. The host still retries if the fix may be outside the Configurator.
-    fn is_final(&self) -> bool {
-        self.is_denial || !self.may_change
-    }
-}
 
 /// The observed state of a Configurator, from which the host builds its status.
 #[derive(Debug, Clone, Default)]
@@ -515,13 +443,6 @@ fn boolean_condition(
     (is_true, reason, message): (bool, &'static str, String),
 ) -> (&'static str, &'static str, String) {
     (if is_true { "True" } else { "False" }, reason, message)
-}
-
-pub(crate) fn to_kubernetes_time(now: Timestamp) -> Time {
-    Time(
-        k8s_openapi::jiff::Timestamp::from_second(now.as_millis().div_euclid(1000))
-            .unwrap_or_default(),
-    )
 }
 
 /// Writes the status by server-side apply.

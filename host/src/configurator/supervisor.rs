@@ -95,7 +95,7 @@ impl Supervisor {
         let drain = self.tasks.drain_token().clone();
         let mut changes = self.host.shards.as_ref().map(|shards| shards.changes());
         let mut held = BTreeSet::new();
-        let mut namespaces = self.host.namespaces.subscribe();
+        let mut namespaces = self.host.tenancy.namespaces.subscribe();
         namespaces.mark_changed();
         let mut sweeping: Fuse<BoxFuture<'static, ()>> = Fuse::terminated();
         loop {
@@ -205,7 +205,7 @@ impl Supervisor {
         if self.listed.len() < Scope::ALL.len() {
             return;
         }
-        self.host.quota_usage.set_listed();
+        self.host.tenancy.quota_usage.set_listed();
         let is_first = self
             .reports
             .send_if_modified(|report| !std::mem::replace(&mut report.is_listed, true));
@@ -232,7 +232,10 @@ impl Supervisor {
             running.leaving.cancel();
         }
         let resource = running.desired.borrow().clone();
-        self.host.quota_usage.remove(key, &resource.metadata);
+        self.host
+            .tenancy
+            .quota_usage
+            .remove(key, &resource.metadata);
         running.reporter.retire();
         self.ending.retain(|_, handle| !handle.is_finished());
         self.ending.insert(key.clone(), running.handle);
@@ -240,7 +243,7 @@ impl Supervisor {
     }
 
     fn is_in_scope(&self, key: &ObjectRef, resource: &Configurator) -> bool {
-        let namespaces = self.host.namespaces.known();
+        let namespaces = self.host.tenancy.namespaces.known();
         let namespace = namespaces.as_ref().and_then(|all| all.get(&key.namespace));
         let namespace_labels = namespace.map(|namespace| &namespace.labels);
         let scope = &self.host.scope;
@@ -325,7 +328,7 @@ impl Supervisor {
             }
             _ => {
                 self.stop_reconciler(&key);
-                self.host.quota_usage.add(&key, &resource.metadata);
+                self.host.tenancy.quota_usage.add(&key, &resource.metadata);
                 let before = self.ending.remove(&key);
                 let (desired, receiver) = watch::channel(resource);
                 let (hosts, host_statuses) = watch::channel(hosts);

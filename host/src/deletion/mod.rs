@@ -1,7 +1,6 @@
-//! Cleans up after deleted objects and Configurators.
+//! Cleans up after deleted objects, Configurators and namespaces.
 
-pub(crate) mod cleanup;
 pub mod finalizer;
 pub mod holders;
-pub(crate) mod leftovers;
+pub(crate) mod partitions;
 pub(crate) mod sweep;

@@ -53,6 +53,7 @@ use crate::sinks::secretstore::{
 };
 use crate::sinks::{Sink, Sinks};
 use crate::tasks::Tasks;
+use crate::tenancy::Tenancy;
 use crate::tenancy::namespace_changes::NamespaceChanges;
 use crate::tenancy::namespaces::Namespaces;
 use crate::tenancy::permissions::MAX_REVIEWS;
@@ -519,6 +520,15 @@ impl HostBuilder {
         let requesters = Arc::new(Requesters::new(retrying_client.clone(), clock.clone()));
         let run_rates = RunRates::new(shards.clone());
         let context = Arc::new(HostContext {
+            tenancy: Arc::new(Tenancy {
+                policies,
+                requesters,
+                rbac_changes: NamespaceChanges::default(),
+                reviews: Arc::new(Semaphore::new(MAX_REVIEWS)),
+                run_rates,
+                quota_usage: QuotaUsage::default(),
+                namespaces: Namespaces::default(),
+            }),
             shards,
             claims,
             scope: self.scope,
@@ -543,7 +553,6 @@ impl HostBuilder {
             response_budget,
             declarative,
             clock,
-            policies,
             publisher,
             observer: self.observer.unwrap_or_else(|| Arc::new(NoObserver)),
             recorder: (self.recorder)
@@ -555,13 +564,7 @@ impl HostBuilder {
             max_retry_after,
             max_status_size: self.max_status_size.unwrap_or(DEFAULT_MAX_STATUS_SIZE),
             command_limits: self.command_limits,
-            requesters,
-            rbac_changes: NamespaceChanges::default(),
-            reviews: Arc::new(Semaphore::new(MAX_REVIEWS)),
             unreviewed: self.unreviewed,
-            run_rates,
-            quota_usage: QuotaUsage::default(),
-            namespaces: Namespaces::default(),
             object_watches: ObjectWatches::default(),
             state_retention: self.state_retention.unwrap_or(DEFAULT_STATE_RETENTION),
             partition_grace: self.partition_grace.unwrap_or(DEFAULT_PARTITION_GRACE),

@@ -19,7 +19,7 @@ use kube::runtime::{WatchStreamExt, watcher as watch_kind};
 use kube::{Client, ResourceExt};
 use serde_json::json;
 
-use super::turn::MachineContext;
+use super::state_store::StateStore;
 use crate::clock::SharedClock;
 use crate::cluster::WatchBackoff;
 use crate::resource::Stored;
@@ -247,21 +247,17 @@ pub(crate) enum CommandTask {
 /// Runs Command tasks concurrently with a worker's loop, a limited number at a time.
 pub(crate) struct CommandTasks {
     client: Client,
-    machine: Option<Arc<MachineContext>>,
+    store: Option<Arc<StateStore>>,
     clock: SharedClock,
     waiting: VecDeque<CommandTask>,
     in_flight: FuturesUnordered<BoxFuture<'static, Option<(String, bool)>>>,
 }
 
 impl CommandTasks {
-    pub(crate) fn new(
-        client: Client,
-        machine: Option<Arc<MachineContext>>,
-        clock: SharedClock,
-    ) -> Self {
+    pub(crate) fn new(client: Client, store: Option<Arc<StateStore>>, clock: SharedClock) -> Self {
         Self {
             client,
-            machine,
+            store,
             clock,
             waiting: VecDeque::new(),
             in_flight: FuturesUnordered::new(),
@@ -302,7 +298,7 @@ impl CommandTasks {
             let run = run(
                 task,
                 self.client.clone(),
-                self.machine.clone(),
+                self.store.clone(),
                 self.clock.clone(),
             );
             self.in_flight.push(run.boxed());
@@ -313,14 +309,14 @@ impl CommandTasks {
 async fn run(
     task: CommandTask,
     client: Client,
-    machine: Option<Arc<MachineContext>>,
+    store: Option<Arc<StateStore>>,
     clock: SharedClock,
 ) -> Option<(String, bool)> {
     match task {
         CommandTask::CheckTarget(command, target, uid) => {
-            let machine = machine?;
+            let store = store?;
             loop {
-                match machine.store.object(&target, &uid).await {
+                match store.object(&target, &uid).await {
                     Ok(found) => return Some((command, found.is_some())),
                     Err(fault) => {
                         tracing::debug!(%fault, "cannot check whether the object of a Command exists; the host retries");
@@ -348,9 +344,9 @@ async fn run(
             .await;
         }
         CommandTask::ResolveTarget(command, version, target) => {
-            let machine = machine?;
+            let store = store?;
             let uid = loop {
-                match machine.store.uid(&target).await {
+                match store.uid(&target).await {
                     Ok(uid) => break uid,
                     Err(fault) => {
                         tracing::debug!(%fault, "cannot read the object of a Command; the host retries");
@@ -359,7 +355,7 @@ async fn run(
                 }
             };
             let Some(uid) = uid else {
-                let reason = format!("there is no {} {target}", machine.store.kind());
+                let reason = format!("there is no {} {target}", store.kind());
                 report_outcome(
                     &client,
                     &command,

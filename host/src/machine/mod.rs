@@ -1,4 +1,4 @@
-//! Executes phase machines and flows, and stores their states.
+//! The stored states, the Commands and the events of phase machines and flows.
 //!
 //! A *turn* is one period in which the host executes a machine's actions, until the machine has to wait or is done. An *entry* is one
 //! invocation of a handler by a machine, including all attempts.
@@ -12,6 +12,5 @@ pub mod pending;
 pub(crate) mod state_records;
 pub(crate) mod state_schema;
 pub(crate) mod state_store;
-pub(crate) mod turn;
 
 pub use self::state_store::{config_map_name, read_unverified};

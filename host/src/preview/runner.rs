@@ -96,10 +96,13 @@ impl<'a> Runner<'a> {
             http: Arc::new(UnsentSink(journal.clone())),
             extension: Arc::new(UnsentSink(journal.clone())),
         };
-        let sinks = host.policies.enforce(sinks.wrap(|sink| AttributingSink {
-            sink,
-            journal: journal.clone(),
-        }));
+        let sinks = host
+            .tenancy
+            .policies
+            .enforce(sinks.wrap(|sink| AttributingSink {
+                sink,
+                journal: journal.clone(),
+            }));
         let metrics = Arc::new(Metrics::new(
             host.guest.clone(),
             host.response_budget.clone(),

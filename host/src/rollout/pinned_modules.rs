@@ -46,7 +46,7 @@ impl PinnedModules {
         recorder: Option<Arc<Recorder>>,
     ) -> Self {
         let namespace = resource.key().namespace;
-        let policies = host.policies.clone();
+        let policies = host.tenancy.policies.clone();
         let uid = resource.metadata.uid.as_deref().unwrap_or_default();
         let limits = CallLimits {
             weight: policies.of(&namespace).weight,

@@ -1,7 +1,8 @@
-//! Takes the run of one object through its phases, and publishes its result.
+//! Takes the run of one object through its phases or through a turn of its machine, and publishes its result.
 
 pub mod driver;
 pub(crate) mod object_status;
 pub(crate) mod own_fields;
 pub(crate) mod progress;
 pub(crate) mod slots;
+pub(crate) mod turn;

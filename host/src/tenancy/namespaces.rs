@@ -11,7 +11,7 @@ use kube::core::{Selector, SelectorExt as _};
 use kube::{Client, ResourceExt as _};
 use tokio::sync::watch;
 
-use crate::host_context::HostContext;
+use super::Tenancy;
 use crate::informers::Watch;
 use crate::informers::updates::{self, Update};
 
@@ -129,16 +129,15 @@ impl SelectedNamespaces {
 }
 
 /// Watches the namespaces.
-pub(crate) async fn run(host: Arc<HostContext>) {
-    let api: Api<PartialObjectMeta<Namespace>> = Api::all(host.client.clone());
-    let mut updates =
-        updates::atomic::<_, _, Vec<_>>(Watch::new(api).events(host.seed), |namespace| {
-            (
-                namespace.metadata.deletion_timestamp.is_some(),
-                into_entry(namespace),
-            )
-        });
-    let Namespaces { known, terminating } = &host.namespaces;
+pub(crate) async fn run(tenancy: Arc<Tenancy>, client: Client, seed: u64) {
+    let api: Api<PartialObjectMeta<Namespace>> = Api::all(client);
+    let mut updates = updates::atomic::<_, _, Vec<_>>(Watch::new(api).events(seed), |namespace| {
+        (
+            namespace.metadata.deletion_timestamp.is_some(),
+            into_entry(namespace),
+        )
+    });
+    let Namespaces { known, terminating } = &tenancy.namespaces;
     let mut has_failed = false;
     while let Some(update) = updates.next().await {
         match update {

@@ -26,9 +26,9 @@ use crate::clock::{SharedClock, sleep_until};
 use crate::cluster::impersonation::acting_as;
 use crate::objects;
 use crate::permissions::{Permission, Permissions, WatchedResource};
+use crate::report::{MAX_LISTED, WorkerReport};
 use crate::resource::FailureStatus;
 use crate::tasks::in_background;
-use crate::worker::{MAX_LISTED, WorkerReport};
 
 /// The maximum number of concurrent access checks in one review.
 const CONCURRENCY: usize = 8;

@@ -16,11 +16,11 @@ use kube::api::Api;
 use kube::core::{Selector, SelectorExt as _};
 use tokio::sync::watch;
 
+use super::Tenancy;
 use super::namespaces::{KnownNamespace, NamespaceSet};
 use super::quota_usage::QuotaUsage;
 use crate::declaration::policy::{Policy, PolicyLimits, Quotas, lower, selector};
 use crate::declaration::{self, DeclarationError};
-use crate::host_context::HostContext;
 use crate::informers::updates::{self, Update};
 use crate::informers::{Watch, relisting_after_denial};
 use crate::modules::ModulePolicies;
@@ -318,15 +318,12 @@ impl PolicyChanges {
 }
 
 /// Watches the policies, and the namespaces that they select.
-pub(crate) async fn run(host: Arc<HostContext>) {
-    let HostContext {
-        client,
+pub(crate) async fn run(tenancy: Arc<Tenancy>, client: kube::Client, seed: u64) {
+    let Tenancy {
         policies,
         namespaces,
-        seed,
         ..
-    } = &*host;
-    let seed = *seed;
+    } = &*tenancy;
     let events = relisting_after_denial(client.clone(), move |client| {
         Watch::new(Api::<Stored<ConfiguratorPolicy>>::all(client)).events(seed)
     });

@@ -8,22 +8,21 @@ use k8s_openapi::api::rbac::v1::{ClusterRole, ClusterRoleBinding, Role, RoleBind
 use kube::Client;
 use kube::api::{Api, ApiResource, PartialObjectMeta};
 
-use crate::host_context::HostContext;
+use super::Tenancy;
 use crate::informers::Watch;
 use crate::informers::updates::{self, Update};
 
 /// Watches roles and their bindings.
-pub(crate) async fn run(host: Arc<HostContext>) {
+pub(crate) async fn run(tenancy: Arc<Tenancy>, client: Client, seed: u64) {
     let resources = [
         ApiResource::erase::<Role>(&()),
         ApiResource::erase::<RoleBinding>(&()),
         ApiResource::erase::<ClusterRole>(&()),
         ApiResource::erase::<ClusterRoleBinding>(&()),
     ];
-    let mut changes =
-        select_all(resources.map(|resource| watch_changes(&host.client, resource, host.seed)));
+    let mut changes = select_all(resources.map(|resource| watch_changes(&client, resource, seed)));
     while let Some(namespace) = changes.next().await {
-        host.rbac_changes.notify(&namespace);
+        tenancy.rbac_changes.notify(&namespace);
     }
 }
 

@@ -9,11 +9,11 @@ use futures::{FutureExt as _, StreamExt as _};
 use tokio::sync::mpsc::{self, error::TrySendError};
 
 use super::{Worker, WorkerEvent, WorkerParts};
-use crate::deletion::cleanup::{self, Cleanup, Cleanups, Records};
-use crate::deletion::leftovers::Leftover;
 use crate::mailbox::Mailbox;
 use crate::shards::{ConfiguratorClaim, Permit, ShardNotHeld};
 use crate::tasks::TaskKind;
+use crate::worker::cleanup::{self, Cleanup, Cleanups, Records};
+use crate::worker::leftovers::Leftover;
 
 #[derive(Default)]
 pub(super) struct Cleaning {

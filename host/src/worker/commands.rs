@@ -47,7 +47,10 @@ impl Commands {
             pending: PendingCommands::new(parts.command_limits),
             tasks: CommandTasks::new(
                 context.host_client.clone(),
-                context.machine.clone(),
+                context
+                    .machine
+                    .as_ref()
+                    .map(|machine| machine.store.clone()),
                 context.clock.clone(),
             ),
             verification: None,

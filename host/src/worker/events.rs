@@ -26,7 +26,6 @@ use super::{
 };
 use crate::call_mode::CallMode;
 use crate::clock::sleep_until;
-use crate::deletion::leftovers::Leftover;
 use crate::machine::awaited::AwaitedWatches;
 use crate::machine::commands::CommandEvent;
 use crate::machine::inbox::InboxEvent;
@@ -36,6 +35,7 @@ use crate::run::slots::SlotEvent;
 use crate::sets::{MemberEvent, MemberWatches, Sets};
 use crate::shards::{ConfiguratorClaim, changed};
 use crate::tasks::if_some;
+use crate::worker::leftovers::Leftover;
 
 /// The next event for the worker.
 pub(super) enum WorkerEvent<E> {

@@ -8,10 +8,10 @@ use configurator_core::request::{ObjectRef, SinkName};
 
 use super::listing::bounded;
 use super::{MAX_LISTED, Worker, WorkerEvent};
-use crate::deletion::leftovers::Leftover;
 use crate::events::{HostEvent, Subject};
 use crate::resource::FailureStatus;
 use crate::run::progress::failure_status;
+use crate::worker::leftovers::Leftover;
 
 #[derive(Default)]
 pub(super) struct Failures {

@@ -13,7 +13,7 @@ use tokio::sync::{Notify, watch};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
-use super::report::WorkerReport;
+use super::WorkerReport;
 use crate::mailbox::Mailbox;
 use crate::rollout::Rollout;
 use crate::tasks::liveness::unbounded;

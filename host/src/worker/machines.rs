@@ -6,7 +6,7 @@ use std::sync::Arc;
 use configurator_core::request::ObjectRef;
 
 use crate::machine::inbox::Inbox;
-use crate::machine::turn::MachineMemory;
+use crate::run::turn::MachineMemory;
 
 /// The maximum number of machines that keep in-memory state between turns. Further machines start their next turn from the stored state.
 const MAX_MEMORIES: usize = 1024;

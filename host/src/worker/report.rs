@@ -2,49 +2,19 @@
 //!
 //! An object has *settled* when it no longer delays the host's readiness. A *sink* is the part of the host that executes requests.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
-use configurator_core::queue::{CanaryObjects, Counts, DelayedObject};
-use configurator_core::request::{ObjectRef, SinkName};
+use configurator_core::queue::{CanaryObjects, DelayedObject};
+use configurator_core::request::ObjectRef;
 use configurator_core::time::Timestamp;
 use tokio::sync::watch;
 
-use super::{MAX_LISTED, Worker};
+use super::{MAX_LISTED, Worker, WorkerReport};
 use crate::events::{HostEvent, Subject};
 use crate::observer::Notice;
 use crate::report::ReconcilerReport;
-use crate::resource::{DelayStatus, FailureStatus};
+use crate::resource::DelayStatus;
 use crate::run::progress::MAX_MESSAGE;
-
-/// The status report of a worker.
-#[derive(Debug, Clone, Default, PartialEq)]
-pub struct WorkerReport {
-    /// True once the first listing is complete.
-    pub is_listed: bool,
-    /// True once every object that existed at startup has settled.
-    pub is_bootstrapped: bool,
-    /// The object counts.
-    pub counts: Counts,
-    /// True if nothing is running, queued or waiting for a retry.
-    pub is_settled: bool,
-    /// True if runs have been polling for a while for objects that are still not ready.
-    pub has_stalled_poll: bool,
-    /// The digest of the canary, and the number of objects that it handles.
-    pub canary: Option<(String, CanaryObjects)>,
-    /// The objects that have failed permanently, oldest first.
-    pub failures: Vec<FailureStatus>,
-    /// The objects whose last attempt failed, and that have attempts left.
-    pub retrying: Vec<FailureStatus>,
-    /// The objects that a server has refused temporarily, most recently refused last.
-    pub delayed: Vec<DelayStatus>,
-    /// Objects that keep changing because of their own runs.
-    pub looping: Vec<ObjectRef>,
-    /// The sinks whose server is unavailable to runs, each with the reason.
-    pub parked: BTreeMap<SinkName, String>,
-    /// The reason why the worker currently cannot watch objects.
-    pub watch_error: Option<String>,
-}
 
 /// The minimum interval between the worker's reports, because counting objects takes time.
 const REPORT_INTERVAL: Duration = Duration::from_millis(200);

@@ -21,9 +21,9 @@ use futures::stream::FuturesUnordered;
 use tokio::sync::oneshot;
 
 use super::{EndedRun, Worker};
-use crate::machine::turn::{TurnParts, take_turn};
 use crate::run::driver::{PausedWork, RunReport, drive};
 use crate::run::slots::{Slot, SlotEvent, SlotMailbox};
+use crate::run::turn::{TurnParts, take_turn};
 use crate::shards::Permit;
 use crate::tasks::TaskKind;
 

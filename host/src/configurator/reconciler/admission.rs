@@ -28,11 +28,11 @@ impl Admission {
     pub(super) fn new(host: &HostContext, namespace: &str) -> Self {
         Self {
             changes: (!namespace.is_empty()).then(|| Changes {
-                policies: host.policies.changes(),
-                rbac: host.rbac_changes.subscribe(namespace),
-                usage: host.quota_usage.subscribe(namespace),
+                policies: host.tenancy.policies.changes(),
+                rbac: host.tenancy.rbac_changes.subscribe(namespace),
+                usage: host.tenancy.quota_usage.subscribe(namespace),
             }),
-            policy: host.policies.of(namespace),
+            policy: host.tenancy.policies.of(namespace),
             is_over_quota: false,
         }
     }
@@ -43,10 +43,10 @@ impl Admission {
 
     /// Adopts the current policy and quota usage.
     pub(super) fn refresh(&mut self, host: &HostContext, resource: &resource::Configurator) {
-        self.policy = host.policies.of(&resource.key().namespace);
+        self.policy = host.tenancy.policies.of(&resource.key().namespace);
         self.is_over_quota = self
             .policy
-            .exceeds_configurators(&host.quota_usage, resource);
+            .exceeds_configurators(&host.tenancy.quota_usage, resource);
     }
 
     pub(super) async fn next(&mut self) -> ReconcilerEvent {
@@ -69,7 +69,7 @@ impl Reconciler {
         let is_over = self
             .admission
             .policy
-            .exceeds_configurators(&self.host.quota_usage, &resource);
+            .exceeds_configurators(&self.host.tenancy.quota_usage, &resource);
         let is_deleted = resource.metadata.deletion_timestamp.is_some();
         if !is_deleted
             && (is_over != self.admission.is_over_quota || self.has_too_many_objects(&resource))
@@ -85,7 +85,7 @@ impl Reconciler {
         let remaining = self
             .admission
             .policy
-            .remaining_objects(&self.host.quota_usage, resource);
+            .remaining_objects(&self.host.tenancy.quota_usage, resource);
         let has_more = remaining.is_some_and(|remaining| self.objects() > remaining);
         self.worker.is_some() && self.loads.is_idle() && has_more
     }

@@ -49,7 +49,7 @@ pub(super) async fn check(
         configurator.deletion.timeout = Duration::from_mins(10);
     }
     configurator.limits.status_size = host.max_status_size;
-    let policy = host.policies.wait_for(&key.namespace).await;
+    let policy = host.tenancy.policies.wait_for(&key.namespace).await;
     check_policy(&policy, &mut configurator, resource)?;
     check_configurators(host, &policy, resource).await?;
     check_account(host, &configurator, &resource.spec).await?;

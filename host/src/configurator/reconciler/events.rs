@@ -166,7 +166,7 @@ impl Reconciler {
             }
             ReconcilerEvent::Policies => {
                 let resource = self.desired.borrow().clone();
-                let policy = self.host.policies.of(&resource.key().namespace);
+                let policy = self.host.tenancy.policies.of(&resource.key().namespace);
                 if policy != *self.admission.policy()
                     && resource.metadata.deletion_timestamp.is_none()
                 {
@@ -211,7 +211,7 @@ impl Reconciler {
                     && self.observed.report.is_listed
                 {
                     let resource = self.desired.borrow().clone();
-                    let usage = &self.host.quota_usage;
+                    let usage = &self.host.tenancy.quota_usage;
                     usage.set_objects(&resource.key(), &resource.metadata, self.objects());
                 }
             }

@@ -235,6 +235,7 @@ pub(super) async fn select_namespaces(
         return Err(Refusal::new("Invalid", message));
     }
     let selected = host
+        .tenancy
         .namespaces
         .selected(host.client.clone(), selector)
         .await;

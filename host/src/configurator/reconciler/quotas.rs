@@ -24,8 +24,8 @@ pub(super) async fn check_configurators(
     let Some(quota) = policy.quotas.configurators else {
         return Ok(());
     };
-    host.quota_usage.wait_until_listed().await;
-    match policy.exceeds_configurators(&host.quota_usage, resource) {
+    host.tenancy.quota_usage.wait_until_listed().await;
+    match policy.exceeds_configurators(&host.tenancy.quota_usage, resource) {
         false => Ok(()),
         true => Err(Refusal::denied(
             QUOTA_EXCEEDED,
@@ -45,7 +45,7 @@ pub(super) async fn check_objects(
     configurator: &Configurator,
     kind: &ApiResource,
 ) -> Result<(), Refusal> {
-    let Some(remaining) = policy.remaining_objects(&host.quota_usage, resource) else {
+    let Some(remaining) = policy.remaining_objects(&host.tenancy.quota_usage, resource) else {
         return Ok(());
     };
     let key = resource.key();
@@ -57,7 +57,7 @@ pub(super) async fn check_objects(
         .labels(&watch.label_selector)
         .fields(&watch.field_selector);
     let mut objects = 0_u64;
-    let usage = &host.quota_usage;
+    let usage = &host.tenancy.quota_usage;
     loop {
         let page = api.list_metadata(&params).await.map_err(|error| {
             Refusal::temporary(

@@ -117,6 +117,7 @@ impl Reconciler {
     ) -> bool {
         let (host, key) = (self.host.clone(), resource.key());
         let account = host
+            .tenancy
             .policies
             .of(&key.namespace)
             .account_of(resource)

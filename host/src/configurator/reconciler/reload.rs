@@ -150,7 +150,7 @@ impl Reconciler {
                     self.permissions.stop();
                 }
                 if refusal.is_denial && refusal.reason != QUOTA_EXCEEDED {
-                    let usage = &self.host.quota_usage;
+                    let usage = &self.host.tenancy.quota_usage;
                     usage.set_objects(&key, &resource.metadata, 0);
                 }
                 if refusal.may_change {

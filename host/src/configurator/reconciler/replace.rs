@@ -13,7 +13,6 @@ use crate::deletion::finalizer::Finalizer;
 use crate::idempotency::Effects;
 use crate::ledger::Ledger;
 use crate::machine::state_store::StateStore;
-use crate::machine::turn::MachineContext;
 use crate::object_watches::ObjectWatches;
 use crate::observer::Notice;
 use crate::report::ReconcilerReport;
@@ -21,6 +20,7 @@ use crate::resource;
 use crate::rollout::Rollout;
 use crate::rollout::pinned_modules::PinnedModules;
 use crate::run::driver::RunContext;
+use crate::run::turn::MachineContext;
 use crate::sets::{InventoryStore, ServedKinds, Sets};
 use crate::suspect_requests::SuspectRequests;
 use crate::worker::{self, WorkerParts, WorkerReport, needs_ledger};
@@ -157,8 +157,8 @@ impl Reconciler {
         );
         self.worker = Some(worker::start(WorkerParts {
             configurator,
-            policies: host.policies.clone(),
-            run_rates: host.run_rates.clone(),
+            policies: host.tenancy.policies.clone(),
+            run_rates: host.tenancy.run_rates.clone(),
             context,
             is_namespaced,
             related,
@@ -167,7 +167,7 @@ impl Reconciler {
             declarative: host.declarative.clone(),
             availability: host.availability.clone(),
             command_limits: host.command_limits,
-            requesters: host.requesters.clone(),
+            requesters: host.tenancy.requesters.clone(),
             tasks: self.tasks.clone(),
             seed: host.seed,
             claim: self.claim.handle(),

@@ -49,7 +49,7 @@ pub(super) struct Checks {
 impl Terminating {
     pub(super) fn new(host: &HostContext) -> Self {
         Self {
-            names: host.namespaces.terminating(),
+            names: host.tenancy.namespaces.terminating(),
             checks: BTreeMap::new(),
             current: None,
         }
@@ -207,6 +207,7 @@ async fn release_if_stuck(
 fn report(host: &HostContext, namespace: &str, reason: &str, message: String) {
     tracing::warn!(namespace, reason, "{message}");
     let uid = host
+        .tenancy
         .namespaces
         .known()
         .and_then(|known| Some(known.get(namespace)?.uid.clone()));

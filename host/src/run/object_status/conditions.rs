@@ -3,9 +3,9 @@
 use configurator_core::time::Timestamp;
 use serde_json::{Value, json};
 
-use crate::configurator::status::conditions::{READY, RECONCILING, STALLED};
-use crate::configurator::status::to_kubernetes_time;
 use crate::objects::{items, text};
+use crate::report::verdicts::conditions::{READY, RECONCILING, STALLED};
+use crate::report::verdicts::to_kubernetes_time;
 use crate::run::progress::{MAX_MESSAGE, Progress};
 
 /// Sets the host's conditions and `observedGeneration` in a status. Without `progress`, copies them from the status `before`.

@@ -46,9 +46,9 @@ pub(crate) use self::memory::MachineMemory;
 use self::memory::{ParkReason, ParkedEntry};
 pub(crate) use self::set_claims::SetClaim;
 use self::upkeep::UPKEEP;
-use super::awaited::AwaitedObject;
-use super::inbox::{Inbox, InboxEvent};
-use super::state_store::{LoadedState, StateHandle, StateStore};
+use crate::machine::awaited::AwaitedObject;
+use crate::machine::inbox::{Inbox, InboxEvent};
+use crate::machine::state_store::{LoadedState, StateHandle, StateStore};
 use crate::objects;
 use crate::rollout::pinned_modules::PinnedModules;
 use crate::run::driver::{PausedWork, RunContext, RunReport, SendingGate};
@@ -67,7 +67,7 @@ type Results = Vec<(String, ResultEntry)>;
 
 /// The state that all machines of one Configurator share.
 pub(crate) struct MachineContext {
-    pub(crate) store: StateStore,
+    pub(crate) store: Arc<StateStore>,
     pinned_modules: PinnedModules,
     /// The compiled conditions, by source text.
     conditions: BTreeMap<String, Result<Condition, ConditionError>>,
@@ -87,7 +87,7 @@ impl MachineContext {
             }
         }
         Self {
-            store,
+            store: Arc::new(store),
             pinned_modules,
             conditions,
         }

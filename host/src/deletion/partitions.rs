@@ -17,12 +17,12 @@ use k8s_openapi::api::core::v1::Namespace;
 use kube::ResourceExt as _;
 use kube::api::{Api, ListParams};
 
-use super::namespaces::NamespaceSet;
 use crate::clock::sleep_until;
 use crate::cluster::faults::fault_of;
 use crate::host_context::HostContext;
 use crate::shards::{Permit, Shards, changed};
 use crate::sinks::configstore::segments_below;
+use crate::tenancy::namespaces::NamespaceSet;
 
 /// The delay between a removal and the next scan for partitions. The host scans again because a request sent before the removal can take
 /// effect after it. The delay doubles with each failure.
@@ -39,7 +39,7 @@ type NamespaceId = (String, String);
 /// this shard removes the partition.
 pub(crate) async fn run(host: Arc<HostContext>) {
     let clock = &host.clock;
-    let mut namespaces = host.namespaces.subscribe();
+    let mut namespaces = host.tenancy.namespaces.subscribe();
     // The namespaces may already be listed.
     namespaces.mark_changed();
     let mut changes = host.shards.as_ref().map(|shards| shards.changes());

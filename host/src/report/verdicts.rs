@@ -1,0 +1,85 @@
+//! The conditions of statuses, and the reasons why a Configurator does not run.
+
+use configurator_core::time::Timestamp;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+
+/// Names of conditions.
+pub mod conditions {
+    /// The newest generation runs, and its objects are listed.
+    pub const READY: &str = "Ready";
+    /// The host is working toward running the newest generation.
+    pub const RECONCILING: &str = "Reconciling";
+    /// The newest generation cannot run until a user changes the Configurator or the rule that forbids it.
+    pub const STALLED: &str = "Stalled";
+    /// The host has fetched and checked the module of this generation, and has read its description.
+    pub const MODULE_LOADED: &str = "ModuleLoaded";
+    /// Every object that existed at startup has settled, which means that it no longer delays the host's readiness.
+    pub const BOOTSTRAPPED: &str = "Bootstrapped";
+    /// Something is wrong, but the Configurator keeps running.
+    pub const DEGRADED: &str = "Degraded";
+    /// The cluster grants the permissions that the Configurator needs.
+    pub const PERMITTED: &str = "Permitted";
+    /// All condition names.
+    pub const ALL: [&str; 7] = [
+        READY,
+        RECONCILING,
+        STALLED,
+        MODULE_LOADED,
+        BOOTSTRAPPED,
+        DEGRADED,
+        PERMITTED,
+    ];
+}
+
+/// The reason why the newest generation of a Configurator does not run.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Refusal {
+    /// The reason, in CamelCase.
+    pub reason: &'static str,
+    /// A description of the problem and how to fix it.
+    pub message: String,
+    /// True if the cause may disappear without a change to the Configurator. The host then retries.
+    pub may_change: bool,
+    /// True if an external rule forbids the Configurator, so that an earlier generation must stop as well.
+    pub is_denial: bool,
+}
+
+impl Refusal {
+    /// Creates a refusal that only a change to the Configurator resolves.
+    pub(crate) fn new(reason: &'static str, message: String) -> Self {
+        Self {
+            reason,
+            message,
+            may_change: false,
+            is_denial: false,
+        }
+    }
+
+    /// Creates a temporary refusal. The host retries, and an earlier generation keeps running.
+    pub(crate) fn temporary(reason: &'static str, message: String) -> Self {
+        Self {
+            may_change: true,
+            ..Self::new(reason, message)
+        }
+    }
+
+    /// Creates a refusal for a Configurator that an external rule forbids. The host stops an earlier generation, and retries.
+    pub(crate) fn denied(reason: &'static str, message: String) -> Self {
+        Self {
+            is_denial: true,
+            ..Self::temporary(reason, message)
+        }
+    }
+
+    /// Returns whether the refusal lasts until a user changes something. The host still retries if the fix may be outside the Configurator.
+    pub(crate) fn is_final(&self) -> bool {
+        self.is_denial || !self.may_change
+    }
+}
+
+pub(crate) fn to_kubernetes_time(now: Timestamp) -> Time {
+    Time(
+        k8s_openapi::jiff::Timestamp::from_second(now.as_millis().div_euclid(1000))
+            .unwrap_or_default(),
+    )
+}
