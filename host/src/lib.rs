@@ -34,6 +34,7 @@ mod readiness;
 pub mod recording;
 pub mod redaction;
 pub mod report;
+pub mod reseal;
 pub mod rollout;
 pub mod run;
 pub mod seal;

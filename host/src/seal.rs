@@ -10,7 +10,7 @@ use hmac::{Hmac, KeyInit, Mac};
 use sha2::Sha256;
 use tokio::sync::OnceCell;
 
-use crate::sinks::secretstore::{STATE_KEY, SecretStore};
+use crate::sinks::secretstore::{STATE_KEY, Secret, SecretStore};
 
 /// The key that seals machine states. All hosts that share objects must use the same key.
 #[derive(Clone)]
@@ -66,6 +66,22 @@ impl StateKey {
     }
 }
 
+/// The content that a new seal would make hosts trust. Treat the texts as untrusted.
+#[derive(Debug, Default)]
+pub struct Evidence {
+    /// The members of a set or the steps of a machine, as lines.
+    pub summary: Vec<String>,
+    /// Signs of tampering, and losses that a new seal does not repair.
+    pub warnings: Vec<String>,
+    /// The full content: one JSON value for a state, and one for each page of an inventory.
+    pub content: String,
+}
+
+impl Evidence {
+    pub(crate) const NO_RECORD: &str =
+        "the host has no record of it, so it may be outdated or forged";
+}
+
 /// Returns random bytes from the operating system.
 ///
 /// # Errors
@@ -107,22 +123,25 @@ impl HostKey {
         self.key.get_or_try_init(|| self.read()).await
     }
 
+    /// Stores a random key, and returns the stored one. If another host created the key first, its key wins.
+    pub(crate) async fn create(&self) -> Result<Secret, Fault> {
+        let text = Document::of(&URL_SAFE_NO_PAD.encode(random::<32>()?));
+        let text =
+            text.map_err(|error| Fault::new(FaultKind::ResourceGeneric, error.to_string()))?;
+        Ok(self.store.create(STATE_KEY, text).await?.0)
+    }
+
     async fn read(&self) -> Result<StateKey, Fault> {
         let invalid = |message: String| Fault::new(FaultKind::ResourceGeneric, message);
         let secret = match self.store.get(STATE_KEY).await? {
             Some(secret) => secret,
-            None => {
-                let text = URL_SAFE_NO_PAD.encode(random::<32>()?);
-                let text = Document::of(&text).map_err(|error| invalid(error.to_string()))?;
-                // If another host created the key first, its key wins.
-                self.store.create(STATE_KEY, text).await?.0
-            }
+            None => self.create().await?,
         };
         let text: String = secret.value.read().unwrap_or_default();
         let bytes = URL_SAFE_NO_PAD.decode(text).ok();
         let bytes = bytes.and_then(|bytes| <[u8; 32]>::try_from(bytes).ok());
         bytes.map(StateKey::new).ok_or_else(|| {
-            invalid(format!("the secret {STATE_KEY:?} is not a valid state key: it must be 32 bytes in URL-safe Base64; restore its earlier value from a backup, because a new key invalidates all inventories and machine states"))
+            invalid(format!("the secret {STATE_KEY:?} is not a valid state key: it must be 32 bytes in URL-safe Base64; restore its earlier value from a backup, because a new key invalidates all inventories and machine states. Without a backup, remove the secret and run `configurator store reseal`"))
         })
     }
 }

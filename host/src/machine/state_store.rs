@@ -22,6 +22,7 @@
 
 mod location;
 mod memento;
+mod reseal;
 
 use std::sync::Arc;
 
@@ -43,6 +44,7 @@ pub use self::location::config_map_name;
 use self::location::{value_at, value_at_mut};
 pub use self::memento::read_unverified;
 use self::memento::{FORMAT_VERSION, check_successor, sealed_fields, split_memento};
+pub(crate) use self::reseal::RefusedState;
 use super::state_records::{Entry, StateRecords};
 use crate::cluster::faults::fault_of;
 use crate::objects;
@@ -208,8 +210,7 @@ impl StateStore {
                 engine.to_owned(),
             ),
         };
-        const CHANGED: &str =
-            "its phase, its nodes or its memento were changed by something other than a host";
+        const CHANGED: &str = "its phase, its nodes or its memento were changed by something other than a host; if the state key was lost, run `configurator store reseal`";
         let state = Document::parse(engine.as_str()).ok().and_then(|engine| {
             let memento = Memento {
                 phase,
@@ -232,6 +233,21 @@ impl StateStore {
         if let Err(reason) = check_successor(handle.recorded.as_ref(), revision, base, seal) {
             return untrusted(handle, &reason);
         }
+        if let Some(reason) = self.load_trees(&state).await? {
+            return untrusted(handle, &reason);
+        }
+        handle.revision = revision;
+        handle.seal = seal.to_owned();
+        Ok(LoadedState::State(handle, Box::new(state)))
+    }
+
+    /// Returns the declared machine, including the trees of earlier declarations that the host has loaded so far.
+    pub(crate) fn machine(&self) -> Arc<Machine> {
+        self.machine.lock().clone()
+    }
+
+    /// Loads the trees that the phases of a state began with. Returns the reason if the state cannot continue without a missing one.
+    async fn load_trees(&self, state: &State) -> Result<Option<String>, Fault> {
         let machine = self.machine();
         for (phase, root) in &state.nodes {
             let is_needed = *phase == state.phase || state.unfinished.as_ref() == Some(phase);
@@ -242,17 +258,10 @@ impl StateStore {
                 let reason = format!(
                     "its phase {phase:?} began under an earlier declaration, whose tree {digest} is missing from the config store or was modified"
                 );
-                return untrusted(handle, &reason);
+                return Ok(Some(reason));
             }
         }
-        handle.revision = revision;
-        handle.seal = seal.to_owned();
-        Ok(LoadedState::State(handle, Box::new(state)))
-    }
-
-    /// Returns the declared machine, including the trees of earlier declarations that the host has loaded so far.
-    pub(crate) fn machine(&self) -> Arc<Machine> {
-        self.machine.lock().clone()
+        Ok(None)
     }
 
     /// Loads a tree of an earlier declaration. Returns `false` if the tree is missing or differs from what a host stored.

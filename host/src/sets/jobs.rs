@@ -46,7 +46,7 @@ impl LiveSet {
         known.is_done = both.is_some_and(|(member, (_, entry))| {
             self.stored
                 .completions
-                .contains(&member.nonce, &entry.digest)
+                .confirm(&member.nonce, &entry.digest)
         });
     }
 }

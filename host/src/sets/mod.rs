@@ -45,7 +45,9 @@ use configurator_core::projection::Projection;
 
 pub(crate) use self::containers::retained_prefix;
 pub(crate) use self::idle::summarize;
-pub(crate) use self::inventory::{FINALIZER as INVENTORY_FINALIZER, InventoryStore};
+pub(crate) use self::inventory::{
+    FINALIZER as INVENTORY_FINALIZER, InventoryStore, RefusedInventory,
+};
 pub(crate) use self::kinds::ServedKinds;
 pub(crate) use self::reconcile::SetRun;
 pub(crate) use self::registry::Sets;

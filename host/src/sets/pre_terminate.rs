@@ -30,6 +30,8 @@ use crate::sinks::cipher::Cipher;
 
 /// The maximum size of one set's requests, in bytes. The host stores them in the set's `ObjectSet`.
 const MAX_BYTES: usize = 256 << 10;
+/// The stored form of requests that were encrypted with a lost state key.
+pub(super) const LOST: &str = "lost";
 /// The polling interval for an object that must be ready before the deletion continues.
 pub(super) const POLL_INTERVAL: Duration = Duration::from_secs(2);
 
@@ -89,7 +91,7 @@ impl PreTerminate {
         sent: Vec<SentRequest>,
     ) -> Option<Self> {
         let requests = match sealed.as_str() {
-            "" => Vec::new(),
+            "" | LOST => Vec::new(),
             sealed => {
                 let opened = cipher(key).open(&purpose(owner), sealed)?;
                 serde_json::from_slice(&opened).ok()?
@@ -214,7 +216,7 @@ impl SetRun<'_> {
             owner,
             ..
         } = &mut set.stored;
-        if pre_terminate.requests == requests {
+        if pre_terminate.requests == requests && pre_terminate.sealed != LOST {
             return Ok(());
         }
         let key = self.sets.key.get().await?;
@@ -230,6 +232,12 @@ impl SetRun<'_> {
         owner: &Value,
     ) -> Result<Preparation, Fault> {
         let is_skipped = marks::is_true(owner, marks::SKIP_PRE_TERMINATE);
+        if !is_skipped && set.stored.pre_terminate.sealed == LOST {
+            return Ok(Preparation::Waiting(format!(
+                "the requests of `pre-terminate` were lost with the state key; do their work yourself, then annotate the owner with {}=true",
+                marks::SKIP_PRE_TERMINATE
+            )));
+        }
         if is_skipped || set.stored.pre_terminate.requests.is_empty() {
             return Ok(Preparation::Done);
         }

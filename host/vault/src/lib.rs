@@ -228,7 +228,7 @@ impl VaultSecretStore {
     /// when the operator restores the key.
     fn hidden_state_key(&self, last: &Metadata) -> Fault {
         unavailable(format!(
-            "the state key has expired or was deleted in Vault, and a new key would invalidate all inventories and machine states; {}",
+            "the state key has expired or was deleted in Vault, and a new key would invalidate all inventories and machine states; {}. As a last resort, remove its record with `vault kv metadata delete`, and run `configurator store import` or `configurator store reseal`",
             self.remedy(STATE_KEY, last)
         ))
     }

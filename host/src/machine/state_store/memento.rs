@@ -76,7 +76,7 @@ pub(super) fn check_successor(
     seal: &str,
 ) -> Result<(), String> {
     let Some(recorded) = recorded else {
-        return Err("the config store has no record of it: it is a state of another Configurator, or the record was removed".to_owned());
+        return Err("the config store has no record of it: it is a state of another Configurator, or the record was removed; if the records were lost, run `configurator store reseal`".to_owned());
     };
     let newest = recorded.revision();
     if (revision == newest && seal == recorded.seal())

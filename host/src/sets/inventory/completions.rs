@@ -9,6 +9,8 @@ use kube::core::ObjectMeta;
 use crate::resource::object_set::ObjectSet;
 
 const ANNOTATION: &str = "configurator.dev/completed";
+/// The substitute for a digest under a lost state key. It stands for the next entry that the host sees.
+const UNKNOWN: &str = "unknown";
 
 /// The digest of the entry that each Job has completed, by the nonce of the member.
 #[derive(Debug, Clone, Default)]
@@ -19,7 +21,31 @@ pub(crate) struct Completions {
 }
 
 impl Completions {
-    pub(crate) fn contains(&self, nonce: &str, digest: &str) -> bool {
+    /// Returns whether a member has completed any entry.
+    pub(super) fn has(&self, nonce: &str) -> bool {
+        self.digests.contains_key(nonce)
+    }
+
+    /// Keeps the Jobs of a page completed under a new state key, which changes all digests.
+    pub(super) fn forget_digests(page: &mut ObjectSet) {
+        let mut completions = Self::default();
+        completions.read(&page.metadata);
+        completions
+            .digests
+            .values_mut()
+            .for_each(|digest| UNKNOWN.clone_into(digest));
+        completions.write(page);
+    }
+
+    /// Returns whether a member has completed the entry with this digest, which replaces an unknown one.
+    pub(crate) fn confirm(&mut self, nonce: &str, digest: &str) -> bool {
+        if self.contains(nonce, UNKNOWN) {
+            self.set(nonce, Some(digest));
+        }
+        self.contains(nonce, digest)
+    }
+
+    fn contains(&self, nonce: &str, digest: &str) -> bool {
         self.digests
             .get(nonce)
             .is_some_and(|completed| completed == digest)

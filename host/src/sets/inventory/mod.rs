@@ -15,6 +15,7 @@ mod completions;
 mod member;
 mod page;
 mod pages;
+mod reseal;
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
@@ -34,6 +35,7 @@ use serde_json::json;
 use self::member::{member_spec, read_member};
 use self::page::Page;
 use self::pages::{PAGE_SIZE, Pages};
+pub(crate) use self::reseal::RefusedInventory;
 use super::pre_terminate::PreTerminate;
 use crate::cluster::faults::fault_of;
 use crate::objects::WrittenObject;

@@ -18,6 +18,7 @@ use super::InventoryStore;
 use crate::cluster::faults::fault_of;
 use crate::objects::{WrittenObject, hash};
 use crate::resource::object_set::{ObjectSet, ObjectSetSpec};
+use crate::seal::StateKey;
 use crate::sinks::configstore::{Condition, Fence};
 
 /// The stored form of a page, without its members.
@@ -70,6 +71,31 @@ impl Page {
         Fault::new(FaultKind::ResourceGeneric, message)
     }
 
+    /// Returns the fault for a page that a new seal would repair.
+    fn refused(&self, problem: &str) -> Fault {
+        let mut fault = self.damaged(problem);
+        fault.message +=
+            ". If the state key or the records were lost, run `configurator store reseal`";
+        fault
+    }
+
+    /// Returns whether a host with this key wrote the spec to this page.
+    pub(super) fn is_sealed(&self, key: &StateKey, spec: &ObjectSetSpec) -> Result<bool, Fault> {
+        let unsealed = ObjectSetSpec {
+            seal: String::new(),
+            ..spec.clone()
+        };
+        let text = sealed_text(&self.object_set, &unsealed)?;
+        Ok(key.verify(&[b"inventory", text.as_bytes()], &spec.seal))
+    }
+
+    /// Returns whether the sequence number of the spec agrees with the recorded one.
+    pub(super) fn is_newest(&self, spec: &ObjectSetSpec) -> bool {
+        // Deleting an inventory removes the sequence number first.
+        let is_being_deleted = self.recorded == 0 && spec.members.is_empty();
+        matches!(spec.sequence.checked_sub(self.recorded), Some(0 | 1)) || is_being_deleted
+    }
+
     /// Returns the fault for a page that another writer has changed since the host read it.
     pub(super) fn conflict(&self) -> Fault {
         let message = format!(
@@ -98,20 +124,12 @@ impl InventoryStore {
         };
         let spec = &found.spec;
         let key = self.key.get().await?;
-        let unsealed = ObjectSetSpec {
-            seal: String::new(),
-            ..spec.clone()
-        };
-        let text = sealed_text(name, &unsealed)?;
-        if !key.verify(&[b"inventory", text.as_bytes()], &spec.seal) {
-            return Err(page.damaged("was changed by something other than a host"));
+        if !page.is_sealed(key, spec)? {
+            return Err(page.refused("was changed by something other than a host"));
         }
         let recorded = page.recorded;
-        let is_newest = spec.sequence == recorded || spec.sequence == recorded + 1;
-        // Deleting an inventory removes the sequence number first.
-        let is_being_deleted = recorded == 0 && spec.members.is_empty();
-        if !is_newest && !is_being_deleted {
-            return Err(page.damaged(&format!(
+        if !page.is_newest(spec) {
+            return Err(page.refused(&format!(
                 "has the sequence number {}, but the config store has recorded {recorded}",
                 spec.sequence
             )));
@@ -149,6 +167,20 @@ impl InventoryStore {
             _ => page.sequence + 1,
         };
         let key = self.key.get().await?;
+        self.send_page(page, object, key).await?;
+        page.content = content;
+        self.record_sequence(page, fences).await?;
+        Ok(true)
+    }
+
+    /// Seals a page that has no seal, and writes it unless the stored page has changed.
+    pub(super) async fn send_page(
+        &self,
+        page: &mut Page,
+        mut object: ObjectSet,
+        key: &StateKey,
+    ) -> Result<(), Fault> {
+        let spec = &mut object.spec;
         let text = sealed_text(&page.object_set, spec)?;
         spec.seal = key.seal(&[b"inventory", text.as_bytes()]);
         let sequence = spec.sequence;
@@ -177,10 +209,8 @@ impl InventoryStore {
         let written = written.map_err(|error| fault_of(&description, true, &error))?;
         page.resource_version = written.resource_version;
         page.uid = written.uid;
-        page.content = content;
         page.sequence = sequence;
-        self.record_sequence(page, fences).await?;
-        Ok(true)
+        Ok(())
     }
 
     /// Deletes a page and its sequence number.
@@ -230,13 +260,17 @@ impl InventoryStore {
     }
 
     /// Returns the sequence number in the config store, or 0 if it is missing.
-    async fn read_recorded(&self, key: &str) -> Result<u64, Fault> {
+    pub(super) async fn read_recorded(&self, key: &str) -> Result<u64, Fault> {
         let number = self.config.get(key).await?;
         Ok(number.and_then(|number| number.parse().ok()).unwrap_or(0))
     }
 
     /// Writes the sequence number of the stored page, unless the config store already has it.
-    async fn record_sequence(&self, page: &mut Page, fences: &[Fence]) -> Result<(), Fault> {
+    pub(super) async fn record_sequence(
+        &self,
+        page: &mut Page,
+        fences: &[Fence],
+    ) -> Result<(), Fault> {
         if page.sequence <= page.recorded {
             return Ok(());
         }

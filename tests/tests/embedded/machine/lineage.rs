@@ -209,7 +209,7 @@ async fn a_state_is_refused_when_its_configurator_was_gone_for_too_long() -> Res
         .await?;
     things.world.apply(&machine(spec())).await?;
     let reason = refusal(&things).await?;
-    expect!["the stored state is not trusted, so the machine stops: the config store has no record of it: it is a state of another Configurator, or the record was removed. A Command with verb Restart starts again at the initial phase"].assert_eq(&reason);
+    expect!["the stored state is not trusted, so the machine stops: the config store has no record of it: it is a state of another Configurator, or the record was removed; if the records were lost, run `configurator store reseal`. A Command with verb Restart starts again at the initial phase"].assert_eq(&reason);
     assert_eq!(things.command("Restart", json!({})).await?, "done");
     until_waiting(&things).await?;
     things.world.stop().await

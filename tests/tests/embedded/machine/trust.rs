@@ -53,19 +53,19 @@ async fn check(patch: impl FnOnce(&Value) -> Value, expected: Expect) -> Result<
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_forged_phase_is_detected() -> Result<()> {
-    check(|_| json!({"phase": "Done"}), expect!["the stored state is not trusted, so the machine stops: its phase, its nodes or its memento were changed by something other than a host. A Command with verb Restart starts again at the initial phase"]).await
+    check(|_| json!({"phase": "Done"}), expect!["the stored state is not trusted, so the machine stops: its phase, its nodes or its memento were changed by something other than a host; if the state key was lost, run `configurator store reseal`. A Command with verb Restart starts again at the initial phase"]).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_phase_that_does_not_exist_is_detected() -> Result<()> {
-    check(|_| json!({"phase": "Nowhere"}), expect!["the stored state is not trusted, so the machine stops: its phase, its nodes or its memento were changed by something other than a host. A Command with verb Restart starts again at the initial phase"]).await
+    check(|_| json!({"phase": "Nowhere"}), expect!["the stored state is not trusted, so the machine stops: its phase, its nodes or its memento were changed by something other than a host; if the state key was lost, run `configurator store reseal`. A Command with verb Restart starts again at the initial phase"]).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_forged_node_is_detected() -> Result<()> {
     check(
         |_| json!({"state": {"Work": {"state": {"pause": {"done": true}}}}}),
-        expect!["the stored state is not trusted, so the machine stops: its phase, its nodes or its memento were changed by something other than a host. A Command with verb Restart starts again at the initial phase"],
+        expect!["the stored state is not trusted, so the machine stops: its phase, its nodes or its memento were changed by something other than a host; if the state key was lost, run `configurator store reseal`. A Command with verb Restart starts again at the initial phase"],
     )
     .await
 }
@@ -74,7 +74,7 @@ async fn a_forged_node_is_detected() -> Result<()> {
 async fn a_malformed_node_is_detected() -> Result<()> {
     check(
         |_| json!({"state": {"Work": {"done": "yes", "more": [1]}}}),
-        expect!["the stored state is not trusted, so the machine stops: its phase, its nodes or its memento were changed by something other than a host. A Command with verb Restart starts again at the initial phase"],
+        expect!["the stored state is not trusted, so the machine stops: its phase, its nodes or its memento were changed by something other than a host; if the state key was lost, run `configurator store reseal`. A Command with verb Restart starts again at the initial phase"],
     )
     .await
 }
@@ -83,7 +83,7 @@ async fn a_malformed_node_is_detected() -> Result<()> {
 async fn a_removed_node_is_detected() -> Result<()> {
     check(
         |_| json!({"state": {"Work": {"state": {"before": null}}}}),
-        expect!["the stored state is not trusted, so the machine stops: its phase, its nodes or its memento were changed by something other than a host. A Command with verb Restart starts again at the initial phase"],
+        expect!["the stored state is not trusted, so the machine stops: its phase, its nodes or its memento were changed by something other than a host; if the state key was lost, run `configurator store reseal`. A Command with verb Restart starts again at the initial phase"],
     )
     .await
 }
@@ -100,7 +100,7 @@ async fn a_removed_state_is_detected() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_invalid_memento_is_detected() -> Result<()> {
-    check(|_| json!({"memento": "2.2.base.seal.{}"}), expect!["the stored state is not trusted, so the machine stops: its phase, its nodes or its memento were changed by something other than a host. A Command with verb Restart starts again at the initial phase"]).await?;
+    check(|_| json!({"memento": "2.2.base.seal.{}"}), expect!["the stored state is not trusted, so the machine stops: its phase, its nodes or its memento were changed by something other than a host; if the state key was lost, run `configurator store reseal`. A Command with verb Restart starts again at the initial phase"]).await?;
     check(
         |_| json!({"memento": "x".repeat(100_000)}),
         expect!["the stored state is not trusted, so the machine stops: its memento was not written by a host of this version. A Command with verb Restart starts again at the initial phase"],
@@ -114,7 +114,7 @@ async fn a_deeply_nested_state_is_detected() -> Result<()> {
         json!({"done": true}),
         |below, _| json!({"state": {"x": below}}),
     );
-    check(move |_| json!({"state": {"Work": deep}}), expect!["the stored state is not trusted, so the machine stops: its phase, its nodes or its memento were changed by something other than a host. A Command with verb Restart starts again at the initial phase"]).await
+    check(move |_| json!({"state": {"Work": deep}}), expect!["the stored state is not trusted, so the machine stops: its phase, its nodes or its memento were changed by something other than a host; if the state key was lost, run `configurator store reseal`. A Command with verb Restart starts again at the initial phase"]).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -129,7 +129,7 @@ async fn an_oversized_state_is_detected() -> Result<()> {
         .collect();
     check(
         move |_| json!({"state": {"Work": {"state": nodes}}}),
-        expect!["the stored state is not trusted, so the machine stops: its phase, its nodes or its memento were changed by something other than a host. A Command with verb Restart starts again at the initial phase"],
+        expect!["the stored state is not trusted, so the machine stops: its phase, its nodes or its memento were changed by something other than a host; if the state key was lost, run `configurator store reseal`. A Command with verb Restart starts again at the initial phase"],
     )
     .await
 }
@@ -146,7 +146,7 @@ async fn the_state_of_another_object_is_detected() -> Result<()> {
     let other = things.get("two").await?["status"].clone();
     things.put_status(&other).await?;
     let reason = things.until_failed().await?;
-    expect!["the stored state is not trusted, so the machine stops: its phase, its nodes or its memento were changed by something other than a host. A Command with verb Restart starts again at the initial phase"].assert_eq(&reason);
+    expect!["the stored state is not trusted, so the machine stops: its phase, its nodes or its memento were changed by something other than a host; if the state key was lost, run `configurator store reseal`. A Command with verb Restart starts again at the initial phase"].assert_eq(&reason);
     assert_eq!(things.key("after").await?, None, "no further step runs");
     things.world.stop().await
 }
