@@ -15,10 +15,10 @@ use crate::declaration::FlowSet;
 use crate::declarative::DeclarativeRequests;
 use crate::events::Publisher;
 use crate::executor::Executor;
+use crate::informers::Informers;
 use crate::machine::pending::CommandLimits;
 use crate::metrics::Metrics;
 use crate::modules::ModuleSource;
-use crate::object_watches::ObjectWatches;
 use crate::observer::SharedObserver;
 use crate::parking::Availability;
 use crate::random_keys::RandomKeys;
@@ -61,7 +61,7 @@ pub(crate) struct HostContext {
     /// The Configurator whose permissions the host does not review.
     pub(crate) unreviewed: Option<ObjectRef>,
     /// The watches of objects.
-    pub(crate) object_watches: ObjectWatches,
+    pub(crate) informers: Informers,
     /// True if requests to Kubernetes name their Configurator. Configurators then share no watch.
     pub(crate) identifies_requests: bool,
     /// True if failed objects run again by themselves.

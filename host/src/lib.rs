@@ -25,7 +25,6 @@ mod informers;
 pub mod ledger;
 pub mod machine;
 mod mailbox;
-mod object_watches;
 mod parameters;
 pub mod parking;
 pub mod preview;

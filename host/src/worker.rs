@@ -45,11 +45,11 @@ use self::machines::Machines;
 use self::report::Reporting;
 use self::runs::Runs;
 use crate::declarative::DeclarativeRequests;
+use crate::informers::{Informers, ObjectEvent};
 use crate::machine::commands::CommandEvent;
 use crate::machine::inbox::InboxEvent;
 use crate::machine::pending::CommandLimits;
 use crate::mailbox::Mailbox;
-use crate::object_watches::{ObjectEvent, ObjectWatches};
 use crate::parking::Availability;
 use crate::report::Reporter;
 pub use crate::report::{MAX_LISTED, WorkerReport};
@@ -80,7 +80,7 @@ pub struct WorkerParts {
     /// The namespaces whose objects are selected. `None` means all namespaces.
     pub namespaces: Option<Box<SelectedNamespaces>>,
     /// The watches of this host.
-    pub(crate) object_watches: ObjectWatches,
+    pub(crate) informers: Informers,
     /// Sends declarative requests.
     pub declarative: DeclarativeRequests,
     /// The availability of the servers.

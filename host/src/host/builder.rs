@@ -27,10 +27,10 @@ use crate::declarative::DeclarativeRequests;
 use crate::events::Publisher;
 use crate::executor::Executor;
 use crate::host_context::HostContext;
+use crate::informers::Informers;
 use crate::machine::pending::CommandLimits;
 use crate::metrics::Metrics;
 use crate::modules::{ModuleDirectory, ModuleSource, PanicGuard, PolicyCheckedSource};
-use crate::object_watches::ObjectWatches;
 use crate::observer::{NoObserver, RunObserver, SharedObserver};
 use crate::parking::{Availability, Prober};
 use crate::random_keys::RandomKeys;
@@ -565,7 +565,7 @@ impl HostBuilder {
             max_status_size: self.max_status_size.unwrap_or(DEFAULT_MAX_STATUS_SIZE),
             command_limits: self.command_limits,
             unreviewed: self.unreviewed,
-            object_watches: ObjectWatches::default(),
+            informers: Informers::default(),
             state_retention: self.state_retention.unwrap_or(DEFAULT_STATE_RETENTION),
             partition_grace: self.partition_grace.unwrap_or(DEFAULT_PARTITION_GRACE),
             seed,

@@ -1,6 +1,6 @@
 //! Commands, which let people and other controllers control machines.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -12,22 +12,22 @@ use configurator_core::request::ObjectRef;
 use configurator_core::time::Timestamp;
 use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
-use futures::{FutureExt, Stream, StreamExt};
+use futures::{FutureExt, StreamExt};
 use kube::api::{Api, DeleteParams, Patch, PatchParams, Preconditions};
-use kube::runtime::watcher::{self, Event};
-use kube::runtime::{WatchStreamExt, watcher as watch_kind};
 use kube::{Client, ResourceExt};
 use serde_json::json;
 
 use super::state_store::StateStore;
 use crate::clock::SharedClock;
-use crate::cluster::WatchBackoff;
+use crate::informers::updates::{self, Update, Updates};
+use crate::informers::{Events, WatchError, try_map};
 use crate::resource::Stored;
 use crate::resource::command::{
     Command, CommandPhase, CommandStatus, CommandVerb, ConfiguratorKind, ConfiguratorReference,
     RequesterStatus,
 };
 use crate::resource::machine::RecoverFromSpec;
+use crate::watched::LazyObject;
 
 /// The maximum number of concurrent Command tasks of one worker.
 const MAX_CONCURRENT_TASKS: usize = 8;
@@ -37,28 +37,23 @@ const MAX_QUEUED_TASKS: usize = 1024;
 const RETRY_DELAY: Duration = Duration::from_secs(5);
 
 /// A watch event for Commands, with the watched namespace (empty for all namespaces).
-pub(crate) type CommandEvent = (String, watcher::Result<Event<Stored<Command>>>);
+pub(crate) type CommandEvent = (String, Update<Command, BTreeSet<String>>);
 
-/// Lists and then watches the Commands in these namespaces, or in all namespaces if the list is empty.
-pub(crate) fn watch_commands(
-    client: &Client,
-    namespaces: &[String],
-    seed: u64,
-) -> impl Stream<Item = CommandEvent> + Send + use<> {
-    let namespaces = match namespaces {
-        [] => vec![String::new()],
-        namespaces => namespaces.to_vec(),
+/// Parses the events of a watch of Commands. A listing consists of uids.
+pub(crate) fn command_updates(events: Events<LazyObject>) -> Updates<Command, BTreeSet<String>> {
+    let read = |object: LazyObject| match serde_json::to_value(&object)
+        .and_then(serde_json::from_value::<Stored<Command>>)
+    {
+        Ok(Stored(command)) => Ok(command),
+        Err(error) => Err(WatchError {
+            status: None,
+            message: format!("the Command {} cannot be read: {error}", object.key()),
+        }),
     };
-    let client = client.clone();
-    let streams = namespaces.into_iter().map(move |namespace| {
-        let api: Api<Stored<Command>> = match namespace.as_str() {
-            "" => Api::all(client.clone()),
-            namespace => Api::namespaced(client.clone(), namespace),
-        };
-        let events = watch_kind(api, watcher::Config::default()).backoff(WatchBackoff::new(seed));
-        events.map(move |event| (namespace.clone(), event)).boxed()
-    });
-    futures::stream::select_all(streams)
+    let events = events.map(move |event| try_map(event?, read)).boxed();
+    updates::incremental(events, |command: &Command| {
+        command.uid().unwrap_or_default()
+    })
 }
 
 /// A reference to a Command, with which the host writes the Command's status.

@@ -54,8 +54,6 @@ pub(crate) struct PendingCommands {
     expiries: BTreeMap<(Timestamp, String), ObjectRef>,
     /// True if the host stopped tracking a finished Command because of the limit.
     has_more: bool,
-    /// The uids seen by each listing in progress, by namespace (empty for all namespaces).
-    listing: BTreeMap<String, BTreeSet<String>>,
 }
 
 /// An expired Command.
@@ -131,23 +129,8 @@ impl PendingCommands {
         uids.iter().filter_map(|uid| self.remove(uid)).collect()
     }
 
-    /// Starts tracking a listing of the Commands in a namespace, or in all namespaces if `namespace` is empty.
-    pub(crate) fn start_listing(&mut self, namespace: &str) {
-        self.listing.insert(namespace.to_owned(), BTreeSet::new());
-    }
-
-    /// Records that the listing in progress contains this Command.
-    pub(crate) fn record_listed(&mut self, namespace: &str, uid: &str) {
-        if let Some(seen) = self.listing.get_mut(namespace) {
-            seen.insert(uid.to_owned());
-        }
-    }
-
-    /// Completes the listing of a namespace, and drops the pending Commands that it did not contain.
-    pub(crate) fn finish_listing(&mut self, namespace: &str) {
-        let Some(seen) = self.listing.remove(namespace) else {
-            return;
-        };
+    /// Drops the pending Commands whose uids a listing did not contain. An empty namespace means all namespaces.
+    pub(crate) fn apply_listing(&mut self, namespace: &str, seen: &BTreeSet<String>) {
         for uid in self.uids() {
             let is_in_scope = self.commands.get(&uid).is_some_and(|(command, _)| {
                 namespace.is_empty() || command.reference.key.namespace == namespace
@@ -317,10 +300,8 @@ mod tests {
         let mut pending = PendingCommands::new(limits(10, 60));
         pending.enqueue(command("gone", "one"), at(0));
         pending.enqueue(command("there", "one"), at(0));
-        pending.start_listing("shop");
-        pending.record_listed("shop", "there");
-        pending.finish_listing("other");
-        pending.finish_listing("shop");
+        pending.apply_listing("other", &BTreeSet::new());
+        pending.apply_listing("shop", &BTreeSet::from(["there".to_owned()]));
         assert_eq!(pending.uids(), ["there"]);
     }
 

@@ -6,16 +6,17 @@ use configurator_core::time::Timestamp;
 use futures::StreamExt;
 use futures::future::BoxFuture;
 use kube::ResourceExt as _;
-use kube::runtime::watcher::Event;
+use kube::api::ApiResource;
 
 use super::{CommandStream, EndedRun, Worker, WorkerEvent, WorkerParts};
+use crate::informers::Subject;
+use crate::informers::updates::Update;
 use crate::machine::commands::{
     self, CommandEvent, CommandRef, CommandTask, CommandTasks, PendingCommand,
 };
 use crate::machine::inbox::InboxEvent;
 use crate::machine::pending::{EnqueueOutcome, ExpiredCommand, PendingCommands};
 use crate::mailbox::take_output;
-use crate::objects;
 use crate::resource::command::{Command, CommandTarget};
 use crate::resource::{key_of, spec_error};
 
@@ -25,10 +26,21 @@ pub(super) fn command_stream(parts: &WorkerParts) -> CommandStream {
         return futures::stream::pending().boxed();
     }
     let namespaces = match (parts.is_namespaced, &parts.configurator.watch) {
+        (true, watch) if watch.namespaces.is_empty() => vec![String::new()],
         (true, watch) => watch.namespaces.clone(),
         (false, _) => vec![CLUSTER_NAMESPACE.to_owned()],
     };
-    commands::watch_commands(&parts.context.host_client, &namespaces, parts.seed).boxed()
+    let streams = namespaces.into_iter().map(|namespace| {
+        let subject = Subject::new(None, ApiResource::erase::<Command>(&()), &namespace);
+        let events = parts.informers.subscribe(
+            subject,
+            &parts.context.host_client,
+            &parts.tasks,
+            parts.seed,
+        );
+        commands::command_updates(events).map(move |update| (namespace.clone(), update))
+    });
+    futures::stream::select_all(streams).boxed()
 }
 
 pub(super) struct Commands {
@@ -95,26 +107,23 @@ impl Worker {
 
     pub(super) fn relist_commands(&mut self) {
         self.commands.cancel_verification();
+        // Stop the old watch first, so that it no longer counts as a subscriber.
+        self.watches
+            .set_commands(futures::stream::pending().boxed());
         self.watches.set_commands(command_stream(&self.parts));
     }
 
     pub(super) fn on_command_event(&mut self, (scope, event): CommandEvent) {
         match event {
-            Ok(Event::Init) => self.commands.pending.start_listing(&scope),
-            Ok(Event::InitDone) => self.commands.pending.finish_listing(&scope),
-            Ok(Event::Delete(command)) => {
+            Update::Listed(uids) => self.commands.pending.apply_listing(&scope, &uids),
+            Update::Deleted(command) => {
                 self.commands
                     .pending
                     .remove(&command.uid().unwrap_or_default());
             }
-            Ok(Event::InitApply(command) | Event::Apply(command)) => {
-                self.commands
-                    .pending
-                    .record_listed(&scope, &command.uid().unwrap_or_default());
-                self.on_command(command.0);
-            }
-            Err(error) => {
-                let error = objects::describe_error(&error);
+            Update::Applied(command) => self.on_command(command),
+            Update::Failed(error) => {
+                let error = error.message;
                 tracing::warn!(
                     configurator = %self.parts.configurator.key,
                     error,

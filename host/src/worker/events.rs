@@ -384,6 +384,7 @@ mod tests {
     use kube::runtime::watcher::Event;
 
     use super::*;
+    use crate::informers::updates::Update;
 
     #[tokio::test]
     async fn ending_runs_do_not_starve_watch_events() {
@@ -393,7 +394,9 @@ mod tests {
         watches
             .objects
             .push(events.map(|event| (String::new(), Ok(event))).boxed());
-        watches.set_commands(stream::iter([(String::new(), Ok(Event::Init))]).boxed());
+        watches.set_commands(
+            stream::iter([(String::new(), Update::Listed(Default::default()))]).boxed(),
+        );
         let mut seen = Vec::new();
         for _ in 0..7 {
             let worker_event = next_event(&mut runs, &mut watches, Paused::default()).await;

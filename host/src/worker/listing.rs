@@ -22,9 +22,9 @@ use super::Worker;
 use super::watch_states::WatchStates;
 use crate::clock::SharedClock;
 use crate::deletion::finalizer::finalizer_name;
+use crate::informers::{ObjectEvent, WatchError};
 use crate::machine::inbox::InboxEvent;
 use crate::mailbox::take_output;
-use crate::object_watches::ObjectEvent;
 use crate::objects::describe_error;
 use crate::watched::LazyObject;
 
@@ -154,7 +154,7 @@ impl Worker {
                 self.listing.states.on_success(scope);
                 event
             }
-            Err(error) => {
+            Err(WatchError { message: error, .. }) => {
                 tracing::warn!(
                     configurator = %self.parts.configurator.key,
                     error,

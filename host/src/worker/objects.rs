@@ -1,20 +1,18 @@
 //! Turns watch events of the watched objects into work for the queue.
 
-use std::sync::Arc;
-
 use configurator_core::queue::{Action, ObjectObservation};
 use configurator_core::time::Timestamp;
 use futures::StreamExt as _;
 use futures::stream::SelectAll;
 use kube::Resource as _;
-use kube::api::{Api, ApiResource};
+use kube::api::ApiResource;
 use kube::runtime::watcher::Event;
 
 use super::related::RelatedChanges;
 use super::{ObjectStream, RelatedStream, Worker};
 use crate::deletion::finalizer::finalizer_name;
+use crate::informers::{Subject, Watch};
 use crate::machine::inbox::InboxEvent;
-use crate::object_watches::{OwnWatch, Subject};
 use crate::run::driver::PausedWork;
 use crate::shards::ConfiguratorClaim;
 use crate::watched::LazyObject;
@@ -146,11 +144,12 @@ impl Worker {
     ) -> SelectAll<ObjectStream> {
         let mut streams = SelectAll::new();
         for namespace in self.watched_namespaces(is_namespaced) {
-            let own_watch = self.own_watch(resource, &namespace, selectors);
-            let events = self
-                .parts
-                .object_watches
-                .watch(own_watch, &self.parts.tasks);
+            let subject = self.subject(resource, &namespace, selectors);
+            let parts = &self.parts;
+            let events =
+                parts
+                    .informers
+                    .subscribe(subject, &parts.context.client, &parts.tasks, parts.seed);
             streams.push(events.map(move |event| (namespace.clone(), event)).boxed());
         }
         streams
@@ -161,26 +160,23 @@ impl Worker {
         &self,
         resource: &ApiResource,
         namespace: &str,
+        selectors: (&str, &str),
+    ) -> Watch<LazyObject> {
+        self.subject(resource, namespace, selectors)
+            .watch(&self.parts.context.client)
+    }
+
+    fn subject(
+        &self,
+        resource: &ApiResource,
+        namespace: &str,
         (labels, fields): (&str, &str),
-    ) -> OwnWatch {
-        let client = self.parts.context.client.clone();
-        let api: Api<LazyObject> = if namespace.is_empty() {
-            Api::all_with(client, resource)
-        } else {
-            Api::namespaced_with(client, namespace, resource)
-        };
-        let subject = Subject {
-            account: self.parts.configurator.service_account.clone(),
-            api_version: resource.api_version.clone(),
-            plural: resource.plural.clone(),
-            namespace: namespace.to_owned(),
+    ) -> Subject {
+        let account = self.parts.configurator.service_account.clone();
+        Subject {
             label_selector: labels.to_owned(),
             field_selector: fields.to_owned(),
-        };
-        OwnWatch {
-            subject: Arc::new(subject),
-            api,
-            seed: self.parts.seed,
+            ..Subject::new(account, resource.clone(), namespace)
         }
     }
 

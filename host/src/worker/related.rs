@@ -15,7 +15,7 @@ use kube::api::ApiResource;
 use kube::runtime::watcher::Event;
 
 use crate::clock::{SharedClock, sleep_until};
-use crate::object_watches::ObjectEvent;
+use crate::informers::ObjectEvent;
 use crate::watched::LazyObject;
 
 /// The maximum number of events that one poll reads, so that a busy kind does not delay the worker.

@@ -188,6 +188,18 @@ fn the_host_connects_to_a_cluster_in_one_place() {
     check(&HOST, connect, expect!["host/cluster/src/lib.rs"]);
 }
 
+#[test]
+fn only_the_informer_layer_opens_watches() {
+    // A file that only reads events imports `watcher::Event`.
+    check(
+        &HOST,
+        r"watcher\(|watcher as |watcher::(Config|\{)|reflector|watch_object\b|await_condition|WatchParams|[?&]watch=",
+        expect![[r#"
+            host/cluster/src/streamed_lists.rs
+            host/src/informers/watch.rs"#]],
+    );
+}
+
 /// Returns the top-level modules that a file names after `crate::`, including those in a group such as `crate::{a, b::C}`.
 fn imported_modules(text: &str) -> BTreeSet<String> {
     static TOKEN: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\w+|[{},]").unwrap());

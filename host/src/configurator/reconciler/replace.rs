@@ -11,9 +11,9 @@ use crate::cluster::identification::identified;
 use crate::cluster::impersonation::acting_as;
 use crate::deletion::finalizer::Finalizer;
 use crate::idempotency::Effects;
+use crate::informers::Informers;
 use crate::ledger::Ledger;
 use crate::machine::state_store::StateStore;
-use crate::object_watches::ObjectWatches;
 use crate::observer::Notice;
 use crate::report::ReconcilerReport;
 use crate::resource;
@@ -78,9 +78,9 @@ impl Reconciler {
         let ledger = needs_ledger(&configurator)
             .then(|| Ledger::new(host.config_store.clone(), &configurator.uid));
         let client = acting_as(&host.client, configurator.service_account.as_ref());
-        let (client, object_watches) = match host.identifies_requests {
-            true => (identified(client, key.clone()), ObjectWatches::default()),
-            false => (client, host.object_watches.clone()),
+        let (client, informers) = match host.identifies_requests {
+            true => (identified(client, key.clone()), Informers::default()),
+            false => (client, host.informers.clone()),
         };
         let finalizer =
             by_finalizer.then(|| Box::new(Finalizer::new(client.clone(), resource.clone(), &key)));
@@ -163,7 +163,7 @@ impl Reconciler {
             is_namespaced,
             related,
             namespaces: namespaces.map(Box::new),
-            object_watches,
+            informers,
             declarative: host.declarative.clone(),
             availability: host.availability.clone(),
             command_limits: host.command_limits,

@@ -1,30 +1,77 @@
 #![cfg(feature = "apiserver")]
 
+mod stores;
+
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use configurator_apiserver::{ApiServer, ApiServerOptions};
 use configurator_store::Store;
-use http::Request;
+use http::{Request, Response};
+use http_body_util::{BodyStream, StreamBody};
 use kube::Client;
 use kube::api::{Api, ApiResource, DeleteParams, DynamicObject, PostParams};
 use kube::client::Body;
+use kube::runtime::watcher::Event;
 use serde_json::json;
-use tower::ServiceBuilder;
+use tokio_util::sync::CancellationToken;
 
 use super::*;
 
 /// The longest wait for an event.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
-type Events = BoxStream<'static, ObjectEvent>;
+type Events = super::Events<LazyObject>;
 
 /// An API that counts the watches opened on it.
 struct Fixture {
     client: Client,
     opened: Arc<AtomicUsize>,
-    watches: ObjectWatches,
+    gateway: Arc<Mutex<Gateway>>,
+    watches: Informers,
     tasks: Tasks,
+}
+
+/// The faults of watch requests.
+#[derive(Default)]
+struct Gateway {
+    fault: Option<Fault>,
+    /// Ends the open watches.
+    cut: CancellationToken,
+}
+
+#[derive(Clone, Copy)]
+enum Fault {
+    Status(u16),
+    /// A watch cannot resume.
+    Expired,
+    Silent,
+}
+
+async fn serve_watch(
+    server: &Client,
+    mut request: Request<Body>,
+    fault: Option<Fault>,
+) -> kube::Result<Response<Body>> {
+    let uri = request.uri().to_string();
+    let status = |code: u16| json!({"kind": "Status", "status": "Failure", "message": "injected", "code": code});
+    let (code, body) = match fault {
+        Some(Fault::Status(code)) => (code, status(code)),
+        Some(Fault::Expired) if !uri.contains("sendInitialEvents") => {
+            (200, json!({"type": "ERROR", "object": status(410)}))
+        }
+        Some(Fault::Silent) => return std::future::pending().await,
+        Some(Fault::Expired) | None => {
+            // The gateway ignores the timeout of a watch.
+            *request.uri_mut() = uri
+                .replace("timeoutSeconds=", "timeoutSeconds=1")
+                .parse()
+                .unwrap();
+            return server.send(request).await;
+        }
+    };
+    let body = Body::from(format!("{body}\n").into_bytes());
+    Ok(Response::builder().status(code).body(body).unwrap())
 }
 
 impl Fixture {
@@ -33,47 +80,54 @@ impl Fixture {
         let server = ApiServer::open(Store::memory(), options).await.unwrap();
         let opened = Arc::<AtomicUsize>::default();
         let counter = Arc::clone(&opened);
-        let service = ServiceBuilder::new()
-            .map_request(move |request: Request<Body>| {
-                if request
-                    .uri()
-                    .query()
-                    .is_some_and(|query| query.contains("watch="))
-                {
-                    counter.fetch_add(1, Ordering::Relaxed);
-                }
-                request
-            })
-            .service(server);
+        let server = Client::new(server, "default");
+        let gateway = Arc::<Mutex<Gateway>>::default();
+        let faults = Arc::clone(&gateway);
+        let service = tower::service_fn(move |request: Request<Body>| {
+            let is_watch = request.uri().to_string().contains("watch=");
+            counter.fetch_add(usize::from(is_watch), Ordering::Relaxed);
+            let faults = faults.lock();
+            let (server, fault, cut) = (server.clone(), faults.fault, faults.cut.clone());
+            async move {
+                let response = match is_watch {
+                    true => serve_watch(&server, request, fault).await?,
+                    false => server.send(request).await?,
+                };
+                let (head, body) = response.into_parts();
+                let body = StreamBody::new(BodyStream::new(body).take_until(cut.cancelled_owned()));
+                Ok::<_, kube::Error>(Response::from_parts(head, body))
+            }
+        });
         Self {
             client: Client::new(service, "default"),
             opened,
-            watches: ObjectWatches::default(),
+            gateway,
+            watches: Informers::default(),
             tasks: Tasks::default(),
         }
     }
 
-    fn own_watch(&self, account: Option<&str>) -> OwnWatch {
-        let subject = Subject {
-            account: account.map(|name| ServiceAccount {
-                namespace: "default".to_owned(),
-                name: name.to_owned(),
-            }),
-            api_version: "v1".to_owned(),
-            plural: "configmaps".to_owned(),
-            namespace: "default".to_owned(),
-            label_selector: String::new(),
-            field_selector: String::new(),
-        };
-        OwnWatch {
-            subject: Arc::new(subject),
-            api: Api::namespaced_with(self.client.clone(), "default", &config_maps()),
-            seed: 1,
-        }
+    fn own_watch(&self) -> Watch<LazyObject> {
+        subject(None).watch(&self.client)
     }
 
     fn watch(&self, account: Option<&str>) -> Events {
-        self.watches.watch(self.own_watch(account), &self.tasks)
+        self.watches
+            .subscribe(subject(account), &self.client, &self.tasks, 1)
+    }
+
+    /// Ends the open watches, and applies a fault to later ones.
+    fn cut(&self, fault: Option<Fault>) {
+        let mut gateway = self.gateway.lock();
+        gateway.fault = fault;
+        std::mem::take(&mut gateway.cut).cancel();
+    }
+
+    async fn get(&self, name: &str) -> LazyObject {
+        api::<LazyObject>(&self.client, &config_maps(), "default")
+            .get(name)
+            .await
+            .unwrap()
     }
 
     fn objects(&self) -> Api<DynamicObject> {
@@ -98,6 +152,14 @@ impl Fixture {
         let deleted = self.objects().delete(name, &DeleteParams::default()).await;
         deleted.unwrap();
     }
+}
+
+fn subject(account: Option<&str>) -> Subject {
+    let account = account.map(|name| ServiceAccount {
+        namespace: "default".to_owned(),
+        name: name.to_owned(),
+    });
+    Subject::new(account, config_maps(), "default")
 }
 
 fn config_maps() -> ApiResource {
@@ -164,7 +226,7 @@ async fn later_watchers_share_one_watch() {
     fixture.create("d").await;
     assert_eq!(next(&mut late).await, "applied d");
     drop((watchers, late));
-    assert!(fixture.watches.0.lock().unwrap().is_empty());
+    assert!(fixture.watches.0.lock().is_empty());
 }
 
 #[tokio::test]
@@ -215,16 +277,18 @@ async fn a_slow_subscriber_falls_back_to_its_own_watch() {
 async fn subscribers_list_again_after_a_desync() {
     let fixture = Fixture::new().await;
     fixture.create("a").await;
-    let shared = SharedWatch::start(&fixture.own_watch(None), &fixture.tasks);
-    let mut events: Events =
-        Subscription::new(Arc::clone(&shared), fixture.own_watch(None)).boxed();
+    let shared = SharedWatch::start(fixture.own_watch().events(1), &fixture.tasks);
+    let mut events: Events = Arc::clone(&shared).subscribe(fixture.own_watch(), 1);
     assert_eq!(listing(&mut events).await, ["init", "listed a", "done"]);
     shared.publish(Ok(Event::Init));
     fixture.create("b").await;
-    shared.publish(Err("no connection".to_owned()));
+    shared.publish(Err(WatchError {
+        status: None,
+        message: "no connection".to_owned(),
+    }));
     assert_eq!(next(&mut events).await, "failed no connection");
     for name in ["a", "b"] {
-        let object = fixture.own_watch(None).api.get(name).await.unwrap();
+        let object = fixture.get(name).await;
         shared.publish(Ok(Event::InitApply(object)));
     }
     shared.publish(Ok(Event::InitDone));
@@ -256,4 +320,52 @@ async fn each_subscriber_lists_a_large_state_itself() {
     }
     assert_eq!(next(&mut late).await, "applied d");
     assert_eq!(fixture.opened.load(Ordering::Relaxed), 2);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_new_subscriber_waits_for_the_sync_and_sees_no_predecessor() {
+    let fixture = Fixture::new().await;
+    fixture.create("a").await;
+    let predecessor = fixture.get("a").await;
+    fixture.delete("a").await;
+    fixture.create("a").await;
+    let lagging = SharedWatch::start(futures::stream::pending().boxed(), &fixture.tasks);
+    let subscribe = || Arc::clone(&lagging).subscribe(fixture.own_watch(), 1);
+    let mut early = subscribe();
+    lagging.publish(Ok(Event::Init));
+    lagging.publish(Ok(Event::InitApply(predecessor.clone())));
+    assert!(tokio::time::timeout(TIMEOUT, early.next()).await.is_err());
+    lagging.publish(Ok(Event::InitDone));
+    let mut subscribers = [early, subscribe()];
+    for events in &mut subscribers {
+        assert_eq!(next(events).await, "init");
+        let Some(Ok(Event::InitApply(listed))) = events.next().await else {
+            panic!("the listing is empty")
+        };
+        assert_ne!(listed.uid(), predecessor.uid());
+        assert_eq!(next(events).await, "done");
+    }
+    fixture.create("b").await;
+    lagging.publish(Ok(Event::Apply(predecessor.clone())));
+    lagging.publish(Ok(Event::Delete(predecessor)));
+    lagging.publish(Ok(Event::Apply(fixture.get("b").await)));
+    for events in &mut subscribers {
+        assert_eq!(next(events).await, "applied b");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_watch_lists_again_after_a_denial_but_not_after_an_outage() {
+    for (code, expected) in [(403, "init"), (503, "applied a")] {
+        let fixture = Fixture::new().await;
+        let mut events = relisting_after_denial(fixture.client.clone(), |client| {
+            subject(None).watch(&client).events(1)
+        });
+        listing(&mut events).await;
+        fixture.cut(Some(Fault::Status(code)));
+        assert!(next(&mut events).await.starts_with("failed"));
+        fixture.create("a").await;
+        fixture.cut(None);
+        assert_eq!(next(&mut events).await, expected);
+    }
 }
