@@ -4,9 +4,9 @@
 //! faults and measurements, they call two extensions that [`TestSupport`] adds to a host. `docs/how-to/faults.md` describes both.
 
 mod kind;
-#[cfg(feature = "apiserver")]
+#[cfg(feature = "test-support")]
 mod support;
 
 pub use self::kind::{API_VERSION, INTEGRATION_TEST, InstallError, LOAD_TEST, TestKind};
-#[cfg(feature = "apiserver")]
+#[cfg(feature = "test-support")]
 pub use self::support::{FaultMode, RequestClass, TestSupport, with_faults};
