@@ -1,5 +1,7 @@
 //! Implements `wasi:random` with deterministic random numbers, derived from the call's key or from the seed in its input.
 
+use configurator_core::backoff::mix;
+
 use super::bindings::wasi::random::{insecure, insecure_seed, random};
 use super::keystream::Keystream;
 use crate::state::CallState;
@@ -24,11 +26,9 @@ impl Random {
     }
 
     fn next(&mut self) -> u64 {
+        let number = mix(self.state);
         self.state = self.state.wrapping_add(0x9E37_79B9_7F4A_7C15);
-        let mut z = self.state;
-        z = (z ^ (z >> 30)).wrapping_mul(0xBF58_476D_1CE4_E5B9);
-        z = (z ^ (z >> 27)).wrapping_mul(0x94D0_49BB_1331_11EB);
-        z ^ (z >> 31)
+        number
     }
 
     fn fill(&mut self, bytes: &mut [u8]) {
