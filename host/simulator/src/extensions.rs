@@ -21,7 +21,7 @@ pub(super) struct ScriptedExtensions {
 impl ScriptedExtensions {
     pub(super) fn new(responses: &[ScriptedExtensionResponse]) -> Self {
         Self {
-            responses: ScriptedResponses::new(responses),
+            responses: ScriptedResponses::new(responses, |response| response.times),
         }
     }
 }

@@ -14,6 +14,7 @@ use configurator_core::request::{
 use configurator_core::result::{HttpResponse, SinkResponse};
 use configurator_host::objects;
 use configurator_host::sinks::{Scope, Sink, Sinks, is_safe};
+use configurator_host::testplane::Trigger;
 use kube::api::{Api, ApiResource, DynamicObject, Patch, PatchParams};
 use kube::{Client, ResourceExt as _};
 use parking_lot::Mutex;
@@ -27,9 +28,9 @@ pub(super) const TOUCHED_ANNOTATION: &str = "simulator.configurator.dev/touched"
 
 /// The remaining faults of a scenario.
 pub(super) struct FaultScript {
-    faults: Mutex<Vec<InjectedFault>>,
+    faults: Mutex<Vec<Trigger<InjectedFault>>>,
     /// The faults that an exploration adds. The script clears them when the [repeat pass](Self::start_repeat_pass) starts.
-    exploration_faults: Mutex<Vec<InjectedFault>>,
+    exploration_faults: Mutex<Vec<Trigger<InjectedFault>>>,
     /// The observed requests, in order of first occurrence.
     requests: Mutex<Vec<SeenRequest>>,
     /// True during the repeat pass, when all work is done and nothing should change.
@@ -59,9 +60,10 @@ impl FaultScript {
         exploration_faults: &[InjectedFault],
         client: Client,
     ) -> Arc<Self> {
+        let trigger = |fault: &InjectedFault| Trigger::new(fault.clone(), fault.after, fault.times);
         Arc::new(Self {
-            faults: Mutex::new(faults.to_vec()),
-            exploration_faults: Mutex::new(exploration_faults.to_vec()),
+            faults: Mutex::new(faults.iter().map(trigger).collect()),
+            exploration_faults: Mutex::new(exploration_faults.iter().map(trigger).collect()),
             requests: Mutex::default(),
             is_repeat_pass: AtomicBool::new(false),
             client,
@@ -164,24 +166,11 @@ impl FaultScript {
         let (mut exploration_faults, mut faults) =
             (self.exploration_faults.lock(), self.faults.lock());
         let all = exploration_faults.iter_mut().chain(faults.iter_mut());
-        let matching = all.filter(|fault| {
+        let fault = Trigger::fire(all, |fault| {
             glob::matches(&fault.request, &scope.request_name)
                 && glob::matches(&fault.object, &scope.object)
                 && (fault.attempts.is_empty() || fault.attempts.contains(&scope.attempt))
-        });
-        // Each fault counts the occurrences of the request independently.
-        let mut triggered = None;
-        for fault in matching {
-            if fault.after > 0 {
-                fault.after -= 1;
-            } else if triggered.is_none() && fault.times != Some(0) {
-                triggered = Some(fault);
-            }
-        }
-        let fault = triggered?;
-        if let Some(times) = &mut fault.times {
-            *times -= 1;
-        }
+        })?;
         if let Some(response) = fault.answer {
             return Some(Injection::Response(response));
         }
@@ -297,7 +286,7 @@ pub(super) struct ScriptedHttp {
 impl ScriptedHttp {
     pub(super) fn new(responses: &[ScriptedHttpResponse]) -> Self {
         Self {
-            responses: ScriptedResponses::new(responses),
+            responses: ScriptedResponses::new(responses, |response| response.times),
         }
     }
 }

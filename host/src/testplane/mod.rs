@@ -9,4 +9,4 @@ mod support;
 
 pub use self::kind::{API_VERSION, INTEGRATION_TEST, InstallError, LOAD_TEST, TestKind};
 #[cfg(feature = "test-support")]
-pub use self::support::{FaultMode, RequestClass, TestSupport, with_faults};
+pub use self::support::{FaultMode, RequestClass, TestSupport, Trigger, with_faults};

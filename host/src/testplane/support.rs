@@ -8,6 +8,7 @@ mod faulty_sink;
 mod measurements;
 mod ready_watch;
 mod request;
+mod trigger;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -21,6 +22,7 @@ pub use self::counters::RequestClass;
 use self::fault_extension::FaultExtension;
 use self::fault_table::FaultTable;
 use self::measurements::Measurements;
+pub use self::trigger::Trigger;
 use crate::clock::SharedClock;
 use crate::host::{Host, HostBuilder};
 use crate::sinks::{Scope, Sinks};

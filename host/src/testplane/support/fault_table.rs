@@ -13,6 +13,7 @@ use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
 
 use super::request::RequestInfo;
+use super::trigger::Trigger;
 
 /// The time for which a fault outlives its last renewal.
 const LEASE: Duration = Duration::from_secs(30);
@@ -76,7 +77,7 @@ pub(super) enum Effect {
 /// The faults by Configurator, oldest first. Clones share them.
 #[derive(Clone, Default)]
 pub(super) struct FaultTable {
-    faults: Arc<Mutex<BTreeMap<String, Vec<InjectedFault>>>>,
+    faults: Arc<Mutex<BTreeMap<String, Vec<Trigger<InjectedFault>>>>>,
     /// A channel that signals when a test injects a `watch-cut`.
     pub(super) watch_cuts: watch::Sender<()>,
     restart: Option<Arc<Notify>>,
@@ -87,9 +88,6 @@ struct InjectedFault {
     rule: Rule,
     injected_at: Instant,
     expires_at: Instant,
-    /// The number of matching requests that passed unaffected. `hits` counts the affected ones.
-    passed: u32,
-    hits: u32,
 }
 
 impl Filter {
@@ -111,14 +109,8 @@ impl Filter {
 
 impl InjectedFault {
     fn applies_to(&self, request: &RequestInfo, now: Instant) -> bool {
-        let Rule {
-            target,
-            filter,
-            times,
-            ..
-        } = &self.rule;
+        let Rule { target, filter, .. } = &self.rule;
         now < self.expires_at
-            && (*times == 0 || self.hits < *times)
             && *target == request.target
             && filter.as_ref().is_none_or(|filter| filter.matches(request))
     }
@@ -146,7 +138,7 @@ impl FaultTable {
         }
         let (mut all, now) = (self.faults.lock(), Instant::now());
         all.retain(|_, faults| {
-            faults.retain(|fault| now < fault.expires_at + RETENTION);
+            faults.retain(|fault| now < fault.rule.expires_at + RETENTION);
             !faults.is_empty()
         });
         let namespace = |key: &'_ str| {
@@ -165,9 +157,10 @@ impl FaultTable {
             end.unwrap_or(now + LEASE)
                 .min(if clears { now } else { now + LEASE })
         };
-        if let Some(existing) = faults.iter_mut().find(|fault| fault.id == id) {
-            existing.expires_at = expires_at(existing.injected_at, &existing.rule);
-            return Ok(existing.hits);
+        if let Some(existing) = faults.iter_mut().find(|fault| fault.rule.id == id) {
+            let fault = &mut existing.rule;
+            fault.expires_at = expires_at(fault.injected_at, &fault.rule);
+            return Ok(existing.hits());
         }
         if clears {
             return Ok(0);
@@ -180,18 +173,18 @@ impl FaultTable {
         // Without a `match`, the host restarts immediately and only once.
         let restarts = rule.effect == Effect::RestartHost && rule.filter.is_none();
         let effect = rule.effect;
-        let rule = Rule {
-            times: if restarts { 1 } else { rule.times },
-            ..rule
+        let (after, times) = match restarts {
+            true => (0, Some(1)),
+            false => (rule.after, (rule.times > 0).then_some(rule.times)),
         };
-        faults.push(InjectedFault {
+        let fault = InjectedFault {
             id,
             expires_at: expires_at(now, &rule),
             rule,
             injected_at: now,
-            passed: 0,
-            hits: restarts.into(),
-        });
+        };
+        faults.push(Trigger::new(fault, after, times));
+        Trigger::fire(faults.last_mut(), |_| restarts);
         match effect {
             Effect::WatchCut => self.watch_cuts.send_replace(()),
             _ if restarts => self.restart_host(),
@@ -208,18 +201,10 @@ impl FaultTable {
     ) -> Option<Effect> {
         let (mut all, now) = (self.faults.lock(), Instant::now());
         let faults = all.get_mut(&request.configurator)?.iter_mut();
-        let mut effect = None;
-        for fault in
-            faults.filter(|fault| is_possible(fault.rule.effect) && fault.applies_to(request, now))
-        {
-            if fault.passed < fault.rule.after {
-                fault.passed += 1;
-            } else if effect.is_none() {
-                fault.hits = fault.hits.saturating_add(1);
-                effect = Some(fault.rule.effect);
-            }
-        }
-        effect
+        let fault = Trigger::fire(faults, |fault| {
+            is_possible(fault.rule.effect) && fault.applies_to(request, now)
+        })?;
+        Some(fault.rule.effect)
     }
 
     pub(super) fn restart_host(&self) {
