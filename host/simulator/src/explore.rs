@@ -7,8 +7,9 @@
 mod comparison;
 mod injection;
 mod report;
+mod search;
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -23,6 +24,7 @@ use configurator_host::recording::result_as_json;
 
 use self::comparison::{difference, state};
 pub use self::report::{Coverage, ExplorationReport, Finding, FindingKind, VaryingHandler};
+pub use self::search::{FaultSearch, Strategy};
 use crate::SimulatorError;
 use crate::faults::SeenRequest;
 use crate::play::template::Template;
@@ -68,7 +70,6 @@ pub(super) fn explore(
     let mut explorer = Explorer {
         guest,
         template: Template::new(scenario),
-        rng: exploration.seed,
         max_calls: exploration.max_calls,
         modules: BTreeMap::new(),
         checked: BTreeSet::new(),
@@ -77,7 +78,7 @@ pub(super) fn explore(
         varying_handlers: BTreeMap::new(),
         report: ExplorationReport::default(),
     };
-    explorer.explore()?;
+    explorer.explore(exploration.seed)?;
     let Explorer {
         mut report,
         findings,
@@ -92,7 +93,6 @@ pub(super) fn explore(
 struct Explorer<'a> {
     guest: &'a GuestRuntime,
     template: Template<'a>,
-    rng: u64,
     max_calls: usize,
     /// The modules by digest. The explorer holds them so that they stay compiled between worlds.
     modules: BTreeMap<String, RunModule>,
@@ -126,7 +126,7 @@ struct Baseline {
 }
 
 impl Explorer<'_> {
-    fn explore(&mut self) -> Result<(), SimulatorError> {
+    fn explore(&mut self, seed: u64) -> Result<(), SimulatorError> {
         let Some((played, calls)) = self.play(&[], BASELINE_CALLS)? else {
             return Ok(());
         };
@@ -147,61 +147,30 @@ impl Explorer<'_> {
         };
 
         let mut known = BTreeSet::new();
-        let mut waiting: VecDeque<InjectedFault> = self.faults_of(&requests, &mut known).into();
-        let (mut singles, mut failed_setups) = (Vec::new(), 0);
-        while let Some(fault) = waiting.pop_front() {
-            match self.run_world(&baseline, std::slice::from_ref(&fault)) {
-                WorldOutcome::Completed(requests) => {
+        let faults = self.faults_of(&requests, &mut known);
+        self.report.singles.total = faults.len();
+        let mut attempts = FaultSearch::new(faults, Strategy::Pairs, seed);
+        while let Some(faults) = attempts.next() {
+            match (self.run_world(&baseline, &faults), faults.len()) {
+                (WorldOutcome::Completed(requests), 1) => {
                     // Requests that a handler makes in response to a fault can fail as well.
-                    waiting.extend(self.faults_of(&requests, &mut known));
-                    singles.push(fault);
+                    let more = self.faults_of(&requests, &mut known);
+                    self.report.singles.worlds += 1;
+                    self.report.singles.total += more.len();
+                    attempts.add(more);
                 }
-                WorldOutcome::SetupFailed => failed_setups += 1,
-                WorldOutcome::OutOfBudget => {
-                    waiting.push_front(fault);
-                    break;
-                }
+                (WorldOutcome::Completed(_), _) => self.report.pairs.worlds += 1,
+                (WorldOutcome::SetupFailed, 1) => attempts.discard_single(),
+                (WorldOutcome::SetupFailed, _) => {}
+                (WorldOutcome::OutOfBudget, _) => break,
             }
         }
-        self.report.singles = Coverage {
-            worlds: singles.len(),
-            total: singles.len() + failed_setups + waiting.len(),
-        };
-        self.explore_pairs(&baseline, &singles);
+        self.report.pairs.total = search::pairs_of(self.report.singles.worlds);
         Ok(())
-    }
-
-    fn explore_pairs(&mut self, baseline: &Baseline, singles: &[InjectedFault]) {
-        let total = singles.len() * singles.len().saturating_sub(1) / 2;
-        let (mut chosen, mut worlds) = (BTreeSet::new(), 0);
-        while chosen.len() < total {
-            let (first, second) = (
-                self.random_below(singles.len()),
-                self.random_below(singles.len()),
-            );
-            let pair = (first.min(second), first.max(second));
-            if first == second || !chosen.insert(pair) {
-                continue;
-            }
-            let (Some(first), Some(second)) = (singles.get(pair.0), singles.get(pair.1)) else {
-                continue;
-            };
-            match self.run_world(baseline, &[first.clone(), second.clone()]) {
-                WorldOutcome::Completed(_) => worlds += 1,
-                WorldOutcome::SetupFailed => {}
-                WorldOutcome::OutOfBudget => break,
-            }
-        }
-        self.report.pairs = Coverage { worlds, total };
     }
 
     const fn calls_left(&self) -> usize {
         self.max_calls.saturating_sub(self.report.calls)
-    }
-
-    fn random_below(&mut self, end: usize) -> usize {
-        self.rng = mix(self.rng);
-        usize::try_from(self.rng % end.max(1) as u64).unwrap_or_default()
     }
 
     /// Returns all new faults that the explorer can inject into these requests. Faults for the first request of each name come first.

@@ -6,10 +6,10 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use anyhow::Context as _;
-use configurator_core::backoff::mix;
 use configurator_core::request::SinkName;
 use configurator_host::objects::items;
 use configurator_host::testplane::{INTEGRATION_TEST, RequestClass};
+use configurator_simulator::explore::{FaultSearch, Strategy};
 use futures::{StreamExt as _, future, stream};
 use serde_json::{Value, json};
 
@@ -100,7 +100,12 @@ impl Search<'_> {
             runner.print(&baseline.to_string());
             return Ok(baseline.verdict);
         }
-        let attempts = attempts(&candidates(&baseline.requests), args.tries, seed);
+        let strategy = Strategy::Sample {
+            singles: args.tries.div_ceil(2),
+            max_faults: MAX_FAULTS,
+        };
+        let attempts = FaultSearch::new(candidates(&baseline.requests), strategy, seed);
+        let attempts = Vec::from_iter(attempts.take(args.tries));
         let runs =
             stream::iter(&attempts).take_while(|_| future::ready(!runner.cancel.is_cancelled()));
         let mut runs = runs
@@ -282,24 +287,4 @@ fn candidates(requests: &Requests) -> Vec<Fault> {
     }
     faults.sort_by_key(|fault| fault.after);
     faults
-}
-
-/// Returns single faults for up to half of the attempts, and random combinations for the rest.
-fn attempts(candidates: &[Fault], count: usize, mut seed: u64) -> Vec<Vec<Fault>> {
-    let mut draw = |limit: usize| {
-        seed = mix(seed);
-        (seed % limit.max(1) as u64) as usize
-    };
-    let singles = candidates
-        .iter()
-        .take(count.div_ceil(2))
-        .map(|fault| vec![fault.clone()]);
-    let combinations = std::iter::repeat_with(|| {
-        let size = 2 + draw(MAX_FAULTS - 1);
-        Vec::from_iter((0..size).filter_map(|_| candidates.get(draw(candidates.len())).cloned()))
-    });
-    singles
-        .chain(combinations.take_while(|faults| !faults.is_empty()))
-        .take(count)
-        .collect()
 }
