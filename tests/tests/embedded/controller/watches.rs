@@ -42,6 +42,10 @@ struct FaultyApi {
     ignores_version: watch::Sender<bool>,
     /// True while the API refuses lists that are not part of a watch.
     refuses_lists: watch::Sender<bool>,
+    /// The API never answers a request, other than a watch, whose URI contains this text.
+    stalls: watch::Sender<Option<&'static str>>,
+    /// The number of such requests.
+    stalled: watch::Sender<usize>,
     /// Ends the open watches with an error event that has this status code.
     interrupts: watch::Sender<u16>,
 }
@@ -58,6 +62,8 @@ impl FaultyApi {
             omits_namespace: Default::default(),
             ignores_version: Default::default(),
             refuses_lists: Default::default(),
+            stalls: Default::default(),
+            stalled: Default::default(),
             interrupts: Default::default(),
         };
         let faults = api.clone();
@@ -83,7 +89,18 @@ impl FaultyApi {
                     .parse()
                     .unwrap();
             }
+            let is_stalled = !is_watch
+                && faults
+                    .stalls
+                    .borrow()
+                    .is_some_and(|text| uri.contains(text));
+            faults
+                .stalled
+                .send_modify(|count| *count += usize::from(is_stalled));
             async move {
+                if is_stalled {
+                    std::future::pending::<()>().await;
+                }
                 if is_refused {
                     let body = Either::Left(Full::new(Bytes::from("refused")));
                     return Ok::<_, Infallible>(
@@ -347,4 +364,58 @@ async fn objects_do_not_count_as_deleted_while_the_watch_of_namespaces_lags() ->
     let has_run = || has_key(&world, "basic/two-deleted");
     world.until("the deletion has run", has_run).await?;
     world.stop().await
+}
+
+/// Waits until the API stalls a request, and checks that the objects still resync before that request times out.
+async fn assert_runs_continue(api: &FaultyApi, world: &World) -> Result<()> {
+    world
+        .until("a request has stalled", || async {
+            Ok(*api.stalled.borrow() > 0)
+        })
+        .await?;
+    let runs = || world.metric_sum("configurator_runs_total", "both");
+    let before = runs();
+    tokio::time::sleep(Duration::from_secs(20)).await;
+    assert!(runs() > before + 4, "{before} runs, then {}", runs());
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn runs_continue_while_the_worker_waits_for_a_confirmation() -> Result<()> {
+    for has_predecessor in [false, true] {
+        let api = FaultyApi::open().await?;
+        let world = api.start_settled_host().await?;
+        let mut resyncing = configurator(&["one", "two"]);
+        resyncing["spec"]["watch"]["resyncPeriod"] = json!("2s");
+        world.apply(&resyncing).await?;
+        tokio::time::sleep(Duration::from_secs(5)).await;
+        if has_predecessor {
+            api.add_stale_replica("web").await?;
+            api.ignores_version.send_replace(true);
+        }
+        api.lags.send_replace(!has_predecessor);
+        api.stalls.send_replace(Some("/two/configmaps?"));
+        api.interrupts.send_replace(410);
+        assert_runs_continue(&api, &world).await?;
+        assert_no_deletion(&world).await?;
+        world.stop().await?;
+    }
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_new_generation_starts_while_a_status_write_waits() -> Result<()> {
+    let api = FaultyApi::open().await?;
+    api.stalls.send_replace(Some("/both/status"));
+    let world = api.start_settled_host().await?;
+    world
+        .until("a write has stalled", || async {
+            Ok(*api.stalled.borrow() > 0)
+        })
+        .await?;
+    let mut resyncing = configurator(&["one", "two"]);
+    resyncing["spec"]["watch"]["resyncPeriod"] = json!("2s");
+    world.apply(&resyncing).await?;
+    assert_runs_continue(&api, &world).await?;
+    world.kill().await
 }
