@@ -38,11 +38,10 @@ pub(crate) fn relisting_after_denial<K: Send + 'static>(
     client: Client,
     open: impl Fn(Client) -> Events<K> + Send + 'static,
 ) -> Events<K> {
-    observed(client, open, Arc::new(|_| false))
+    observed(client, open, Arc::new(|_: Progress| ()))
 }
 
-/// Receives the progress of a watch. For [`Progress::Accepted`], it returns whether the watch must list again.
-type Observer = Arc<dyn Fn(Progress) -> bool + Send + Sync>;
+type Observer = Arc<dyn Fn(Progress) + Send + Sync>;
 
 /// Works like [`relisting_after_denial`], and reports the progress.
 pub(super) fn observed<K: Send + 'static>(
@@ -108,14 +107,13 @@ impl Connection {
                 sending.await?
             }
         };
-        if is_watch
-            && response.status().is_success()
-            && (self.is_denied.load(Ordering::Relaxed)
-                || (self.observer)(Progress::Accepted(version)))
-        {
-            // This drops the watcher. It must not deliver an event first.
-            self.relist.cancel();
-            return std::future::pending().await;
+        if is_watch && response.status().is_success() {
+            if self.is_denied.load(Ordering::Relaxed) {
+                // This drops the watcher. It must not deliver an event first.
+                self.relist.cancel();
+                return std::future::pending().await;
+            }
+            (self.observer)(Progress::Accepted(version));
         }
         Ok(response)
     }

@@ -7,7 +7,8 @@ use configurator_core::request::ObjectRef;
 use futures::StreamExt as _;
 use kube::Client;
 use kube::runtime::watcher::Event;
-use parking_lot::{Mutex, RwLock};
+use parking_lot::{Mutex, RwLock, RwLockWriteGuard};
+use tokio::sync::Notify;
 use tokio_util::sync::{CancellationToken, DropGuard};
 
 use super::connection::{Progress, observed};
@@ -16,11 +17,13 @@ use crate::tasks::{TaskKind, Tasks};
 
 /// A watch with a store. It ends with the last reference to it.
 pub(crate) struct Informer {
-    /// Only the informer's task changes the state.
+    /// Only the informer's task changes the store.
     state: RwLock<State>,
     listeners: Mutex<Arc<Vec<Weak<Callback>>>>,
     budget: Budget,
-    started: CancellationToken,
+    state_changed: Notify,
+    /// Tells the task to open a new watch.
+    restart: Arc<Notify>,
     registration: Registration,
     _end: DropGuard,
 }
@@ -28,7 +31,7 @@ pub(crate) struct Informer {
 /// The condition of an informer's store. The informer recovers from each failure by itself.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) enum SyncState {
-    /// The first listing is in progress.
+    /// The first listing, or one that [`Informer::relist`] requested, is in progress.
     #[default]
     Starting,
     /// The store is complete, the watch is open, and the server has authorized it within the last five minutes.
@@ -75,6 +78,8 @@ struct State {
     /// True if the store has held a complete listing, so that the next listing can be compared with it.
     is_comparable: bool,
     has_listed: bool,
+    /// True if the store may not count as synced before another listing starts.
+    needs_listing: bool,
     is_watch_open: bool,
 }
 
@@ -98,20 +103,27 @@ impl Informer {
             state: RwLock::default(),
             listeners: Mutex::default(),
             budget: budget.clone(),
-            started: CancellationToken::new(),
+            state_changed: Notify::new(),
+            restart: Arc::default(),
             registration,
             _end: end.clone().drop_guard(),
         });
         let weak = Arc::downgrade(&informer);
         let running = BreakOnDrop(weak.clone());
-        let observer = move |progress| {
-            weak.upgrade()
-                .is_some_and(|informer| informer.on_progress(progress))
-        };
+        let observer = Arc::new(move |progress: Progress| {
+            if let Some(informer) = weak.upgrade() {
+                informer.on_progress(progress);
+            }
+        });
         let open = move |client: Client| subject.watch(&client).events(seed);
-        let mut events = observed(client.clone(), open, Arc::new(observer));
+        let (client, restart) = (client.clone(), informer.restart.clone());
+        let watches = futures::stream::repeat_with(move || {
+            observed(client.clone(), open.clone(), observer.clone())
+                .take_until(restart.clone().notified_owned())
+        });
+        let mut events = watches.flatten().take_until(end.cancelled_owned()).boxed();
         tasks.spawn_until_drained(TaskKind::Watch, async move {
-            while let Some(Some(event)) = end.run_until_cancelled(events.next()).await {
+            while let Some(event) = events.next().await {
                 if let Some(informer) = running.informer() {
                     informer.on_event(event);
                 }
@@ -127,7 +139,23 @@ impl Informer {
 
     /// Waits until the informer has left [`SyncState::Starting`].
     pub(crate) async fn started(&self) {
-        self.started.cancelled().await;
+        loop {
+            let changed = self.state_changed.notified();
+            if self.state() != SyncState::Starting {
+                return;
+            }
+            changed.await;
+        }
+    }
+
+    /// Keeps the store from answering until it holds a listing that started after this call. The call itself notifies no listener.
+    pub(crate) fn relist(&self) {
+        let mut state = self.state.write();
+        state.needs_listing = true;
+        if state.sync == SyncState::Synced {
+            state.sync = SyncState::Starting;
+            self.restart.notify_one();
+        }
     }
 
     /// Reads the store. `read` must not call the informer.
@@ -158,8 +186,7 @@ impl Informer {
         }
     }
 
-    /// Returns whether the watch must list again, because a dropped store now fits the budget.
-    fn on_progress(&self, progress: Progress) -> bool {
+    fn on_progress(&self, progress: Progress) {
         match progress {
             Progress::Listing => {
                 if matches!(self.state(), SyncState::Synced | SyncState::OverBudget) {
@@ -171,6 +198,7 @@ impl Informer {
                     .get_or_insert_with(|| Store::new(self.budget.clone()));
                 let unlisted = store.start_listing();
                 state.unlisted = Some(unlisted);
+                state.needs_listing = false;
                 state.is_watch_open = false;
             }
             Progress::Stalled => {
@@ -181,14 +209,13 @@ impl Informer {
                 if let Some(store) = &mut state.store {
                     store.record_version(version);
                 } else if self.budget.has_room_for(state.needed_bytes) {
-                    return true;
+                    return self.restart.notify_one();
                 }
                 state.is_watch_open = true;
                 drop(state);
                 self.update_sync();
             }
         }
-        false
     }
 
     fn on_event(&self, event: ObjectEvent) {
@@ -221,7 +248,8 @@ impl Informer {
         };
         store.record_version(new.version);
         let old = store.insert(new.clone());
-        let is_over_budget = !self.budget.has_room_for(0);
+        let has_grown = old.as_ref().is_none_or(|old| old.size() < new.size());
+        let is_over_budget = has_grown && !self.budget.has_room_for(0);
         if is_over_budget {
             state.drop_store();
         }
@@ -294,21 +322,26 @@ impl Informer {
 
     /// Enters `Synced` or `OverBudget` if the listing is complete and the watch is open.
     fn update_sync(&self) {
-        let state = self.state.read();
+        let state = self.state.write();
         let sync = match state.store {
             _ if state.unlisted.is_some() || !state.is_watch_open => return,
+            Some(_) if state.needs_listing => return self.restart.notify_one(),
             Some(_) => SyncState::Synced,
             None => SyncState::OverBudget,
         };
-        drop(state);
-        self.enter(sync);
+        self.enter_and_unlock(state, sync);
     }
 
     fn enter(&self, sync: SyncState) {
-        let before = std::mem::replace(&mut self.state.write().sync, sync.clone());
+        self.enter_and_unlock(self.state.write(), sync);
+    }
+
+    fn enter_and_unlock(&self, mut state: RwLockWriteGuard<'_, State>, sync: SyncState) {
+        let before = std::mem::replace(&mut state.sync, sync.clone());
+        drop(state);
         if before != sync {
             self.notify(&Change::State(&sync));
-            self.started.cancel();
+            self.state_changed.notify_waiters();
         }
     }
 

@@ -3,12 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{BuildHasher as _, RandomState};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use configurator_core::document::Document;
 use configurator_core::request::ObjectRef;
 use kube::api::ApiResource;
-use tokio::time::Instant;
 
 use crate::watched::LazyObject;
 
@@ -26,11 +25,10 @@ pub(crate) struct Store {
     bytes: usize,
     budget: Budget,
     version: Option<u64>,
-    listed_at: Instant,
 }
 
 impl Store {
-    pub(super) fn new(budget: Budget) -> Self {
+    pub(crate) fn new(budget: Budget) -> Self {
         Self {
             objects: BTreeMap::new(),
             by_label: BTreeSet::new(),
@@ -38,7 +36,6 @@ impl Store {
             bytes: 0,
             budget,
             version: None,
-            listed_at: Instant::now(),
         }
     }
 
@@ -87,15 +84,10 @@ impl Store {
         self.version
     }
 
-    /// Returns the start of the last listing. The store reflects every write that ended earlier.
-    pub(crate) const fn listed_at(&self) -> Instant {
-        self.listed_at
-    }
-
     /// Records the start of a listing. Returns the keys of the current objects.
     pub(super) fn start_listing(&mut self) -> BTreeSet<Arc<ObjectRef>> {
         // Versions decrease when the server is restored from a backup.
-        (self.version, self.listed_at) = (None, Instant::now());
+        self.version = None;
         self.objects.keys().cloned().collect()
     }
 
@@ -104,33 +96,33 @@ impl Store {
     }
 
     /// Adds an object, and returns the object that it replaces.
-    pub(super) fn insert(&mut self, object: Arc<CachedObject>) -> Option<Arc<CachedObject>> {
+    pub(crate) fn insert(&mut self, object: Arc<CachedObject>) -> Option<Arc<CachedObject>> {
         let old = self.remove(&object.key);
         for label in object.labels.iter() {
             self.by_label
                 .insert((self.hasher.hash_one(label), object.key.clone()));
         }
         self.bytes += object.size();
-        self.budget.used.fetch_add(object.size(), Ordering::Relaxed);
+        self.budget.charge(object.size());
         self.objects.insert(object.key.clone(), object);
         old
     }
 
-    pub(super) fn remove(&mut self, key: &ObjectRef) -> Option<Arc<CachedObject>> {
+    pub(crate) fn remove(&mut self, key: &ObjectRef) -> Option<Arc<CachedObject>> {
         let old = self.objects.remove(key)?;
         for label in old.labels.iter() {
             self.by_label
                 .remove(&(self.hasher.hash_one(label), old.key.clone()));
         }
         self.bytes -= old.size();
-        self.budget.used.fetch_sub(old.size(), Ordering::Relaxed);
+        self.budget.refund(old.size());
         Some(old)
     }
 }
 
 impl Drop for Store {
     fn drop(&mut self) {
-        self.budget.used.fetch_sub(self.bytes, Ordering::Relaxed);
+        self.budget.refund(self.bytes);
     }
 }
 
@@ -147,15 +139,25 @@ pub(crate) struct CachedObject {
 }
 
 impl CachedObject {
-    pub(super) fn new(mut object: LazyObject, resource: &ApiResource) -> Self {
+    pub(crate) fn new(mut object: LazyObject, resource: &ApiResource) -> Self {
         object.add_type_meta(&resource.api_version, &resource.kind);
+        Self::with_json(&object, Document::of(&object).ok())
+    }
+
+    /// Reads an object from a response. Returns `None` if the document is not an object with a name.
+    pub(crate) fn parse(json: Document) -> Option<Self> {
+        let object: LazyObject = json.read().ok()?;
+        Some(Self::with_json(&object, Some(json))).filter(|object| !object.key.name.is_empty())
+    }
+
+    fn with_json(object: &LazyObject, json: Option<Document>) -> Self {
         let labels = object.parse_labels().into_iter();
         Self {
             labels: Labels(labels.collect()),
             key: Arc::new(object.key()),
             uid: object.uid().into(),
             version: object.version(),
-            json: Document::of(&object).ok(),
+            json,
         }
     }
 
@@ -192,24 +194,59 @@ impl Labels {
 /// The memory that several stores may use together. Clones share it.
 #[derive(Debug, Clone)]
 pub(crate) struct Budget {
-    max_bytes: usize,
-    used: Arc<AtomicUsize>,
+    max_bytes: u64,
+    /// The bytes that all stores use.
+    total: Arc<AtomicU64>,
+    /// The bytes that the stores of this [share](Self::share) use.
+    share: Option<Arc<AtomicU64>>,
 }
 
 impl Budget {
-    pub(crate) fn new(max_bytes: usize) -> Self {
+    pub(crate) fn new(max_bytes: u64) -> Self {
         Self {
             max_bytes,
-            used: Arc::default(),
+            total: Arc::default(),
+            share: None,
+        }
+    }
+
+    /// Returns a part of this budget for one tenant. A share may use only as much as it leaves free for the others.
+    pub(crate) fn share(&self) -> Self {
+        Self {
+            share: Some(Arc::default()),
+            ..self.clone()
         }
     }
 
     /// Returns the bytes in use.
-    pub(crate) fn used(&self) -> usize {
-        self.used.load(Ordering::Relaxed)
+    pub(crate) fn used(&self) -> u64 {
+        self.share
+            .as_ref()
+            .unwrap_or(&self.total)
+            .load(Ordering::Relaxed)
     }
 
-    pub(super) fn has_room_for(&self, bytes: usize) -> bool {
-        self.used().saturating_add(bytes) <= self.max_bytes
+    pub(crate) fn has_room_for(&self, bytes: usize) -> bool {
+        // The bytes of a share count twice: once as used, and once as left free.
+        let needed = self
+            .counters()
+            .map(|used| used.load(Ordering::Relaxed) + bytes as u64);
+        needed.sum::<u64>() <= self.max_bytes
+    }
+
+    fn charge(&self, bytes: usize) {
+        for used in self.counters() {
+            used.fetch_add(bytes as u64, Ordering::Relaxed);
+        }
+    }
+
+    fn refund(&self, bytes: usize) {
+        for used in self.counters() {
+            used.fetch_sub(bytes as u64, Ordering::Relaxed);
+        }
+    }
+
+    fn counters(&self) -> impl Iterator<Item = &Arc<AtomicU64>> {
+        self.share.iter().chain([&self.total])
     }
 }

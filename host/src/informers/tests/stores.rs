@@ -192,3 +192,40 @@ async fn an_informer_over_its_budget_reports_changes_and_recovers() {
     assert_eq!(observed.until("OverBudget").await, ["none > large"]);
     assert_eq!(budget.used(), 0);
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_requested_relist_includes_all_earlier_writes() {
+    let (fixture, budget) = (Fixture::new().await, Budget::new(1 << 20));
+    let observed = Observed::new(&fixture, subject(None), &budget);
+    // The first listing has not started, so it is recent enough.
+    observed.informer.relist();
+    observed.informer.started().await;
+    assert_eq!(fixture.opened.load(Ordering::Relaxed), 1);
+    fixture.create("a").await;
+    observed.informer.relist();
+    assert_eq!(observed.informer.read(|_| ()), Err(SyncState::Starting));
+    observed.informer.started().await;
+    assert_eq!(observed.names("", None), ["a"]);
+    assert_eq!(fixture.opened.load(Ordering::Relaxed), 2);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_share_of_the_budget_leaves_as_much_free_as_it_uses() {
+    let (fixture, budget) = (Fixture::new().await, Budget::new(50_000));
+    fixture.create_sized("large", 20_000).await;
+    fixture.create("small").await;
+    let mut running = Vec::new();
+    for (account, name, state) in [
+        ("x", "large", "Synced"),
+        ("y", "large", "OverBudget"),
+        ("z", "small", "Synced"),
+    ] {
+        let mut observed = Observed::new(
+            &fixture,
+            subject(Some(account)).named(name),
+            &budget.share(),
+        );
+        assert!(observed.until(state).await.is_empty());
+        running.push(observed);
+    }
+}
