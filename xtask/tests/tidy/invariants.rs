@@ -161,10 +161,8 @@ fn only_the_listed_files_branch_on_the_kind_of_a_fault() {
             host/simulator/src/explore/injection.rs
             host/sinks/src/kubernetes/discovery.rs
             host/sinks/src/kubernetes/verbs.rs
-            host/src/tenancy/permissions.rs
             host/src/configurator/reconciler/release.rs
             host/src/configurator/status/obstacles.rs
-            host/src/worker/failures.rs
             host/src/executor/graph.rs
             host/src/idempotency.rs
             host/src/preview/runner.rs
@@ -177,7 +175,9 @@ fn only_the_listed_files_branch_on_the_kind_of_a_fault() {
             host/src/sets/stores/actions.rs
             host/src/sets/stores/mod.rs
             host/src/sets/turn.rs
+            host/src/tenancy/permissions.rs
             host/src/testplane/support/faulty_sink.rs
+            host/src/worker/failures.rs
             host/vault/src/lib.rs"#]],
     );
 }
@@ -236,18 +236,24 @@ fn grouped_imports_count_as_imports() {
 }
 
 #[test]
-fn only_the_host_and_the_preview_import_the_controller() {
-    let users = sources("host/src").into_iter().filter(|(path, text)| {
-        !path.starts_with("host/src/controller/") && imported_modules(text).contains("controller")
-    });
-    expect![[r#"
-        host/src/host.rs
-        host/src/host/builder.rs
-        host/src/preview/machine.rs
-        host/src/preview/mod.rs
-        host/src/preview/owners.rs
-        host/src/preview/runner.rs"#]]
-    .assert_eq(&Vec::from_iter(users.map(|(path, _)| path)).join("\n"));
+fn only_the_host_and_the_preview_import_the_reconcilers() {
+    let importers = |imported: &str| {
+        let mut found = sources("host/src");
+        found.retain(|(_, text)| imported_modules(text).contains(imported));
+        let modules = found
+            .iter()
+            .filter_map(|(path, _)| path.split(['/', '.']).nth(2));
+        let modules = BTreeSet::from_iter(modules.filter(|module| *module != imported));
+        Vec::from_iter(modules).join(" ")
+    };
+    assert_eq!(importers("configurator"), "controller host preview");
+    assert_eq!(importers("controller"), "");
+}
+
+#[test]
+fn the_worker_handles_events_synchronously() {
+    let handler = r"async fn (handle|tick|on_\w+)\(";
+    check(&["host/src/worker"], handler, expect![""]);
 }
 
 /// Returns the top-level modules of a crate that are part of a cycle of imports, or import such a module.
