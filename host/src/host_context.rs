@@ -66,6 +66,8 @@ pub(crate) struct HostContext {
     pub(crate) identifies_requests: bool,
     /// True if failed objects run again by themselves.
     pub(crate) recovers: bool,
+    /// True if the keys of handlers are lost with this host.
+    pub(crate) has_volatile_config_store: bool,
     pub(crate) state_retention: Duration,
     /// The time for which the host keeps a namespace's part of the stores after finding that the Namespace is missing.
     pub(crate) partition_grace: Duration,

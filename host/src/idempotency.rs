@@ -144,7 +144,7 @@ impl Effects {
             .flat_map(|(_, step, _)| members_of(step, run));
         let module = module.digest().hex();
         let mut writes = self
-            .load_missing(run, members, module.as_bytes(), known)
+            .load_missing(run, members, module.as_bytes(), known, fences)
             .await?;
         for (index, step, request) in requests {
             let members = members_of(step, run);
@@ -192,12 +192,12 @@ impl Effects {
             };
             keyed.stored.insert(name.clone(), stored);
         }
-        self.write(writes, fences).await?;
+        self.write(writes, known, fences).await?;
         Ok(keyed)
     }
 
     /// Removes the stored requests that got a response. A later request with the same name then counts as a new effect. If the store write
-    /// fails, the next write removes them. After a crash before that write, the host resends such a request with the same key.
+    /// fails, the next write for the object removes them. After a crash before that write, the host resends such a request with the same key.
     pub(crate) async fn remove_answered(
         &self,
         keyed: &KeyedPlan,
@@ -225,7 +225,7 @@ impl Effects {
             return;
         }
         self.completed().extend(completed);
-        if let Err(fault) = self.write(Vec::new(), fences).await {
+        if let Err(fault) = self.write(Vec::new(), known, fences).await {
             tracing::warn!(%fault, "completed HTTP requests could not be removed from the config store; the host retries when it stores the next requests");
         }
     }
@@ -296,6 +296,7 @@ impl Effects {
         members: impl Iterator<Item = &'m RunMember>,
         module: &[u8],
         known: &mut RunEffects,
+ fences: &[Fence],
     ) -> Result<Vec<Write>, Fault> {
         let unknown: BTreeMap<&str, &RunMember> = members
             .filter(|member| !known.objects.contains_key(&member.uid))
@@ -303,7 +304,7 @@ impl Effects {
             .collect();
         let mut reads = Vec::with_capacity(unknown.len());
         for member in unknown.into_values() {
-            reads.push(self.read(member, Trigger::of(run, member, module)));
+            reads.push(self.read(member, Trigger::of(run, member, module), fences));
         }
         let mut read = stream::iter(reads).buffer_unordered(CONCURRENT_READS);
         let mut all_writes = Vec::new();
@@ -318,9 +319,11 @@ impl Effects {
         &self,
         member: &RunMember,
         trigger: Trigger,
+ fences: &[Fence],
     ) -> Result<(String, ObjectEffects, Vec<Write>), Fault> {
         let uid = member.uid.clone();
         let prefix = format!("{}{uid}/{}/", self.prefix, trigger.scope);
+ self.store.stamp(&prefix, fences).await?;
         let mut pending: BTreeMap<String, String> =
             self.store.scan(&prefix).await?.into_iter().collect();
         pending.retain(|key, _| !self.completed().contains(key));
@@ -361,9 +364,13 @@ impl Effects {
         Ok((uid, effects, writes))
     }
 
-    /// Applies the writes, and removes completed requests in the same call.
-    async fn write(&self, mut writes: Vec<Write>, fences: &[Fence]) -> Result<(), Fault> {
-        let completed: Vec<String> = self.completed().iter().cloned().collect();
+    /// Applies the writes, and removes the completed requests of the run's objects in the same call. The fences cover no other object.
+    async fn write(&self, mut writes: Vec<Write>, known: &RunEffects, fences: &[Fence]) -> Result<(), Fault> {
+        let is_of_run = |key: &&String| {
+            let parts = key.strip_prefix(&self.prefix).and_then(|rest| rest.split_once('/'));
+            parts.is_some_and(|(uid, _)| known.objects.contains_key(uid))
+        };
+        let completed: Vec<String> = self.completed().iter().filter(is_of_run).cloned().collect();
         let puts: HashSet<&String> = writes.iter().filter_map(put_key).collect();
         let deletes = completed.iter().filter(|key| !puts.contains(key));
         let deletes: Vec<Write> = deletes.cloned().map(Write::Delete).collect();

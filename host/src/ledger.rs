@@ -26,8 +26,14 @@ const PREFIX: &str = "ledger/";
 pub struct Ledger {
     store: Arc<dyn ConfigStore>,
     prefix: String,
-    /// The nonce of each object that is recorded, by uid.
-    recorded: Arc<Mutex<HashMap<String, u64>>>,
+    /// The objects that are recorded, by uid.
+    recorded: Arc<Mutex<HashMap<String, KnownRecord>>>,
+}
+
+struct KnownRecord {
+    nonce: u64,
+    /// False while an earlier holder of the shard may still remove the record.
+    is_stamped: bool,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -81,7 +87,7 @@ impl Ledger {
                 .to_owned();
             match serde_json::from_str::<Record>(&value) {
                 Ok(record) => {
-                    recorded.insert(uid.clone(), record.nonce);
+                    recorded.insert(uid.clone(), KnownRecord { nonce: record.nonce, is_stamped: false });
                     found.push((
                         ObjectRef {
                             namespace: record.namespace,
@@ -98,7 +104,7 @@ impl Ledger {
         Ok(found)
     }
 
-    /// Records the objects that are not recorded yet, in one transaction that commits only if the fences still hold. A *fence* is a config
+    /// Records the objects that are not recorded yet, and stamps the records of the others, if the fences still hold. A *fence* is a config
     /// store key that names the host that may write.
     ///
     /// # Errors
@@ -108,6 +114,9 @@ impl Ledger {
         objects: &[(ObjectRef, String)],
         fences: &[Fence],
     ) -> Result<(), Fault> {
+        for (_, uid) in objects {
+ self.stamp(uid, fences).await?;
+ }
         let new: Vec<&(ObjectRef, String)> = {
             let recorded = self.recorded.lock();
             objects
@@ -125,7 +134,23 @@ impl Ledger {
             .collect();
         self.store.write(writes, fences).await?;
         let mut recorded = self.recorded.lock();
-        recorded.extend(new.into_iter().map(|(_, uid)| (uid.clone(), nonce)));
+        recorded.extend(new.into_iter().map(|(_, uid)| (uid.clone(), KnownRecord { nonce, is_stamped: true })));
+        Ok(())
+    }
+
+    /// Takes over a record that this host has only read. Forgets the record if its earlier holder has removed it since.
+    async fn stamp(&self, uid: &str, fences: &[Fence]) -> Result<(), Fault> {
+        let is_inherited = self.recorded.lock().get(uid).is_some_and(|known| !known.is_stamped);
+        if !is_inherited {
+            return Ok(());
+        }
+        let exists = self.store.stamp(&self.key(uid), fences).await?;
+        let mut recorded = self.recorded.lock();
+        if !exists {
+            recorded.remove(uid);
+        } else if let Some(known) = recorded.get_mut(uid) {
+            known.is_stamped = true;
+        }
         Ok(())
     }
 
@@ -158,7 +183,7 @@ impl Ledger {
     #[must_use]
     pub fn end(&self, key: &ObjectRef, uid: &str) -> Option<EndedRecord> {
         let mut recorded = self.recorded.lock();
-        let nonce = recorded.remove(uid)?;
+        let nonce = recorded.remove(uid)?.nonce;
         Some(EndedRecord {
             key: self.key(uid),
             text: serialize_record(key, nonce),

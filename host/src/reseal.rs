@@ -280,7 +280,7 @@ impl Reviewer<'_> {
         };
         for (object, uid) in watched {
             let name = format!("{}:{object}", configurator.key);
-            match store.load(&object, &uid).await? {
+            match store.load(&object, &uid, &[]).await? {
                 LoadedState::State(handle, _) => {
                     *self.claims.entry(handle.identity()).or_default() += 1
                 }

@@ -73,6 +73,14 @@ impl<I: Interceptor> ConfigStore for InterceptedStore<I> {
         self.intercept(&writes, fences, write).await
     }
 
+    async fn stamp(&self, key: &str, fences: &[Fence]) -> Result<bool, Fault> {
+ self.inner.stamp(key, fences).await
+ }
+
+    fn is_in_cluster(&self) -> bool {
+ self.inner.is_in_cluster()
+ }
+
     async fn probe(&self) -> Result<(), Fault> {
         self.inner.probe().await
     }

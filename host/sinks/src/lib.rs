@@ -13,6 +13,8 @@ pub mod secretstore;
 pub mod throttle;
 pub mod warnings;
 
+mod blobs;
+
 use std::sync::Arc;
 use std::time::Duration;
 

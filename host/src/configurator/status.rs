@@ -64,6 +64,8 @@ pub struct ObservedState {
     pub permitted: Option<PermissionVerdict>,
     /// True if the cluster refuses a permission on the watched objects themselves.
     pub lacks_access: bool,
+    /// True if the Configurator has rules for a config store that is lost with the host.
+    pub has_volatile_keys: bool,
     /// True if the Configurator is being deleted.
     pub is_deleting: bool,
     /// The reason why finalizers remain that the host should remove.
@@ -116,6 +118,7 @@ pub fn status_of(
     ];
     let conditions = conditions
         .into_iter()
+        .chain(state.has_volatile_keys.then(|| (conditions::DURABLE, not_durable())))
         .map(|(name, (status, reason, message))| {
             let message = obstacles::with_way_out(state, (name, status), message);
             let since = Transition::of(before, name, status);
@@ -436,6 +439,11 @@ fn permitted(state: &ObservedState) -> (&'static str, &'static str, String) {
             "the host checks the permissions when the Configurator runs".into(),
         ),
     }
+}
+
+fn not_durable() -> (&'static str, &'static str, String) {
+    let message = "spec.capabilities has rules for the config store, which each host keeps in memory, so a restart or a hand-over loses the handlers' keys; configure etcd, or a volume for a single host";
+    ("False", "ConfigStoreInMemory", message.into())
 }
 
 /// Converts the boolean of a condition into `True` or `False`.

@@ -128,6 +128,7 @@ pub struct HostBuilder {
     state_key: Option<StateKey>,
     has_predictable_random: bool,
     lacks_recovery: bool,
+    has_volatile_config_store: bool,
 }
 
 impl HostBuilder {
@@ -143,6 +144,14 @@ impl HostBuilder {
     #[must_use]
     pub fn config_store(mut self, store: impl ConfigStore) -> Self {
         self.config_store = Some(Arc::new(store));
+        self
+    }
+
+    /// Declares that the keys of handlers are lost with this host, although the objects of its API remain. A Configurator with rules for
+    /// the config store then has the condition `Durable` with the status `False`. Default: false.
+    #[must_use]
+    pub const fn volatile_config_store(mut self, is_volatile: bool) -> Self {
+        self.has_volatile_config_store = is_volatile;
         self
     }
 
@@ -403,7 +412,10 @@ impl HostBuilder {
     /// Fails if no client is set or the module engine cannot start. `BuildError` lists the other causes, such as a limited scope without
     /// sharding.
     pub fn build(self) -> Result<Host, BuildError> {
-        let cluster = self.cluster.ok_or(BuildError::NoClient)?;
+        let mut cluster = self.cluster.ok_or(BuildError::NoClient)?;
+        if self.config_store.as_ref().is_some_and(ConfigStore::is_in_cluster) || self.secret_store.as_ref().is_some_and(SecretStore::is_in_cluster) {
+            cluster = cluster::reserved_secrets::hide(cluster);
+        }
         let clock = self.clock.unwrap_or_else(|| Arc::new(SystemClock));
         let config_store = self
             .config_store
@@ -559,6 +571,7 @@ impl HostBuilder {
                 .map(|recorder| Arc::new(recorder.with_drop_counter(metrics.recordings_dropped()))),
             identifies_requests: self.identifies_requests,
             recovers: !self.lacks_recovery,
+has_volatile_config_store: self.has_volatile_config_store,
             metrics,
             availability,
             max_retry_after,

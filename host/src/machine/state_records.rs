@@ -216,6 +216,14 @@ impl StateRecords {
         self.config.write(vec![states, revision], fences).await
     }
 
+    /// Locks earlier holders out of an object's entry and states.
+    ///
+    /// # Errors
+    /// Fails if the config store cannot be written.
+    pub(crate) async fn stamp(&self, uid: &str, fences: &[Fence]) -> Result<(), Fault> {
+        self.config.stamp(&self.revision_key(uid), fences).await.map(drop)
+    }
+
     /// Returns the entry of the object's state.
     ///
     /// # Errors

@@ -55,7 +55,7 @@ pub(super) async fn preview(
         return Ok(());
     };
     let state = match store
-        .load(&owner.key(), owner.uid())
+        .load(&owner.key(), owner.uid(), &[])
         .await
         .map_err(StopReason::failed)?
     {

@@ -19,7 +19,9 @@ pub mod conditions {
     pub const DEGRADED: &str = "Degraded";
     /// The cluster grants the permissions that the Configurator needs.
     pub const PERMITTED: &str = "Permitted";
-    /// All condition names.
+    /// The data of the handlers outlives the host. The status has this condition only while it is false.
+    pub const DURABLE: &str = "Durable";
+    /// The names of the conditions that every status has.
     pub const ALL: [&str; 7] = [
         READY,
         RECONCILING,

@@ -252,7 +252,8 @@ impl MachineRun {
         let Some(member) = start.members.first().cloned() else {
             return Err((Finish::Succeeded.into(), None));
         };
-        let found = match machine_context.store.load(&member.key, &member.uid).await {
+        let fences = Permit::fences_of(permit.as_deref());
+        let found = match machine_context.store.load(&member.key, &member.uid, fences).await {
             Ok(found) => found,
             Err(fault) => return Err((TurnEnd::Ended(end_by_fault(&start, fault)), memory)),
         };

@@ -26,6 +26,13 @@ pub fn is_host_key(key: &str) -> bool {
     PREFIXES.iter().any(|prefix| key.starts_with(prefix))
 }
 
+/// Returns whether a key is one of the host's own records, which can live apart from the keys of handlers. The mark of a set's member in
+/// the config store cannot, because the host writes it in one transaction with the member.
+#[must_use]
+pub fn is_host_record(key: &str) -> bool {
+    is_host_key(key) && !partition::strip_partition(key).starts_with("members/config/")
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -6,6 +6,7 @@ mod claimed;
 mod embedded;
 mod fence;
 mod host_keys;
+mod kubernetes;
 mod transaction;
 
 use std::collections::BTreeMap;
@@ -23,7 +24,8 @@ use configurator_core::result::SinkResponse;
 pub use self::claimed::ClaimedStore;
 pub use self::embedded::EmbeddedConfigStore;
 pub use self::fence::{CurrentFence, Fence};
-pub use self::host_keys::is_host_key;
+pub use self::host_keys::{is_host_key, is_host_record};
+pub use self::kubernetes::KubernetesRecordStore;
 pub use self::transaction::{Companion, ConfigTransaction};
 use super::partitions::{NoPartitions, Partitions, partition};
 use super::{Scope, Sink, misrouted};
@@ -35,6 +37,8 @@ use super::{Scope, Sink, misrouted};
 ///   unchanged values.
 /// - An acknowledged write survives a crash.
 /// - The store writes nothing unless every [`Fence`] holds within the writing transaction.
+///
+/// For its own records, the host relies only on the weaker guarantees of [`KubernetesRecordStore`].
 #[async_trait]
 pub trait ConfigStore: Send + Sync + 'static {
     /// Executes the operations.
@@ -78,6 +82,21 @@ pub trait ConfigStore: Send + Sync + 'static {
         Ok(())
     }
 
+    /// Locks earlier holders out of the record with this key. The host calls this before it acts on a record. Returns `false` if the store
+    /// found no record. A store that checks fences within each write has nothing to do. A wrapper must forward this method.
+    ///
+    /// # Errors
+    /// Fails if the store cannot be written, or if another host has taken over the record.
+    async fn stamp(&self, _key: &str, _fences: &[Fence]) -> Result<bool, Fault> {
+        Ok(true)
+    }
+
+    /// Returns whether the store keeps data in [Secrets that the host must hide](configurator_cluster::reserved_secrets) from Configurators.
+    /// A wrapper must forward this method.
+    fn is_in_cluster(&self) -> bool {
+        false
+    }
+
     /// Checks that the store is reachable.
     async fn probe(&self) -> Result<(), Fault>;
 }
@@ -117,6 +136,14 @@ impl ConfigStore for Arc<dyn ConfigStore> {
     async fn claim(&self, cluster: &str) -> Result<(), Fault> {
         (**self).claim(cluster).await
     }
+
+    async fn stamp(&self, key: &str, fences: &[Fence]) -> Result<bool, Fault> {
+ (**self).stamp(key, fences).await
+ }
+
+    fn is_in_cluster(&self) -> bool {
+ (**self).is_in_cluster()
+ }
 
     async fn probe(&self) -> Result<(), Fault> {
         (**self).probe().await

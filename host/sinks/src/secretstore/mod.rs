@@ -3,6 +3,7 @@
 //! A *partition* is the part of a store that belongs to the Configurators of one namespace, or to all ClusterConfigurators.
 
 mod embedded;
+mod kubernetes;
 mod sealing_key;
 
 use std::collections::BTreeSet;
@@ -22,6 +23,7 @@ use serde::Serialize;
 use serde_json::value::RawValue;
 
 pub use self::embedded::{EmbeddedSecretStore, OpenSecretsError};
+pub use self::kubernetes::KubernetesSecretStore;
 pub use self::sealing_key::{KeyError, SealingKey};
 use super::partitions::{NoPartitions, Partitions, partition};
 use super::{Scope, Sink, misrouted};
@@ -113,6 +115,12 @@ pub trait SecretStore: Send + Sync + 'static {
         )))
     }
 
+    /// Returns whether the store keeps data in [Secrets that the host must hide](configurator_cluster::reserved_secrets) from Configurators.
+    /// A wrapper must forward this method.
+    fn is_in_cluster(&self) -> bool {
+        false
+    }
+
     /// Checks that the store is reachable.
     async fn probe(&self) -> Result<(), Fault>;
 }
@@ -156,6 +164,10 @@ impl SecretStore for Arc<dyn SecretStore> {
     async fn restore(&self, name: &str, secret: Secret) -> Result<(), Fault> {
         (**self).restore(name, secret).await
     }
+
+    fn is_in_cluster(&self) -> bool {
+ (**self).is_in_cluster()
+ }
 
     async fn probe(&self) -> Result<(), Fault> {
         (**self).probe().await

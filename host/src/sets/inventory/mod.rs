@@ -163,7 +163,7 @@ impl InventoryStore {
         }
     }
 
-    /// Reads the inventory of an owner. A missing inventory is empty.
+    /// Reads the inventory of an owner, after stamping its sequence numbers with `fences`. A missing inventory is empty.
     ///
     /// # Errors
     /// Fails if a request to a server fails. Also fails if something other than a host changed the inventory. The caller must then not
@@ -171,7 +171,9 @@ impl InventoryStore {
     pub(crate) async fn load(
         &self,
         owner: &SetOwner,
+fences: &[Fence],
     ) -> Result<(StoredInventory, Inventory), Fault> {
+        self.config.stamp(&self.sequence_key(owner, 0), fences).await?;
         let mut stored = self.unsaved(owner);
         let numbers = self.config.scan(&self.sequence_key(owner, 0)).await?;
         let numbers: HashMap<String, u64> = numbers

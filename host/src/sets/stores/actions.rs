@@ -32,7 +32,8 @@ impl MemberActions<'_> {
         self,
         prepared: &PreparedAction,
     ) -> Result<ActionOutcome, Fault> {
-        let Some(mut stored) = self.stores.mark(&prepared.key).await? else {
+        let fences = Permit::fences_of(self.permit);
+        let Some(mut stored) = self.stores.mark(&prepared.key, fences).await? else {
             return without_partition(prepared);
         };
         let outcome = match &prepared.step {
@@ -73,7 +74,7 @@ impl MemberActions<'_> {
             Ok(None) => {}
             // Another writer has changed the member meanwhile.
             Err(fault) if fault.kind == FaultKind::ResourceConflict => {
-                match self.stores.mark(&prepared.key).await? {
+                match self.stores.mark(&prepared.key, fences).await? {
                     Some(found) => stored = found,
                     None => return without_partition(prepared),
                 }

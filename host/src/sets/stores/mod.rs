@@ -21,7 +21,7 @@ use serde_json::{Map, Value, json};
 pub(crate) use self::poll::poll;
 pub(super) use self::requests::StoreRequests;
 use crate::seal::HostKey;
-use crate::sinks::configstore::{Condition, ConfigStore, ConfigTransaction};
+use crate::sinks::configstore::{Condition, ConfigStore, ConfigTransaction, Fence};
 use crate::sinks::partitions::Partitions;
 use crate::sinks::secretstore::{SecretGenerator, SecretStore};
 
@@ -85,7 +85,7 @@ fn text_of(mark: &StoreMark) -> String {
 impl Stores {
     /// Reads a member to detect external changes. The handler does not see the result.
     async fn poll(&self, key: &MemberKey) -> Result<Option<Value>, Fault> {
-        let Some(mark) = self.mark(key).await? else {
+        let Some(mark) = self.mark(key, &[]).await? else {
             return Ok(None);
         };
         let value = match key {
@@ -109,8 +109,8 @@ impl Stores {
     }
 
     /// Reads the mark of a member. Returns `None` if the namespace of the member's partition does not exist, in which case the member does
-    /// not exist either.
-    async fn mark(&self, key: &MemberKey) -> Result<Option<StoredMark>, Fault> {
+    /// not exist either. Stamps the mark with `fences` first.
+    async fn mark(&self, key: &MemberKey, fences: &[Fence]) -> Result<Option<StoredMark>, Fault> {
         let (Some(partition), Some(mark_key)) = (key.partition(), store_mark::key_of(key)) else {
             return Ok(None);
         };
@@ -122,6 +122,7 @@ impl Stores {
             },
         };
         let mark_key = format!("{}{mark_key}", partition.prefix());
+        self.config.stamp(&mark_key, fences).await?;
         let stored = self.config.get(&mark_key).await?;
         let mark = stored.map(|text| {
             let mark: StoreMark = serde_json::from_str(&text).map_err(|error| {
