@@ -296,7 +296,7 @@ impl Effects {
         members: impl Iterator<Item = &'m RunMember>,
         module: &[u8],
         known: &mut RunEffects,
- fences: &[Fence],
+        fences: &[Fence],
     ) -> Result<Vec<Write>, Fault> {
         let unknown: BTreeMap<&str, &RunMember> = members
             .filter(|member| !known.objects.contains_key(&member.uid))
@@ -319,11 +319,11 @@ impl Effects {
         &self,
         member: &RunMember,
         trigger: Trigger,
- fences: &[Fence],
+        fences: &[Fence],
     ) -> Result<(String, ObjectEffects, Vec<Write>), Fault> {
         let uid = member.uid.clone();
         let prefix = format!("{}{uid}/{}/", self.prefix, trigger.scope);
- self.store.stamp(&prefix, fences).await?;
+        self.store.stamp(&prefix, fences).await?;
         let mut pending: BTreeMap<String, String> =
             self.store.scan(&prefix).await?.into_iter().collect();
         pending.retain(|key, _| !self.completed().contains(key));
@@ -365,9 +365,16 @@ impl Effects {
     }
 
     /// Applies the writes, and removes the completed requests of the run's objects in the same call. The fences cover no other object.
-    async fn write(&self, mut writes: Vec<Write>, known: &RunEffects, fences: &[Fence]) -> Result<(), Fault> {
+    async fn write(
+        &self,
+        mut writes: Vec<Write>,
+        known: &RunEffects,
+        fences: &[Fence],
+    ) -> Result<(), Fault> {
         let is_of_run = |key: &&String| {
-            let parts = key.strip_prefix(&self.prefix).and_then(|rest| rest.split_once('/'));
+            let parts = key
+                .strip_prefix(&self.prefix)
+                .and_then(|rest| rest.split_once('/'));
             parts.is_some_and(|(uid, _)| known.objects.contains_key(uid))
         };
         let completed: Vec<String> = self.completed().iter().filter(is_of_run).cloned().collect();

@@ -87,7 +87,13 @@ impl Ledger {
                 .to_owned();
             match serde_json::from_str::<Record>(&value) {
                 Ok(record) => {
-                    recorded.insert(uid.clone(), KnownRecord { nonce: record.nonce, is_stamped: false });
+                    recorded.insert(
+                        uid.clone(),
+                        KnownRecord {
+                            nonce: record.nonce,
+                            is_stamped: false,
+                        },
+                    );
                     found.push((
                         ObjectRef {
                             namespace: record.namespace,
@@ -115,8 +121,8 @@ impl Ledger {
         fences: &[Fence],
     ) -> Result<(), Fault> {
         for (_, uid) in objects {
- self.stamp(uid, fences).await?;
- }
+            self.stamp(uid, fences).await?;
+        }
         let new: Vec<&(ObjectRef, String)> = {
             let recorded = self.recorded.lock();
             objects
@@ -134,13 +140,25 @@ impl Ledger {
             .collect();
         self.store.write(writes, fences).await?;
         let mut recorded = self.recorded.lock();
-        recorded.extend(new.into_iter().map(|(_, uid)| (uid.clone(), KnownRecord { nonce, is_stamped: true })));
+        recorded.extend(new.into_iter().map(|(_, uid)| {
+            (
+                uid.clone(),
+                KnownRecord {
+                    nonce,
+                    is_stamped: true,
+                },
+            )
+        }));
         Ok(())
     }
 
     /// Takes over a record that this host has only read. Forgets the record if its earlier holder has removed it since.
     async fn stamp(&self, uid: &str, fences: &[Fence]) -> Result<(), Fault> {
-        let is_inherited = self.recorded.lock().get(uid).is_some_and(|known| !known.is_stamped);
+        let is_inherited = self
+            .recorded
+            .lock()
+            .get(uid)
+            .is_some_and(|known| !known.is_stamped);
         if !is_inherited {
             return Ok(());
         }

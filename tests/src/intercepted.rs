@@ -74,12 +74,12 @@ impl<I: Interceptor> ConfigStore for InterceptedStore<I> {
     }
 
     async fn stamp(&self, key: &str, fences: &[Fence]) -> Result<bool, Fault> {
- self.inner.stamp(key, fences).await
- }
+        self.inner.stamp(key, fences).await
+    }
 
     fn is_in_cluster(&self) -> bool {
- self.inner.is_in_cluster()
- }
+        self.inner.is_in_cluster()
+    }
 
     async fn probe(&self) -> Result<(), Fault> {
         self.inner.probe().await

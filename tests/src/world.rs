@@ -18,8 +18,12 @@ use configurator_host::report::HostReport;
 use configurator_host::resource::definitions;
 use configurator_host::scope::HostScope;
 use configurator_host::shards::Sharding;
-use configurator_host::sinks::configstore::{ConfigStore, EmbeddedConfigStore, is_host_key};
-use configurator_host::sinks::secretstore::{EmbeddedSecretStore, SealingKey, SecretStore};
+use configurator_host::sinks::configstore::{
+    ConfigStore, EmbeddedConfigStore, KubernetesRecordStore, is_host_key,
+};
+use configurator_host::sinks::secretstore::{
+    EmbeddedSecretStore, KubernetesSecretStore, SealingKey, SecretStore,
+};
 use configurator_host::tasks::Tasks;
 use configurator_store::{OpenError, Store, StoreOptions};
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
@@ -82,8 +86,26 @@ pub struct Servers {
     pub secrets: Arc<dyn SecretStore>,
 }
 
+impl Servers {
+    /// Moves the secrets and the host's records into Secrets of the API, in this existing namespace.
+    #[must_use]
+    pub fn with_cluster_store(self, namespace: &str) -> Self {
+        let client = self.cluster.client.clone();
+        Self {
+            config: Arc::new(KubernetesRecordStore::new(
+                client.clone(),
+                namespace,
+                self.config,
+            )),
+            secrets: Arc::new(KubernetesSecretStore::new(client, namespace)),
+            ..self
+        }
+    }
+}
+
 impl StoreLocation {
     /// Opens the embedded API and stores at this location. An API in memory already has the host's CustomResourceDefinitions.
+    /// `CONFIGURATOR_TEST_CLUSTER_STORE` names a namespace to [use instead](Servers::with_cluster_store) for secrets and records.
     ///
     /// # Errors
     /// Fails if the API or a store cannot be opened.
@@ -101,11 +123,15 @@ impl StoreLocation {
                 EmbeddedSecretStore::open(&folder.join("secrets.redb"), &key).await?,
             ),
         };
-        Ok(Servers {
+        let servers = Servers {
             cluster: Client::new(server.clone(), "default").into(),
             server: Some(server),
             config: Arc::new(config),
             secrets: Arc::new(secrets),
+        };
+        Ok(match std::env::var("CONFIGURATOR_TEST_CLUSTER_STORE") {
+            Ok(namespace) => servers.with_cluster_store(&namespace),
+            Err(_) => servers,
         })
     }
 }

@@ -10,8 +10,8 @@ use kube::client::Body;
 use percent_encoding::percent_decode_str;
 use serde::Deserialize;
 use serde_json::json;
-use tower::util::BoxCloneSyncService;
 use tower::BoxError;
+use tower::util::BoxCloneSyncService;
 
 use crate::{Cluster, RequestSender};
 
@@ -84,7 +84,9 @@ fn target_of(path: &str) -> Target {
     };
     match rest {
         ["secrets"] | ["namespaces", _, "secrets"] => Target::Secrets,
-        ["namespaces", _, "secrets", name, ..] if name.starts_with(NAME_PREFIX) => Target::ReservedSecret,
+        ["namespaces", _, "secrets", name, ..] if name.starts_with(NAME_PREFIX) => {
+            Target::ReservedSecret
+        }
         _ => Target::Other,
     }
 }
@@ -118,7 +120,11 @@ fn without_reserved_type(uri: &Uri) -> String {
             selector = format!("{selector},{value}");
         }
     }
-    format!("{}?{}", uri.path(), query.append_pair("fieldSelector", &selector).finish())
+    format!(
+        "{}?{}",
+        uri.path(),
+        query.append_pair("fieldSelector", &selector).finish()
+    )
 }
 
 fn forbidden() -> Response<Body> {
@@ -141,8 +147,14 @@ mod tests {
             ("/api/v1/secrets", Target::Secrets),
             ("/api/v1/watch/secrets", Target::Secrets),
             ("/api/v1/namespaces/a/secret%73/", Target::Secrets),
-            ("/api/v1/namespaces/a/secrets/configurator%2Dstore-x", Target::ReservedSecret),
-            ("/api/v1/watch/namespaces/a/secrets/configurator-store-x", Target::ReservedSecret),
+            (
+                "/api/v1/namespaces/a/secrets/configurator%2Dstore-x",
+                Target::ReservedSecret,
+            ),
+            (
+                "/api/v1/watch/namespaces/a/secrets/configurator-store-x",
+                Target::ReservedSecret,
+            ),
             ("/api/v1/namespaces/a/secrets/x", Target::Other),
             ("/api/v1/namespaces/secrets", Target::Other),
             ("/apis/example.org/v1/secrets", Target::Other),
@@ -154,7 +166,11 @@ mod tests {
     #[test]
     fn a_generated_or_ambiguous_name_is_checked() {
         assert!(has_free_name(br#"{"metadata": {"name": "a"}}"#));
-        assert!(!has_free_name(br#"{"metadata": {"generateName": "configurator-store-"}}"#));
-        assert!(!has_free_name(br#"{"metadata": {"name": "configurator-store-x"}, "metadata": {}}"#));
+        assert!(!has_free_name(
+            br#"{"metadata": {"generateName": "configurator-store-"}}"#
+        ));
+        assert!(!has_free_name(
+            br#"{"metadata": {"name": "configurator-store-x"}, "metadata": {}}"#
+        ));
     }
 }

@@ -82,7 +82,11 @@ impl Blobs {
         match (self.class, id) {
             (Class::Marker, _) => format!("{NAME_PREFIX}{id}"),
             (Class::Secret, "configurator.dev/state-key") => format!("{NAME_PREFIX}state-key"),
-            (class, _) => format!("{NAME_PREFIX}{}-{}", class.label(), digest_of([id.as_bytes()])),
+            (class, _) => format!(
+                "{NAME_PREFIX}{}-{}",
+                class.label(),
+                digest_of([id.as_bytes()])
+            ),
         }
     }
 
@@ -119,7 +123,10 @@ impl Blobs {
             return Err(self.damaged(id, "was not written by a host"));
         }
         if let Some(format) = head.newer_format() {
-            return Err(self.damaged(id, &format!("has the format {format:?}, which needs a later release")));
+            return Err(self.damaged(
+                id,
+                &format!("has the format {format:?}, which needs a later release"),
+            ));
         }
         if content.len() != head.size().min(CHUNK_SIZE) {
             return Err(self.damaged(id, "was changed by something other than a host"));
@@ -130,7 +137,8 @@ impl Blobs {
 
     /// Returns the heads of the blobs whose ids start with `prefix`.
     pub(crate) async fn heads(&self, prefix: &str) -> Result<Vec<Head>, Fault> {
-        let listed: Vec<PartialObjectMeta<Secret>> = self.requests.list_metadata(&self.selector(prefix)).await?;
+        let listed: Vec<PartialObjectMeta<Secret>> =
+            self.requests.list_metadata(&self.selector(prefix)).await?;
         let heads = listed.into_iter().map(|secret| Head::new(secret.metadata));
         Ok(heads.filter(|head| self.is_below(head, prefix)).collect())
     }
@@ -164,12 +172,21 @@ impl Blobs {
     /// Creates an empty blob, so that a later write can be conditional on a version. Returns `None` if the blob exists.
     pub(crate) async fn reserve(&self, id: &str) -> Result<Option<Head>, Fault> {
         let head = Head::unsaved(self.name_of(id), self.class.label(), id);
-        let written = self.requests.put(&secret_of(head.successor("", 0, ""), &[])).await?;
+        let written = self
+            .requests
+            .put(&secret_of(head.successor("", 0, ""), &[]))
+            .await?;
         Ok(written.map(Head::new))
     }
 
     /// Replaces the version `previous` of a blob, or creates the blob. Returns `false` if another writer came first.
-    pub(crate) async fn write(&self, id: &str, previous: Option<&Head>, tag: &str, content: &[u8]) -> Result<bool, Fault> {
+    pub(crate) async fn write(
+        &self,
+        id: &str,
+        previous: Option<&Head>,
+        tag: &str,
+        content: &[u8],
+    ) -> Result<bool, Fault> {
         chunks::check_size(id, content.len())?;
         let (first, rest) = content.split_at(content.len().min(CHUNK_SIZE));
         let previous = match previous {
@@ -207,20 +224,27 @@ impl Blobs {
     }
 
     pub(crate) async fn probe(&self) -> Result<(), Fault> {
-        self.requests.get(&format!("{NAME_PREFIX}probe")).await.map(drop)
+        self.requests
+            .get(&format!("{NAME_PREFIX}probe"))
+            .await
+            .map(drop)
     }
 
     /// Returns the fault for a blob that the host can neither use nor overwrite.
     pub(crate) fn damaged(&self, id: &str, problem: &str) -> Fault {
         let (namespace, name) = (self.requests.namespace(), self.name_of(id));
-        let message = format!("the Secret {namespace}/{name}, which holds {id:?}, {problem}; restore it from a backup");
+        let message = format!(
+            "the Secret {namespace}/{name}, which holds {id:?}, {problem}; restore it from a backup"
+        );
         Fault::new(FaultKind::ResourceGeneric, message)
     }
 
     /// Returns the fault for an operation that has used up its attempts.
     pub(crate) fn contended(&self, id: &str) -> Fault {
         let (namespace, name) = (self.requests.namespace(), self.name_of(id));
-        let message = format!("other writers keep changing the Secret {namespace}/{name}, which holds {id:?}");
+        let message = format!(
+            "other writers keep changing the Secret {namespace}/{name}, which holds {id:?}"
+        );
         Fault::new(FaultKind::ResourceConflict, message)
     }
 }
@@ -229,7 +253,8 @@ fn secret_of(metadata: ObjectMeta, content: &[u8]) -> Secret {
     Secret {
         metadata,
         type_: Some(TYPE.to_owned()),
-        data: (!content.is_empty()).then(|| [(CONTENT.to_owned(), ByteString(content.to_vec()))].into()),
+        data: (!content.is_empty())
+            .then(|| [(CONTENT.to_owned(), ByteString(content.to_vec()))].into()),
         ..Secret::default()
     }
 }

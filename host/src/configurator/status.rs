@@ -118,7 +118,11 @@ pub fn status_of(
     ];
     let conditions = conditions
         .into_iter()
-        .chain(state.has_volatile_keys.then(|| (conditions::DURABLE, not_durable())))
+        .chain(
+            state
+                .has_volatile_keys
+                .then(|| (conditions::DURABLE, not_durable())),
+        )
         .map(|(name, (status, reason, message))| {
             let message = obstacles::with_way_out(state, (name, status), message);
             let since = Transition::of(before, name, status);

@@ -413,7 +413,15 @@ impl HostBuilder {
     /// sharding.
     pub fn build(self) -> Result<Host, BuildError> {
         let mut cluster = self.cluster.ok_or(BuildError::NoClient)?;
-        if self.config_store.as_ref().is_some_and(ConfigStore::is_in_cluster) || self.secret_store.as_ref().is_some_and(SecretStore::is_in_cluster) {
+        if self
+            .config_store
+            .as_ref()
+            .is_some_and(ConfigStore::is_in_cluster)
+            || self
+                .secret_store
+                .as_ref()
+                .is_some_and(SecretStore::is_in_cluster)
+        {
             cluster = cluster::reserved_secrets::hide(cluster);
         }
         let clock = self.clock.unwrap_or_else(|| Arc::new(SystemClock));
@@ -571,7 +579,7 @@ impl HostBuilder {
                 .map(|recorder| Arc::new(recorder.with_drop_counter(metrics.recordings_dropped()))),
             identifies_requests: self.identifies_requests,
             recovers: !self.lacks_recovery,
-has_volatile_config_store: self.has_volatile_config_store,
+            has_volatile_config_store: self.has_volatile_config_store,
             metrics,
             availability,
             max_retry_after,

@@ -221,7 +221,10 @@ impl StateRecords {
     /// # Errors
     /// Fails if the config store cannot be written.
     pub(crate) async fn stamp(&self, uid: &str, fences: &[Fence]) -> Result<(), Fault> {
-        self.config.stamp(&self.revision_key(uid), fences).await.map(drop)
+        self.config
+            .stamp(&self.revision_key(uid), fences)
+            .await
+            .map(drop)
     }
 
     /// Returns the entry of the object's state.

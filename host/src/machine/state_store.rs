@@ -157,7 +157,12 @@ impl StateStore {
     ///
     /// # Errors
     /// Fails if a request for any part of the state fails.
-    pub(crate) async fn load(&self, key: &ObjectRef, uid: &str, fences: &[Fence]) -> Result<LoadedState, Fault> {
+    pub(crate) async fn load(
+        &self,
+        key: &ObjectRef,
+        uid: &str,
+        fences: &[Fence],
+    ) -> Result<LoadedState, Fault> {
         let seals = self.key.get().await?;
         self.records.stamp(uid, fences).await?;
         let Some(object) = self.object(key, uid).await? else {

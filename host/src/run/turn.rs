@@ -253,7 +253,11 @@ impl MachineRun {
             return Err((Finish::Succeeded.into(), None));
         };
         let fences = Permit::fences_of(permit.as_deref());
-        let found = match machine_context.store.load(&member.key, &member.uid, fences).await {
+        let found = match machine_context
+            .store
+            .load(&member.key, &member.uid, fences)
+            .await
+        {
             Ok(found) => found,
             Err(fault) => return Err((TurnEnd::Ended(end_by_fault(&start, fault)), memory)),
         };

@@ -311,7 +311,11 @@ impl<'a> SetRun<'a> {
     }
 
     pub(super) async fn load(self, owner: &SetOwner) -> Result<Box<LiveSet>, Fault> {
-        let (stored, inventory) = self.sets.inventories.load(owner, Permit::fences_of(self.permit)).await?;
+        let (stored, inventory) = self
+            .sets
+            .inventories
+            .load(owner, Permit::fences_of(self.permit))
+            .await?;
         Ok(self.subscribed(stored, inventory))
     }
 

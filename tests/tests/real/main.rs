@@ -13,6 +13,7 @@ mod fixture;
 
 mod api_conformance;
 mod bad_servers;
+mod cluster_store;
 mod deploy;
 mod end_to_end;
 mod everyday;

@@ -25,29 +25,42 @@ const BASE: &str = "configurator.dev/base";
 
 pub(super) fn check_size(id: &str, size: usize) -> Result<(), Fault> {
     if size > MAX_SIZE {
-        let message = format!("{id:?} would have {size} bytes; the limit for the store in the cluster is {MAX_SIZE}");
+        let message = format!(
+            "{id:?} would have {size} bytes; the limit for the store in the cluster is {MAX_SIZE}"
+        );
         return Err(Fault::new(FaultKind::ResourceGeneric, message));
     }
     Ok(())
 }
 
 /// Stores content for the successor of `base`. Returns the generation, which is empty without content.
-pub(super) async fn write(requests: &Requests, base: &Head, content: &[u8]) -> Result<String, Fault> {
+pub(super) async fn write(
+    requests: &Requests,
+    base: &Head,
+    content: &[u8],
+) -> Result<String, Fault> {
     if content.is_empty() {
         return Ok(String::new());
     }
-    let generation = random::<16>().map_err(|error| Fault::new(FaultKind::ResourceGeneric, error.to_string()))?;
+    let generation = random::<16>()
+        .map_err(|error| Fault::new(FaultKind::ResourceGeneric, error.to_string()))?;
     let generation = format!("{:032x}", u128::from_be_bytes(generation));
     for (index, part) in content.chunks(CHUNK_SIZE).enumerate() {
         let labels = [(CLASS, "chunk"), (HEAD, base.name())];
-        let annotations = [(GENERATION, generation.as_str()), (BASE, base.resource_version())];
+        let annotations = [
+            (GENERATION, generation.as_str()),
+            (BASE, base.resource_version()),
+        ];
         let metadata = ObjectMeta {
             name: Some(name_of(&generation, index + 1)),
             labels: Some(labels.map(to_owned).into()),
             annotations: Some(annotations.map(to_owned).into()),
             ..ObjectMeta::default()
         };
-        let chunk = Secret { immutable: Some(true), ..secret_of(metadata, part) };
+        let chunk = Secret {
+            immutable: Some(true),
+            ..secret_of(metadata, part)
+        };
         // If the name exists, it comes from an earlier delivery of this request.
         requests.put(&chunk).await?;
     }
@@ -55,7 +68,11 @@ pub(super) async fn write(requests: &Requests, base: &Head, content: &[u8]) -> R
 }
 
 /// Appends the chunks of a head to its content. Returns `None` if one is missing.
-pub(super) async fn append(requests: &Requests, head: &Head, mut content: Vec<u8>) -> Result<Option<Vec<u8>>, Fault> {
+pub(super) async fn append(
+    requests: &Requests,
+    head: &Head,
+    mut content: Vec<u8>,
+) -> Result<Option<Vec<u8>>, Fault> {
     for number in 1..head.size().min(MAX_SIZE).div_ceil(CHUNK_SIZE) {
         match requests.get(&name_of(head.generation(), number)).await? {
             Some(mut chunk) => content.append(&mut take_content(&mut chunk)),
@@ -69,13 +86,17 @@ pub(super) async fn append(requests: &Requests, head: &Head, mut content: Vec<u8
 pub(super) async fn sweep(requests: &Requests, head: Option<&str>) -> Result<(), Fault> {
     let selector = head.map_or_else(|| HEAD.to_owned(), |head| format!("{HEAD}={head}"));
     for chunk in requests.list_metadata(&selector).await? {
-        let (Some(name), true) = (chunk.labels().get(HEAD), chunk.name_any().starts_with(NAME_PREFIX)) else {
+        let (Some(name), true) = (
+            chunk.labels().get(HEAD),
+            chunk.name_any().starts_with(NAME_PREFIX),
+        ) else {
             continue;
         };
         // The head must be read after the chunk, or it could be older than the chunk's base.
         let head = requests.get_metadata(name).await?.map(Head::new);
         let is_needed = head.is_some_and(|head| {
-            head.generation() == annotation(&chunk.metadata, GENERATION) || head.resource_version() == annotation(&chunk.metadata, BASE)
+            head.generation() == annotation(&chunk.metadata, GENERATION)
+                || head.resource_version() == annotation(&chunk.metadata, BASE)
         });
         if !is_needed {
             requests.delete(&chunk.metadata).await?;

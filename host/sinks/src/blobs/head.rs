@@ -20,7 +20,10 @@ pub(crate) struct Head(Box<ObjectMeta>);
 
 impl Head {
     pub(super) fn new(metadata: ObjectMeta) -> Self {
-        Self(Box::new(ObjectMeta { managed_fields: None, ..metadata }))
+        Self(Box::new(ObjectMeta {
+            managed_fields: None,
+            ..metadata
+        }))
     }
 
     pub(super) fn unsaved(name: String, class: &str, id: &str) -> Self {
@@ -85,8 +88,13 @@ impl Head {
 
 /// Returns the labels that all ids with this prefix have.
 pub(super) fn folder_labels(prefix: &str) -> impl Iterator<Item = (String, String)> {
-    let folders = prefix.split_inclusive('/').filter(|part| part.ends_with('/'));
-    FOLDERS.into_iter().zip(folders).map(|(label, folder)| (label.to_owned(), digest_of([folder.as_bytes()])))
+    let folders = prefix
+        .split_inclusive('/')
+        .filter(|part| part.ends_with('/'));
+    FOLDERS
+        .into_iter()
+        .zip(folders)
+        .map(|(label, folder)| (label.to_owned(), digest_of([folder.as_bytes()])))
 }
 
 pub(super) fn annotation<'m>(metadata: &'m ObjectMeta, name: &str) -> &'m str {

@@ -24,7 +24,11 @@ pub(super) struct Requests {
 
 impl Requests {
     pub(super) fn new(client: Client, namespace: &str, outage: FaultKind) -> Self {
-        Self { api: Api::namespaced(client, namespace), namespace: namespace.to_owned(), outage }
+        Self {
+            api: Api::namespaced(client, namespace),
+            namespace: namespace.to_owned(),
+            outage,
+        }
     }
 
     pub(super) fn namespace(&self) -> &str {
@@ -32,11 +36,14 @@ impl Requests {
     }
 
     pub(super) async fn get(&self, name: &str) -> Result<Option<Secret>, Fault> {
-        self.send("get", self.api.get(name).map(if_exists).boxed()).await
+        self.send("get", self.api.get(name).map(if_exists).boxed())
+            .await
     }
 
     pub(super) async fn get_metadata(&self, name: &str) -> Result<Option<ObjectMeta>, Fault> {
-        let found = self.send("get", self.api.get_metadata(name).map(if_exists).boxed()).await?;
+        let found = self
+            .send("get", self.api.get_metadata(name).map(if_exists).boxed())
+            .await?;
         Ok(found.map(|secret| secret.metadata))
     }
 
@@ -50,10 +57,15 @@ impl Requests {
         Ok(all)
     }
 
-    pub(super) async fn list_metadata(&self, selector: &str) -> Result<Vec<PartialObjectMeta<Secret>>, Fault> {
+    pub(super) async fn list_metadata(
+        &self,
+        selector: &str,
+    ) -> Result<Vec<PartialObjectMeta<Secret>>, Fault> {
         let (mut all, mut next) = (Vec::new(), Some(first_page(selector)));
         while let Some(params) = next {
-            let page = self.send("list", self.api.list_metadata(&params).boxed()).await?;
+            let page = self
+                .send("list", self.api.list_metadata(&params).boxed())
+                .await?;
             next = next_page(params, &page.metadata);
             all.extend(page.items);
         }
@@ -65,10 +77,24 @@ impl Requests {
         let (name, params) = (secret.name_any(), PostParams::default());
         let (verb, request) = match secret.metadata.resource_version {
             // A 404 for a new Secret means that the namespace is missing.
-            None => ("create", self.api.create(&params, secret).map(|created| created.map(Some)).boxed()),
-            Some(_) => ("update", self.api.replace(&name, &params, secret).map(if_exists).boxed()),
+            None => (
+                "create",
+                self.api
+                    .create(&params, secret)
+                    .map(|created| created.map(Some))
+                    .boxed(),
+            ),
+            Some(_) => (
+                "update",
+                self.api
+                    .replace(&name, &params, secret)
+                    .map(if_exists)
+                    .boxed(),
+            ),
         };
-        let written = self.send(verb, request.map(unless_conflict).boxed()).await?;
+        let written = self
+            .send(verb, request.map(unless_conflict).boxed())
+            .await?;
         Ok(written.map(|secret| secret.metadata))
     }
 
@@ -78,20 +104,36 @@ impl Requests {
             uid: metadata.uid.clone(),
             resource_version: metadata.resource_version.clone(),
         });
-        let request = self.api.delete(metadata.name.as_deref().unwrap_or_default(), &params);
-        let deleted = self.send("delete", request.map(if_exists).map(unless_conflict).boxed()).await?;
+        let request = self
+            .api
+            .delete(metadata.name.as_deref().unwrap_or_default(), &params);
+        let deleted = self
+            .send(
+                "delete",
+                request.map(if_exists).map(unless_conflict).boxed(),
+            )
+            .await?;
         Ok(deleted.is_some())
     }
 
     /// Awaits a response. A missing permission or namespace counts as an outage, because it affects all objects until an operator acts.
-    async fn send<T>(&self, verb: &str, request: BoxFuture<'_, kube::Result<T>>) -> Result<T, Fault> {
+    async fn send<T>(
+        &self,
+        verb: &str,
+        request: BoxFuture<'_, kube::Result<T>>,
+    ) -> Result<T, Fault> {
         let (kind, reason) = match tokio::time::timeout(TIMEOUT, request).await {
             Ok(Ok(response)) => return Ok(response),
-            Ok(Err(kube::Error::Api(status))) if matches!(status.code, 413 | 422) => (FaultKind::ResourceGeneric, status.message),
+            Ok(Err(kube::Error::Api(status))) if matches!(status.code, 413 | 422) => {
+                (FaultKind::ResourceGeneric, status.message)
+            }
             Ok(Err(error)) => (self.outage, describe_error(&error)),
             Err(_) => (self.outage, format!("no response within {TIMEOUT:?}")),
         };
-        let message = format!("the store in the cluster cannot {verb} Secrets in the namespace {}: {reason}", self.namespace);
+        let message = format!(
+            "the store in the cluster cannot {verb} Secrets in the namespace {}: {reason}",
+            self.namespace
+        );
         Err(Fault::new(kind, message))
     }
 }

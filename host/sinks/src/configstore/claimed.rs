@@ -81,12 +81,12 @@ impl ConfigStore for ClaimedStore {
     }
 
     async fn stamp(&self, key: &str, fences: &[Fence]) -> Result<bool, Fault> {
- self.store().await?.stamp(key, fences).await
- }
+        self.store().await?.stamp(key, fences).await
+    }
 
     fn is_in_cluster(&self) -> bool {
- self.store.is_in_cluster()
- }
+        self.store.is_in_cluster()
+    }
 
     async fn probe(&self) -> Result<(), Fault> {
         self.store().await?.probe().await

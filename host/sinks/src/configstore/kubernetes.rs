@@ -57,7 +57,10 @@ impl KubernetesRecordStore {
     /// on its Secrets. No tenant may have access to the namespace.
     #[must_use]
     pub fn new(client: Client, namespace: &str, handlers: Arc<dyn ConfigStore>) -> Self {
-        Self { blobs: Blobs::new(client, namespace, Class::Record), handlers }
+        Self {
+            blobs: Blobs::new(client, namespace, Class::Record),
+            handlers,
+        }
     }
 
     fn holds(&self, key: &str) -> bool {
@@ -66,14 +69,20 @@ impl KubernetesRecordStore {
 
     /// Returns the fences for the store of the handlers. A store that only this host reaches has none.
     fn handler_fences<'f>(&self, fences: &'f [Fence]) -> &'f [Fence] {
-        if self.handlers.is_shared() { fences } else { &[] }
+        if self.handlers.is_shared() {
+            fences
+        } else {
+            &[]
+        }
     }
 
     async fn route(&self, writes: Vec<Write>) -> Result<RoutedWrites, Fault> {
         let mut routed = RoutedWrites::default();
         for write in writes {
             let (span, is_for_handlers) = match &write {
-                Write::Put(key, _) | Write::Delete(key) if self.holds(key) => (Span::One(record_of(key)), false),
+                Write::Put(key, _) | Write::Delete(key) if self.holds(key) => {
+                    (Span::One(record_of(key)), false)
+                }
                 Write::Put(..) | Write::Delete(_) => (Span::Nothing, true),
                 Write::DeletePrefix(prefix) => (span_of(prefix), reaches_handlers(prefix)),
             };
@@ -86,9 +95,15 @@ impl KubernetesRecordStore {
                 Span::Many(prefix) => {
                     for head in self.blobs.heads(&prefix).await? {
                         let record = routed.records.entry(head.id().to_owned()).or_default();
-                        record.listed.get_or_insert_with(|| head.resource_version().to_owned());
+                        record
+                            .listed
+                            .get_or_insert_with(|| head.resource_version().to_owned());
                     }
-                    for (_, record) in routed.records.iter_mut().filter(|(id, _)| id.starts_with(&prefix)) {
+                    for (_, record) in routed
+                        .records
+                        .iter_mut()
+                        .filter(|(id, _)| id.starts_with(&prefix))
+                    {
                         record.writes.push(write.clone());
                     }
                 }
@@ -112,7 +127,13 @@ impl KubernetesRecordStore {
     }
 
     /// Applies writes to one record. Returns `false` if a condition does not hold.
-    async fn update(&self, id: &str, writes: &[Write], conditions: &[Condition], fences: &[Fence]) -> Result<bool, Fault> {
+    async fn update(
+        &self,
+        id: &str,
+        writes: &[Write],
+        conditions: &[Condition],
+        fences: &[Fence],
+    ) -> Result<bool, Fault> {
         for _ in 0..MAX_ATTEMPTS {
             let record = Record::read(&self.blobs, id).await?;
             self.check_term(&record, fences).await?;
@@ -127,17 +148,28 @@ impl KubernetesRecordStore {
     }
 
     /// Applies deletions to a record, unless it has changed since it was listed.
-    async fn delete_listed(&self, id: &str, deletions: &RecordWrites, fences: &[Fence]) -> Result<(), Fault> {
+    async fn delete_listed(
+        &self,
+        id: &str,
+        deletions: &RecordWrites,
+        fences: &[Fence],
+    ) -> Result<(), Fault> {
         let record = Record::read(&self.blobs, id).await?;
         if record.resource_version() == deletions.listed.as_deref() {
             self.check_term(&record, fences).await?;
-            record.commit(&self.blobs, id, &deletions.writes, fences).await?;
+            record
+                .commit(&self.blobs, id, &deletions.writes, fences)
+                .await?;
         }
         Ok(())
     }
 
     /// Returns the record that a conditional write is about, or `None` for the store of the handlers.
-    fn sole_record(&self, writes: &[Write], conditions: &[Condition]) -> Result<Option<String>, Fault> {
+    fn sole_record(
+        &self,
+        writes: &[Write],
+        conditions: &[Condition],
+    ) -> Result<Option<String>, Fault> {
         let written = writes.iter().filter_map(|write| match write {
             Write::Put(key, _) | Write::Delete(key) => Some(key.as_str()),
             Write::DeletePrefix(_) => None,
@@ -180,7 +212,10 @@ impl ConfigStore for KubernetesRecordStore {
 
     async fn get(&self, key: &str) -> Result<Option<String>, Fault> {
         match self.holds(key) {
-            true => Ok(Record::read(&self.blobs, &record_of(key)).await?.entries.remove(key)),
+            true => Ok(Record::read(&self.blobs, &record_of(key))
+                .await?
+                .entries
+                .remove(key)),
             false => self.handlers.get(key).await,
         }
     }
@@ -188,17 +223,40 @@ impl ConfigStore for KubernetesRecordStore {
     async fn write(&self, writes: Vec<Write>, fences: &[Fence]) -> Result<(), Fault> {
         let RoutedWrites { records, handlers } = self.route(writes).await?;
         if !handlers.is_empty() {
-            self.handlers.write(handlers, self.handler_fences(fences)).await?;
+            self.handlers
+                .write(handlers, self.handler_fences(fences))
+                .await?;
         }
-        let update = |(id, record): (String, RecordWrites)| async move { self.update(&id, &record.writes, &[], fences).await.map(drop) };
-        stream::iter(records).map(update).buffer_unordered(CONCURRENT_WRITES).try_collect().await
+        let update = |(id, record): (String, RecordWrites)| async move {
+            self.update(&id, &record.writes, &[], fences)
+                .await
+                .map(drop)
+        };
+        stream::iter(records)
+            .map(update)
+            .buffer_unordered(CONCURRENT_WRITES)
+            .try_collect()
+            .await
     }
 
-    async fn write_if(&self, writes: Vec<Write>, conditions: &[Condition], fences: &[Fence]) -> Result<bool, Fault> {
+    async fn write_if(
+        &self,
+        writes: Vec<Write>,
+        conditions: &[Condition],
+        fences: &[Fence],
+    ) -> Result<bool, Fault> {
         let id = self.sole_record(&writes, conditions)?;
-        let RoutedWrites { mut records, handlers } = self.route(writes).await?;
+        let RoutedWrites {
+            mut records,
+            handlers,
+        } = self.route(writes).await?;
         let id = match id {
-            None if records.is_empty() => return self.handlers.write_if(handlers, conditions, self.handler_fences(fences)).await,
+            None if records.is_empty() => {
+                return self
+                    .handlers
+                    .write_if(handlers, conditions, self.handler_fences(fences))
+                    .await;
+            }
             Some(id) if handlers.is_empty() => id,
             _ => return Err(not_atomic()),
         };
@@ -253,7 +311,9 @@ impl ConfigStore for KubernetesRecordStore {
 }
 
 fn all_hold(conditions: &[Condition], record: &Record) -> bool {
-    conditions.iter().all(|condition| condition.holds(&record.entries))
+    conditions
+        .iter()
+        .all(|condition| condition.holds(&record.entries))
 }
 
 fn not_atomic() -> Fault {

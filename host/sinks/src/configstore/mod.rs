@@ -138,12 +138,12 @@ impl ConfigStore for Arc<dyn ConfigStore> {
     }
 
     async fn stamp(&self, key: &str, fences: &[Fence]) -> Result<bool, Fault> {
- (**self).stamp(key, fences).await
- }
+        (**self).stamp(key, fences).await
+    }
 
     fn is_in_cluster(&self) -> bool {
- (**self).is_in_cluster()
- }
+        (**self).is_in_cluster()
+    }
 
     async fn probe(&self) -> Result<(), Fault> {
         (**self).probe().await

@@ -40,7 +40,9 @@ impl KubernetesSecretStore {
         if content.is_empty() {
             return Ok((Some(head), None));
         }
-        let value = String::from_utf8(content).ok().and_then(|text| Document::parse(text).ok());
+        let value = String::from_utf8(content)
+            .ok()
+            .and_then(|text| Document::parse(text).ok());
         match (head.tag().parse::<u64>(), value) {
             (Ok(version), Some(value)) => Ok((Some(head), Some(Secret { version, value }))),
             _ => Err(self.secrets.damaged(name, "has no valid version or value")),
@@ -71,7 +73,16 @@ impl KubernetesSecretStore {
                 None => self.marker(DELETED).await?.1,
             };
             let version = new.version.max(used.saturating_add(1));
-            if self.secrets.write(name, Some(&head), &version.to_string(), new.value.as_str().as_bytes()).await? {
+            if self
+                .secrets
+                .write(
+                    name,
+                    Some(&head),
+                    &version.to_string(),
+                    new.value.as_str().as_bytes(),
+                )
+                .await?
+            {
                 if name == STATE_KEY {
                     self.raise_marker(KEY_CREATED, 1).await?;
                 }
@@ -84,14 +95,24 @@ impl KubernetesSecretStore {
     /// Returns a marker with its number, which is 0 if the marker is missing.
     async fn marker(&self, id: &str) -> Result<(Option<Head>, u64), Fault> {
         let head = self.markers.head(id).await?;
-        let number = head.as_ref().map_or(Ok(0), |head| head.tag().parse::<u64>());
-        Ok((head, number.map_err(|_| self.markers.damaged(id, "has no valid number"))?))
+        let number = head
+            .as_ref()
+            .map_or(Ok(0), |head| head.tag().parse::<u64>());
+        Ok((
+            head,
+            number.map_err(|_| self.markers.damaged(id, "has no valid number"))?,
+        ))
     }
 
     async fn raise_marker(&self, id: &str, number: u64) -> Result<(), Fault> {
         for _ in 0..MAX_ATTEMPTS {
             let (head, stored) = self.marker(id).await?;
-            if stored >= number || self.markers.write(id, head.as_ref(), &number.to_string(), &[]).await? {
+            if stored >= number
+                || self
+                    .markers
+                    .write(id, head.as_ref(), &number.to_string(), &[])
+                    .await?
+            {
                 return Ok(());
             }
         }
@@ -118,8 +139,16 @@ impl SecretStore for KubernetesSecretStore {
         self.put(name, Secret { version: 1, value }, Ok).await
     }
 
-    async fn update(&self, name: &str, version: u64, value: Document) -> Result<(Secret, bool), Fault> {
-        let new = Secret { version: 1, value: value.clone() };
+    async fn update(
+        &self,
+        name: &str,
+        version: u64,
+        value: Document,
+    ) -> Result<(Secret, bool), Fault> {
+        let new = Secret {
+            version: 1,
+            value: value.clone(),
+        };
         let keep = move |stored: Option<Secret>| {
             let found = stored.as_ref().map_or(0, |stored| stored.version);
             match stored {
@@ -136,7 +165,8 @@ impl SecretStore for KubernetesSecretStore {
             let Some(head) = self.secrets.head(name).await? else {
                 return Ok(false);
             };
-            self.raise_marker(DELETED, head.tag().parse().unwrap_or_default()).await?;
+            self.raise_marker(DELETED, head.tag().parse().unwrap_or_default())
+                .await?;
             if self.secrets.remove(&head).await? {
                 return Ok(head.size() > 0);
             }
@@ -153,7 +183,15 @@ impl SecretStore for KubernetesSecretStore {
 
     async fn folders(&self, folder: &str) -> Result<BTreeSet<String>, Fault> {
         let heads = self.secrets.heads(folder).await?;
-        let below = |head: &Head| Some(head.id().strip_prefix(folder)?.split_once('/')?.0.to_owned());
+        let below = |head: &Head| {
+            Some(
+                head.id()
+                    .strip_prefix(folder)?
+                    .split_once('/')?
+                    .0
+                    .to_owned(),
+            )
+        };
         Ok(heads.iter().filter_map(below).collect())
     }
 
@@ -166,7 +204,9 @@ impl SecretStore for KubernetesSecretStore {
 
     async fn restore(&self, name: &str, secret: Secret) -> Result<(), Fault> {
         let Secret { version, value } = secret.clone();
-        let keep = move |stored: Option<Secret>| Ok(stored.filter(|stored| stored.value == value && stored.version >= version));
+        let keep = move |stored: Option<Secret>| {
+            Ok(stored.filter(|stored| stored.value == value && stored.version >= version))
+        };
         self.put(name, secret, keep).await.map(drop)
     }
 

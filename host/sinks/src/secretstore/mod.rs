@@ -166,8 +166,8 @@ impl SecretStore for Arc<dyn SecretStore> {
     }
 
     fn is_in_cluster(&self) -> bool {
- (**self).is_in_cluster()
- }
+        (**self).is_in_cluster()
+    }
 
     async fn probe(&self) -> Result<(), Fault> {
         (**self).probe().await

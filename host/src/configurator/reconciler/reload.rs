@@ -128,7 +128,8 @@ impl Reconciler {
             None => ModeStatus::Chain,
             Some(_) => ModeStatus::Machine,
         });
-        self.observed.has_volatile_keys = self.host.has_volatile_config_store && !resource.spec.capabilities.configstore.is_empty();
+        self.observed.has_volatile_keys = self.host.has_volatile_config_store
+            && !resource.spec.capabilities.configstore.is_empty();
         self.on_fetched(version);
         match loaded.and_then(|loaded| self.attach_stable_module(&resource, loaded)) {
             Ok(mut loaded) => {

@@ -61,7 +61,8 @@ pub fn transitions(status: &ConfiguratorStatus) -> Box<[Transition]> {
     let intern = |all: &[&'static str], text: &str| all.iter().copied().find(|item| *item == text);
     let transitions = status.conditions.iter().filter_map(|condition| {
         Some(Transition {
-            condition: intern(&conditions::ALL, &condition.type_).or_else(|| intern(&[conditions::DURABLE], &condition.type_))?,
+            condition: intern(&conditions::ALL, &condition.type_)
+                .or_else(|| intern(&[conditions::DURABLE], &condition.type_))?,
             status: intern(&STATUSES, &condition.status)?,
             since: condition.last_transition_time.clone(),
         })

@@ -171,9 +171,11 @@ impl InventoryStore {
     pub(crate) async fn load(
         &self,
         owner: &SetOwner,
-fences: &[Fence],
+        fences: &[Fence],
     ) -> Result<(StoredInventory, Inventory), Fault> {
-        self.config.stamp(&self.sequence_key(owner, 0), fences).await?;
+        self.config
+            .stamp(&self.sequence_key(owner, 0), fences)
+            .await?;
         let mut stored = self.unsaved(owner);
         let numbers = self.config.scan(&self.sequence_key(owner, 0)).await?;
         let numbers: HashMap<String, u64> = numbers

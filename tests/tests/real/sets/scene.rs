@@ -112,6 +112,12 @@ impl Scene {
         Self::start(servers, Some(clock), name).await
     }
 
+    /// Starts a scene on the embedded API in real time, with the secrets and the host's records in that API.
+    pub async fn with_cluster_store(name: &str) -> Result<Self> {
+        let servers = StoreLocation::default().open().await?;
+        Self::start(servers.with_cluster_store("kube-system"), None, name).await
+    }
+
     pub async fn real(name: &str) -> Result<Self> {
         let servers = ControlPlane::shared().await?.servers().await?;
         Self::start(servers, None, name).await

@@ -118,6 +118,11 @@ async fn check_undo_persists(scene: Scene) -> Result<()> {
 }
 on_both!(an_undo_holds_until_the_owner_changes, check_undo_persists);
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_undo_holds_on_the_cluster_store() -> Result<()> {
+    check_undo_persists(Scene::with_cluster_store("undo").await?).await
+}
+
 async fn check_undo_ends(scene: Scene) -> Result<()> {
     scene.configure(keep_history).await?;
     scene.apply_until_ready(json!([entry("a", "1")])).await?;

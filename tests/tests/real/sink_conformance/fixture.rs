@@ -10,17 +10,22 @@ use configurator_core::request::{
     ConfigVerb,
 };
 use configurator_host::sinks::configstore::{ConfigStore, ConfigTransaction, EmbeddedConfigStore};
-use configurator_host::sinks::secretstore::{EmbeddedSecretStore, SealingKey, SecretStore};
-use configurator_tests::controlplane::ControlPlane;
+use configurator_host::sinks::secretstore::{
+    EmbeddedSecretStore, KubernetesSecretStore, SealingKey, SecretStore,
+};
+use configurator_tests::controlplane::{ControlPlane, unique_name};
+use configurator_tests::world::{StoreLocation, apply};
 use configurator_vault::{VaultAuth, VaultOptions, VaultSecretStore};
+use kube::Client;
+use serde_json::json;
 use tokio::task::JoinSet;
 
 /// The implementations that a test runs on.
 #[derive(Clone, Copy)]
 pub enum Stores {
-    /// The stores in memory and in a file.
+    /// The stores in memory, in a file and on the embedded API.
     Embedded,
-    /// etcd and Vault.
+    /// etcd, Vault and a real API.
     Real,
 }
 
@@ -45,6 +50,21 @@ macro_rules! on_all_stores {
 pub(crate) use on_all_stores;
 
 impl Stores {
+    /// Returns a client of the API, and a new namespace.
+    pub async fn namespace(self) -> Result<(Client, String)> {
+        let client = match self {
+            Self::Embedded => StoreLocation::default().open().await?.cluster.client,
+            Self::Real => ControlPlane::shared().await?.client().await?,
+        };
+        let name = unique_name("store");
+        apply(
+            &client,
+            &json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}}),
+        )
+        .await?;
+        Ok((client, name))
+    }
+
     pub async fn config(self, folder: &Path) -> Result<Vec<(&'static str, Arc<dyn ConfigStore>)>> {
         Ok(match self {
             Self::Embedded => vec![
@@ -63,15 +83,22 @@ impl Stores {
 
     pub async fn secret(self, folder: &Path) -> Result<Vec<(&'static str, Arc<dyn SecretStore>)>> {
         let key = SealingKey::random()?;
+        let (client, namespace) = self.namespace().await?;
+        let kubernetes: Arc<dyn SecretStore> =
+            Arc::new(KubernetesSecretStore::new(client, &namespace));
         Ok(match self {
             Self::Embedded => vec![
+                ("kubernetes", kubernetes),
                 ("memory", Arc::new(EmbeddedSecretStore::memory(&key))),
                 (
                     "file",
                     Arc::new(EmbeddedSecretStore::open(&folder.join("secrets.redb"), &key).await?),
                 ),
             ],
-            Self::Real => vec![("vault", Arc::new(vault(folder).await?))],
+            Self::Real => vec![
+                ("kubernetes", kubernetes),
+                ("vault", Arc::new(vault(folder).await?)),
+            ],
         })
     }
 }

@@ -1,7 +1,7 @@
 //! One suite for every implementation of a store. The embedded stores and the real servers must behave the same.
 
 mod concurrency;
-mod fixture;
+pub mod fixture;
 mod partitions;
 mod secrets;
 mod transactions;

@@ -76,6 +76,12 @@ async fn check(world: &World, uids: &[(String, &str)], expected: Expect) -> Resu
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn each_tenant_has_its_own_partition_of_the_cluster_store() -> Result<()> {
+    let servers = StoreLocation::default().open().await?;
+    check_separate_partitions(servers.with_cluster_store("kube-system")).await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn each_tenant_has_its_own_partition_of_the_stores() -> Result<()> {
     check_separate_partitions(StoreLocation::default().open().await?).await
 }

@@ -42,7 +42,8 @@ pub(super) fn span_of(prefix: &str) -> Span {
         Span::Many(format!("revisions/{rest}"))
     } else if !prefix.contains('/') {
         Span::Many(String::new())
-    } else if is_host_record(prefix) || !relative.contains('/') || relative.starts_with(NAMESPACES) {
+    } else if is_host_record(prefix) || !relative.contains('/') || relative.starts_with(NAMESPACES)
+    {
         Span::Many(prefix.to_owned())
     } else {
         Span::Nothing

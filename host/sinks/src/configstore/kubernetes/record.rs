@@ -27,9 +27,13 @@ impl Record {
     pub(super) fn parse(blobs: &Blobs, Blob { head, content }: Blob) -> Result<Self, Fault> {
         let entries = match content.is_empty() {
             true => BTreeMap::new(),
-            false => serde_json::from_slice(&content).map_err(|_| blobs.damaged(head.id(), "is not a valid record"))?,
+            false => serde_json::from_slice(&content)
+                .map_err(|_| blobs.damaged(head.id(), "is not a valid record"))?,
         };
-        Ok(Self { head: Some(head), entries })
+        Ok(Self {
+            head: Some(head),
+            entries,
+        })
     }
 
     pub(super) fn resource_version(&self) -> Option<&str> {
@@ -38,11 +42,19 @@ impl Record {
 
     /// Returns whether the last writer held these fences.
     pub(super) fn has_term_of(&self, fences: &[Fence]) -> bool {
-        self.head.as_ref().is_some_and(|head| head.tag() == term_of(fences))
+        self.head
+            .as_ref()
+            .is_some_and(|head| head.tag() == term_of(fences))
     }
 
     /// Applies writes to this version, and stamps the result with the term of `fences`. Returns `false` if another writer came first.
-    pub(super) async fn commit(&self, blobs: &Blobs, id: &str, writes: &[Write], fences: &[Fence]) -> Result<bool, Fault> {
+    pub(super) async fn commit(
+        &self,
+        blobs: &Blobs,
+        id: &str,
+        writes: &[Write],
+        fences: &[Fence],
+    ) -> Result<bool, Fault> {
         let entries = self.entries_after(writes);
         if entries.is_empty() {
             return match &self.head {
@@ -54,7 +66,9 @@ impl Record {
             return Ok(true);
         }
         let content = json!(entries).to_string();
-        blobs.write(id, self.head.as_ref(), &term_of(fences), content.as_bytes()).await
+        blobs
+            .write(id, self.head.as_ref(), &term_of(fences), content.as_bytes())
+            .await
     }
 
     fn entries_after(&self, writes: &[Write]) -> BTreeMap<String, String> {
@@ -71,6 +85,8 @@ impl Record {
 }
 
 fn term_of(fences: &[Fence]) -> String {
-    let terms = fences.iter().map(|fence| format!("{}={}", fence.key(), fence.value()));
+    let terms = fences
+        .iter()
+        .map(|fence| format!("{}={}", fence.key(), fence.value()));
     Vec::from_iter(terms).join(",")
 }

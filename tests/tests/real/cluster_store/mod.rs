@@ -1,0 +1,8 @@
+//! The secrets and the host's records in Kubernetes Secrets. `sink_conformance` has the tests that all secret stores share.
+
+mod crashes;
+mod hosts;
+mod isolation;
+mod secrets;
+mod terms;
+mod wire;
