@@ -1,29 +1,39 @@
 //! `/metrics`, `/livez` and `/readyz`.
 
+use std::future::ready;
 use std::net::SocketAddr;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use axum::Router;
+use axum::extract::State;
 use axum::http::{StatusCode, header};
-use axum::response::IntoResponse;
 use axum::routing::get;
+use configurator_host::host::Host;
 use configurator_host::metrics::Metrics;
 use configurator_host::report::HostReport;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
-/// Serves the endpoints at this address until `stop` is canceled. `startup_error` holds the reason why the host has not started.
-/// Returns the bound address, including the actual port.
+const METRICS_TYPE: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
+
+/// The state behind the endpoints. They respond before the host exists, because the choice of its stores can wait for the cluster.
+#[derive(Default)]
+pub struct Probes {
+    host: OnceLock<ProbedHost>,
+    startup_error: watch::Sender<Option<String>>,
+}
+
+struct ProbedHost {
+    metrics: Arc<Metrics>,
+    report: watch::Receiver<HostReport>,
+    stalled_loops: Box<dyn Fn() -> Vec<String> + Send + Sync>,
+}
+
+/// Serves the endpoints at this address until `stop` is canceled. Returns the bound address, including the actual port.
 ///
 /// # Errors
 /// Fails if the port is in use.
-pub async fn serve(
-    address: SocketAddr,
-    metrics: Arc<Metrics>,
-    (report, startup_error): (watch::Receiver<HostReport>, watch::Receiver<Option<String>>),
-    stalled_loops: impl Fn() -> Vec<String> + Clone + Send + Sync + 'static,
-    stop: CancellationToken,
-) -> anyhow::Result<SocketAddr> {
+pub async fn serve(address: SocketAddr, probes: Arc<Probes>, stop: CancellationToken) -> anyhow::Result<SocketAddr> {
     let listener = tokio::net::TcpListener::bind(address)
         .await
         .map_err(|error| {
@@ -32,50 +42,14 @@ pub async fn serve(
             )
         })?;
     let bound = listener.local_addr()?;
-    let ready = move || {
-        let report = report.borrow().clone();
-        let startup_error = startup_error.borrow().clone();
-        async move {
-            let waiting: Vec<&str> = report
-                .reconcilers
-                .iter()
-                .filter(|(_, reconciler)| !reconciler.is_bootstrapped)
-                .map(|(name, _)| name.as_str())
-                .collect();
-            if report.is_ready() {
-                (StatusCode::OK, "ok\n".to_owned()).into_response()
-            } else {
-                let text = format!(
-                    "not ready: waiting for {}\n",
-                    match startup_error.or(report.watch_error) {
-                        Some(error) => format!("the cluster: {error}"),
-                        None if waiting.is_empty() => "the first listing".into(),
-                        None => waiting.join(", "),
-                    }
-                );
-                (StatusCode::SERVICE_UNAVAILABLE, text).into_response()
-            }
-        }
-    };
-    let text = move || {
-        let text = metrics.encode();
-        async move {
-            (
-                [(
-                    header::CONTENT_TYPE,
-                    "application/openmetrics-text; version=1.0.0; charset=utf-8",
-                )],
-                text,
-            )
-        }
-    };
-    let router = Router::new()
-        .route("/metrics", get(text))
-        .route(
-            "/livez",
-            get(move || std::future::ready(liveness(&stalled_loops()))),
-        )
-        .route("/readyz", get(ready));
+    let metrics = |State(probes): State<Arc<Probes>>| ready(([(header::CONTENT_TYPE, METRICS_TYPE)], probes.metrics()));
+    let liveness = |State(probes): State<Arc<Probes>>| ready(probes.liveness());
+    let readiness = |State(probes): State<Arc<Probes>>| ready(probes.readiness());
+    let router: Router = Router::new()
+        .route("/metrics", get(metrics))
+        .route("/livez", get(liveness))
+        .route("/readyz", get(readiness))
+        .with_state(probes);
     tokio::spawn(async move {
         if let Err(error) = axum::serve(listener, router)
             .with_graceful_shutdown(stop.cancelled_owned())
@@ -87,12 +61,53 @@ pub async fn serve(
     Ok(bound)
 }
 
-fn liveness(stalled_loops: &[String]) -> (StatusCode, String) {
-    match stalled_loops {
-        [] => (StatusCode::OK, "ok\n".to_owned()),
-        names => (
-            StatusCode::SERVICE_UNAVAILABLE,
-            format!("no progress in {}; restart the host\n", names.join(", ")),
-        ),
+impl Probes {
+    /// Reports on this host from now on.
+    pub fn observe(&self, host: &Host) {
+        self.host.get_or_init(|| ProbedHost {
+            metrics: host.metrics(),
+            report: host.report(),
+            stalled_loops: Box::new(host.liveness_check()),
+        });
+    }
+
+    /// Sets the reason why the host has not started, and returns the previous reason.
+    pub fn set_startup_error(&self, error: Option<String>) -> Option<String> {
+        self.startup_error.send_replace(error)
+    }
+
+    fn metrics(&self) -> String {
+        self.host.get().map_or_else(|| "# EOF\n".to_owned(), |host| host.metrics.encode())
+    }
+
+    fn liveness(&self) -> (StatusCode, String) {
+        let stalled_loops = self.host.get().map(|host| (host.stalled_loops)());
+        match stalled_loops.as_deref() {
+            None | Some([]) => (StatusCode::OK, "ok\n".to_owned()),
+            Some(names) => (
+                StatusCode::SERVICE_UNAVAILABLE,
+                format!("no progress in {}; restart the host\n", names.join(", ")),
+            ),
+        }
+    }
+
+    fn readiness(&self) -> (StatusCode, String) {
+        let report = self.host.get().map(|host| host.report.borrow().clone()).unwrap_or_default();
+        if report.is_ready() {
+            return (StatusCode::OK, "ok\n".to_owned());
+        }
+        let waiting: Vec<&str> = report
+            .reconcilers
+            .iter()
+            .filter(|(_, reconciler)| !reconciler.is_bootstrapped)
+            .map(|(name, _)| name.as_str())
+            .collect();
+        let startup_error = self.startup_error.borrow().clone();
+        let awaited = match startup_error.or(report.watch_error) {
+            Some(error) => format!("the cluster: {error}"),
+            None if waiting.is_empty() => "the first listing".into(),
+            None => waiting.join(", "),
+        };
+        (StatusCode::SERVICE_UNAVAILABLE, format!("not ready: waiting for {awaited}\n"))
     }
 }

@@ -32,7 +32,7 @@ const WIDTH: usize = 110;
 #[derive(Args)]
 pub struct RbacArgs {
     /// Files or folders with Configurators and with the CustomResourceDefinitions of the kinds they watch. Repeatable.
-    #[arg(short = 'f', long = "filename", value_name = "FILE", required = true)]
+    #[arg(short = 'f', long = "filename", value_name = "FILE", required_unless_present = "cluster_store")]
     files: Vec<PathBuf>,
     /// Name of the host's ServiceAccount and of the roles and bindings for it. Roles and bindings for other ServiceAccounts are named
     /// NAME-ACCOUNT.
@@ -48,6 +48,9 @@ pub struct RbacArgs {
     /// need `configurator release`.
     #[arg(long)]
     no_finalizers: bool,
+    /// Add the permissions for the cluster store, which keeps the host's state in Secrets of its namespace. The Helm chart grants them itself.
+    #[arg(long)]
+    cluster_store: bool,
     #[command(flatten)]
     connection: ConnectionArgs,
     /// Output format.
@@ -88,12 +91,15 @@ async fn permissions(args: &RbacArgs) -> anyhow::Result<AllPermissions> {
         .extract_if(.., |manifest| manifest.is_configurator())
         .collect();
     ensure!(
-        !configurators.is_empty(),
+        !configurators.is_empty() || args.files.is_empty(),
         "there is no Configurator in these files"
     );
     let client = discovery_client(&args.connection, manifests).await?;
     let mut all = AllPermissions::default();
     all.host.grant_host(&args.namespace);
+    if args.cluster_store {
+ all.host.grant_cluster_store(&args.namespace);
+}
     for manifest in configurators {
         let description = format!("{} {}", manifest.file.display(), manifest.name());
         let read = manifest

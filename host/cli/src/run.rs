@@ -2,7 +2,9 @@
 
 mod args;
 mod components;
+mod presence;
 mod refusals;
+mod startup;
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -15,27 +17,22 @@ use configurator_core::count::counted;
 use configurator_host::cluster::{self, Cluster};
 use configurator_host::host::DefaultPolicy;
 use configurator_host::modules::ModuleDirectory;
-use configurator_host::sinks::configstore::ConfigStore;
-use configurator_host::sinks::secretstore::SecretStore;
-use configurator_host::{objects, workloads};
-use configurator_vault::{VaultOptions, VaultSecretStore};
-use kube::Client;
-use tokio::sync::watch;
+use configurator_host::workloads;
 use tokio_util::sync::CancellationToken;
 
 pub use self::args::{RunArgs, WatchedManifest};
 use self::components::{builder, module_sources, recorder, test_support};
+use self::presence::Presence;
+use self::startup::Startup;
+use crate::probes::Probes;
+use crate::stores::Stores;
 use crate::settings::{LogFormat, Settings};
 use crate::signals::StopSignals;
 use crate::style::{FAINT, GOOD, NAME};
 use crate::{
-    admin, builtin_modules, embedded, load_spinner, manifests, policy, probes, servers, telemetry,
+    admin, builtin_modules, cluster_store, embedded, load_spinner, manifests, policy, probes, servers, telemetry,
 };
 
-/// The initial backoff before retrying an unusable cluster. It doubles after each attempt.
-const FIRST_BACKOFF: Duration = Duration::from_millis(250);
-/// The maximum backoff before retrying an unusable cluster.
-const MAX_BACKOFF: Duration = Duration::from_secs(5);
 /// The time without activity after which the host counts as settled. A settled host has no run that is in progress, queued or waiting for a
 /// retry.
 const SETTLE_TIME: Duration = Duration::from_millis(500);
@@ -70,17 +67,7 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
     }
     let objects = manifests::read(&args.files)?;
     crate::validate::check(&objects)?;
-    let config_store: Arc<dyn ConfigStore> = match servers::etcd(&settings.etcd)? {
-        Some(store) => Arc::new(store),
-        None => Arc::new(embedded::open_config_store(settings)?),
-    };
-    let secret_store: Arc<dyn SecretStore> = match &settings.vault {
-        Some(options) => Arc::new(VaultSecretStore::new(VaultOptions {
-            max_retry_after: settings.max_retry_after(),
-            ..options.clone()
-        })?),
-        None => Arc::new(embedded::open_secret_store(settings).await?),
-    };
+    let stores = Stores::outside_cluster(settings).await?;
     let mut awaited_url = None;
     let background = embedded::background(settings);
     let (cluster, listener) = if is_cluster {
@@ -141,8 +128,6 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
     let host = builder(settings, cluster, args.functions.clone(), is_interactive)?
         .background(background)
         .default_policy(default_policy)
-        .config_store(config_store)
-        .secret_store(secret_store)
         .modules(modules);
     let host = match policy.capabilities {
         Some(ceiling) => host.policy(ceiling),
@@ -157,6 +142,25 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
         None => host,
     };
     let host = host.scope(servers::scope(settings)?);
+    let probes = Arc::<Probes>::default();
+    let mut signals = StopSignals::listen()?;
+    if let Some(address) = settings.metrics_listen {
+        let bound = probes::serve(address, probes.clone(), stop.clone()).await?;
+        if is_interactive {
+            outln!("{FAINT}metrics and health at http://{bound}/metrics, /livez, /readyz{FAINT:#}");
+        }
+    }
+    let startup = Startup { client: &client, awaited_url, probes: &probes };
+    let stores = tokio::select! {
+        stores = startup.select_stores(settings, stores) => stores?,
+        () = signals.next() => {
+            stop.cancel();
+            return Ok(ExitCode::SUCCESS);
+        }
+    };
+    let presence = (stores.layout.uses_cluster() && settings.sharding.shards.is_none())
+        .then(|| Presence::start(&client, &cluster_store::namespace(settings, &client)));
+    let host = stores.configure(settings, host);
     let host = match test_support(settings, &client) {
         Some(support) => {
             let host = support.configure(host, |sinks| sinks).build()?;
@@ -166,24 +170,9 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
         None => host.build()?,
     };
     let mut report = host.report();
-    let (startup_error, error_receiver) = watch::channel(None);
-    if let Some(address) = settings.metrics_listen {
-        let reports = (host.report(), error_receiver);
-        let bound = probes::serve(
-            address,
-            host.metrics(),
-            reports,
-            host.liveness_check(),
-            stop.clone(),
-        )
-        .await?;
-        if is_interactive {
-            outln!("{FAINT}metrics and health at http://{bound}/metrics, /livez, /readyz{FAINT:#}");
-        }
-    }
-    let mut signals = StopSignals::listen()?;
+    probes.observe(&host);
     tokio::select! {
-        defined = apply_definitions(&client, awaited_url.as_deref(), &startup_error) => defined?,
+        defined = startup.apply_definitions() => defined?,
         () = signals.next() => {
             stop.cancel();
             return Ok(ExitCode::SUCCESS);
@@ -264,6 +253,9 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
         ended = running => ended.context("the host stopped unexpectedly")?,
         () = signals.next() => tasks.abort(),
     }
+    if let Some(presence) = presence {
+ presence.end().await;
+}
     if let Some(serving) = serving {
         serving
             .await
@@ -273,32 +265,6 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
         refusals::check(&client, &keys).await?;
     }
     Ok(ExitCode::SUCCESS)
-}
-
-/// Applies the CustomResourceDefinitions. If `awaited_url` holds the cluster URL, retries errors that may be transient. Such errors occur
-/// if the cluster is unreachable or untrusted, or does not yet authenticate or authorize this host.
-async fn apply_definitions(
-    client: &Client,
-    awaited_url: Option<&str>,
-    startup_error: &watch::Sender<Option<String>>,
-) -> anyhow::Result<()> {
-    let mut wait = FIRST_BACKOFF;
-    loop {
-        let Err(error) = manifests::apply_crds(&cluster::with_retries(client)).await else {
-            startup_error.send_replace(None);
-            return Ok(());
-        };
-        let Some(url) = awaited_url.filter(|_| manifests::is_transient(&error)) else {
-            return Err(error);
-        };
-        let error = format!("{url}: {}", objects::describe_error(error.as_ref()));
-        if startup_error.borrow().as_ref() != Some(&error) {
-            tracing::warn!(error, "the cluster is not available yet; retrying");
-        }
-        startup_error.send_replace(Some(error));
-        tokio::time::sleep(wait).await;
-        wait = (wait * 2).min(MAX_BACKOFF);
-    }
 }
 
 /// Writes the kubeconfig of the embedded API, and prints its address.

@@ -15,6 +15,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::connection::ConnectionArgs;
 use crate::settings::Settings;
+use crate::stores::{Layout, Location};
 
 /// The etcd settings: the table `[etcd]` in the file, or `CONFIGURATOR_ETCD__…` in the environment.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, schemars::JsonSchema)]
@@ -112,6 +113,16 @@ pub fn check(settings: &Settings) -> anyhow::Result<()> {
         settings.context.is_none() || settings.kubeconfig.is_some(),
         "--context requires a kubeconfig, and a host does not search for one; pass --kubeconfig"
     );
+    anyhow::ensure!(
+        settings.cluster_store.enabled != Some(true) || settings.is_cluster(),
+        "cluster_store.enabled: the cluster store requires a cluster; pass --kubeconfig or --in-cluster"
+    );
+    if let Some(namespace) = &settings.cluster_store.namespace {
+        anyhow::ensure!(
+            configurator_core::partition::is_namespace(namespace),
+            "cluster_store.namespace: {namespace:?} is invalid; use at most 63 lowercase letters, digits and hyphens"
+        );
+    }
     if scope(settings)?.is_limited() {
         anyhow::ensure!(
             settings.sharding.shards.is_some() && settings.sharding.name.is_some(),
@@ -125,13 +136,14 @@ pub fn check(settings: &Settings) -> anyhow::Result<()> {
         settings.is_cluster(),
         "sharding.shards: sharding requires a cluster; pass --kubeconfig or --in-cluster"
     );
+    let layout = Layout::of(settings);
     anyhow::ensure!(
-        !settings.etcd.endpoints.is_empty(),
-        "sharding.shards: sharding requires a shared config store; pass --etcd-endpoint"
+        layout.config != Location::Folder && layout.records != Location::Memory,
+        "sharding.shards: sharding requires a shared config store; pass --etcd-endpoint, or --cluster-store without --data-dir"
     );
     anyhow::ensure!(
-        settings.vault.is_some(),
-        "sharding.shards: sharding requires a shared secret store, but the embedded store belongs to one host. Each host would generate its own secrets and reject the states that other hosts sealed; set vault.addresses and vault.auth"
+        matches!(layout.secrets, Location::Vault | Location::Cluster),
+        "sharding.shards: sharding requires a shared secret store, but the embedded store belongs to one host. Each host would generate its own secrets and reject the states that other hosts sealed; set vault.addresses and vault.auth, or pass --cluster-store"
     );
     Ok(())
 }
@@ -169,7 +181,7 @@ pub fn sharding(settings: &Settings, default_namespace: &str) -> Option<Sharding
 }
 
 /// Returns the name of the computer or Pod, converted to a valid Kubernetes name.
-fn default_host_name() -> String {
+pub fn default_host_name() -> String {
     let name = std::env::var("HOSTNAME")
         .or_else(|_| std::fs::read_to_string("/etc/hostname"))
         .unwrap_or_default();

@@ -29,6 +29,7 @@ use serde::de::Error as _;
 use serde::{Deserialize, Serialize};
 
 use self::errors::{Toml, explain};
+use crate::cluster_store::ClusterStoreSettings;
 use crate::servers::{EtcdSettings, RegistrySettings, ShardingSettings};
 
 /// All settings of the host. A setting such as `data_dir = "…"` in the file is `CONFIGURATOR_DATA_DIR` in the environment. A setting in a
@@ -37,7 +38,8 @@ use crate::servers::{EtcdSettings, RegistrySettings, ShardingSettings};
 #[serde(deny_unknown_fields)]
 #[schemars(default)]
 pub struct Settings {
-    /// The folder for the files of the embedded API and stores. If unset, the host keeps their data in memory.
+    /// The folder for the files of the embedded API and stores. If unset, the host keeps their data in memory, or uses the
+    /// [cluster store](program.md#where-the-state-is) on a cluster.
     pub data_dir: Option<PathBuf>,
     /// The loopback address on which the host serves the embedded API for kubectl. Port 0 selects a free port. Conflicts with
     /// `kubeconfig`.
@@ -63,6 +65,8 @@ pub struct Settings {
     pub context: Option<String>,
     /// Use the cluster that the host's Pod runs in, with the Pod's service account, instead of the embedded API.
     pub in_cluster: bool,
+    /// The settings for keeping [the state of the host](program.md#where-the-state-is) in the cluster.
+    pub cluster_store: ClusterStoreSettings,
     /// The settings for using [etcd](program.md#etcd) as the config store.
     pub etcd: EtcdSettings,
     /// The settings for [sharing objects](../explanation/scale.md) with other hosts.
@@ -233,6 +237,7 @@ impl Default for Settings {
             kubeconfig: None,
             context: None,
             in_cluster: false,
+            cluster_store: ClusterStoreSettings::default(),
             etcd: EtcdSettings::default(),
             sharding: ShardingSettings::default(),
             namespaces: Vec::new(),

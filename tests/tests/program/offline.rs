@@ -218,11 +218,11 @@ fn validate_checks_settings() -> Result<()> {
     let validate = |arguments: &str| sandbox.program("validate", arguments);
     expect![[r#"
         ✗ settings.toml
-          sharding.shards: sharding requires a shared secret store, but the embedded store belongs to one host. Each host would generate its own secrets and reject the states that other hosts sealed; set vault.addresses and vault.auth
+          sharding.shards: sharding requires a shared secret store, but the embedded store belongs to one host. Each host would generate its own secrets and reject the states that other hosts sealed; set vault.addresses and vault.auth, or pass --cluster-store
     "#]].assert_eq(&validate("--config settings.toml").fails()?);
     expect![[r#"
         ✗ settings.toml
-          sharding.shards: sharding requires a shared secret store, but the embedded store belongs to one host. Each host would generate its own secrets and reject the states that other hosts sealed; set vault.addresses and vault.auth
+          sharding.shards: sharding requires a shared secret store, but the embedded store belongs to one host. Each host would generate its own secrets and reject the states that other hosts sealed; set vault.addresses and vault.auth, or pass --cluster-store
         ✓ pod-config.yaml pod-config
     "#]].assert_eq(&validate("--config settings.toml pod-config.yaml --modules modules").fails()?);
     let vault = "[vault]\naddresses = [\"https://vault:8200\"]\nauth = {method = \"kubernetes\", role = \"configurator\"}\n";

@@ -341,6 +341,20 @@ fn a_limited_scope_requires_a_group_of_hosts() -> Result<()> {
 }
 
 #[test]
+fn invalid_settings_of_the_cluster_store_are_refused() -> Result<()> {
+    let sandbox = Sandbox::new()?;
+    for (flags, message) in [
+        ("--cluster-store", "the cluster store requires a cluster"),
+        ("--in-cluster --cluster-store-namespace a/b", "\"a/b\" is invalid"),
+        ("--in-cluster --cluster-store --shards 2 --data-dir data", "requires a shared config store"),
+    ] {
+        let printed = sandbox.program("run", flags).fails()?;
+        assert!(printed.contains(message), "{printed}");
+    }
+    Ok(())
+}
+
+#[test]
 fn sharding_requires_a_cluster_and_shared_stores() -> Result<()> {
     let sandbox = Sandbox::new()?;
     check_refused(
@@ -350,9 +364,9 @@ fn sharding_requires_a_cluster_and_shared_stores() -> Result<()> {
         "#]],
     );
     check_refused(
-        sandbox.program("run", "--shards 2 --in-cluster"),
+        sandbox.program("run", "--shards 2 --in-cluster --cluster-store=false"),
         expect![[r#"
-            error: sharding.shards: sharding requires a shared config store; pass --etcd-endpoint
+            error: sharding.shards: sharding requires a shared config store; pass --etcd-endpoint, or --cluster-store without --data-dir
         "#]],
     );
     let with_etcd = || {
@@ -364,7 +378,7 @@ fn sharding_requires_a_cluster_and_shared_stores() -> Result<()> {
     check_refused(
         with_etcd(),
         expect![[r#"
-            error: sharding.shards: sharding requires a shared secret store, but the embedded store belongs to one host. Each host would generate its own secrets and reject the states that other hosts sealed; set vault.addresses and vault.auth
+            error: sharding.shards: sharding requires a shared secret store, but the embedded store belongs to one host. Each host would generate its own secrets and reject the states that other hosts sealed; set vault.addresses and vault.auth, or pass --cluster-store
         "#]],
     );
     let error_output = with_etcd()

@@ -29,7 +29,7 @@ pub struct RunArgs {
     #[arg(long)]
     #[serde(skip)]
     pub(super) until_settled: bool,
-    /// Folder for the files of the embedded API and stores. Default: keep everything in memory.
+    /// Folder for the files of the embedded API and stores. Default: keep everything in memory, or use the cluster store on a cluster.
     #[arg(long, value_name = "DIR")]
     #[serde(skip_serializing_if = "Option::is_none")]
     data_dir: Option<PathBuf>,
@@ -69,6 +69,8 @@ pub struct RunArgs {
     #[arg(long, conflicts_with = "kubeconfig")]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     in_cluster: bool,
+    #[command(flatten)]
+    cluster_store: ClusterStoreArgs,
     #[command(flatten)]
     #[serde(skip_serializing_if = "EtcdArgs::is_empty")]
     etcd: EtcdArgs,
@@ -180,6 +182,19 @@ impl WatchedManifest {
     }
 }
 
+/// The settings of the cluster store.
+#[derive(Args, Serialize)]
+struct ClusterStoreArgs {
+    /// Keep the host's records and secrets in the cluster. Default: only if the host has the permissions and no other store.
+    #[arg(id = "cluster_store", long = "cluster-store", value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    enabled: Option<bool>,
+    /// Namespace of the cluster store. Default: the namespace of the Pod, or `configurator` with --kubeconfig.
+    #[arg(id = "store_namespace", long = "cluster-store-namespace", value_name = "NAME")]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    namespace: Option<String>,
+}
+
 /// The etcd settings that are available as flags.
 #[derive(Args, Serialize)]
 struct EtcdArgs {
@@ -203,7 +218,7 @@ impl EtcdArgs {
 #[derive(Args, Serialize)]
 struct ShardingArgs {
     /// Number of shards to split objects into. The host shares them with other hosts that use the same number. 1 means leader election.
-    /// Requires etcd and Vault.
+    /// Requires the cluster store, or etcd and Vault.
     #[arg(long, value_name = "NUMBER")]
     #[serde(skip_serializing_if = "Option::is_none")]
     shards: Option<u16>,

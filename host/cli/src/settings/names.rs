@@ -192,6 +192,8 @@ mod tests {
             kubeconfig
             context
             in_cluster
+            cluster_store.enabled
+            cluster_store.namespace
             etcd.endpoints
             etcd.prefix
             etcd.ca

@@ -31,6 +31,7 @@ impl Reference {
     fn flag(&self, setting: &str) -> String {
         let flag = match setting {
             "etcd.endpoints" => "--etcd-endpoint".to_owned(),
+            "cluster_store.enabled" => "--cluster-store".to_owned(),
             "sharding.shards" => "--shards".to_owned(),
             _ => format!("--{}", setting.replace(['.', '_'], "-")),
         };
