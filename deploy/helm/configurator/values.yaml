@@ -7,12 +7,27 @@ imagePullSecrets: []
 
 replicas: 2
 
-# The number of shards that the replicas split the objects into. With 1, one replica works and the others stand by. Sharding needs
-# etcd.endpoints and settings.vault. With 0, every replica handles every object, so replicas must be 1. See docs/explanation/scale.md.
+# The number of shards that the replicas split the objects into. With 1, one replica works and the others stand by.
+# With 0, every replica handles every object, so replicas must be 1. See docs/explanation/scale.md.
 shards: 16
 
-# The config store. Without endpoints, it is kept in the replica's memory. Use that only for experiments, with
-# replicas: 1 and shards: 0.
+# The cluster store keeps the host's records and secrets in Secrets of the release's namespace. The hosts can then read and write all
+# Secrets there, so give them a namespace of their own.
+clusterStore:
+  # null enables it with persistence, or with shards and no other store. Set true to keep it when you add etcd for handlers.
+  enabled: null
+
+# A volume for the keys that handlers write to the config store. It needs replicas: 1, and turns shards off. `helm uninstall` keeps it.
+persistence:
+  enabled: false
+  size: 2Gi
+  # Defaults to the cluster's default class.
+  storageClass: ""
+  # The name of a PersistentVolumeClaim to use instead of a new one.
+  existingClaim: ""
+
+# etcd as the config store. Without etcd or persistence, the keys of handlers stay in memory. Without the cluster store, etcd also holds
+# the host's records.
 etcd:
   endpoints: []
   prefix: configurator/
@@ -22,7 +37,6 @@ etcd:
 # Tables and fields of the settings file that no other value sets. docs/reference/settings.md lists all of them. For example:
 #   log: info,configurator=debug
 #   vault: {addresses: ["https://vault.vault.svc:8200"], auth: {method: kubernetes, role: configurator}}
-# The secret store is Vault. Without Vault, secrets are kept in the replica's memory. Use that only for experiments.
 settings:
   # These must add up to less than resources.limits.memory. See docs/reference/program.md for the formula.
   guest_memory: 256Mi
@@ -54,7 +68,8 @@ cache:
 #   configurator rbac --output values --name NAME --namespace NAMESPACE --filename configurators/pod-config
 # NAME is the name of the chart's resources: RELEASE-configurator, or RELEASE if it already contains `configurator`.
 rbac:
-  # Creates the roles. If false, apply the output of `configurator rbac` yourself.
+  # Creates the roles. With the cluster store, they include the host's own permissions. If false, apply the output of
+  # `configurator rbac` yourself, with --cluster-store for that store.
   create: true
   # Cluster-wide rules.
   cluster: []

@@ -21,10 +21,8 @@ pub fn build(staging: &Staging) -> Result<()> {
         "the chart's version differs from the program's; set version and appVersion to {VERSION} in {SOURCES}/Chart.yaml"
     );
     ensure!(chart.is_file(), mismatch);
-    // A single replica needs no external stores.
-    let values = "--set=replicas=1,shards=0";
-    cmd!(shell, "{helm} lint --strict --quiet {chart} {values}").run()?;
-    let manifests = cmd!(shell, "{helm} template {chart} {values}").read()?;
+    cmd!(shell, "{helm} lint --strict --quiet {chart}").run()?;
+    let manifests = cmd!(shell, "{helm} template {chart}").read()?;
     ensure!(manifests.contains(&format!(":{VERSION}")), mismatch);
     Ok(())
 }

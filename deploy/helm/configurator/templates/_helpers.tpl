@@ -56,12 +56,30 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- if $etcd }}
 {{- $_ := set $settings "etcd" $etcd }}
 {{- end }}
-{{- if .Values.shards }}
-{{- if not $etcd }}
-{{- fail "sharding needs a shared config store; set etcd.endpoints, or replicas: 1 and shards: 0" }}
+{{- $clusterStore := include "configurator.clusterStore" . }}
+{{- if $clusterStore }}
+{{- $own := dict "enabled" true "namespace" (include "configurator.storeNamespace" .) }}
+{{- $_ := set $settings "cluster_store" (merge $own ($settings.cluster_store | default dict)) }}
+{{- else if eq (toString (.Values.clusterStore).enabled) "false" }}
+{{- $_ := set $settings "cluster_store" (dict "enabled" false) }}
 {{- end }}
-{{- if not $settings.vault }}
-{{- fail "sharding needs a shared secret store, so that all replicas use the same secrets and seal key; set settings.vault, or replicas: 1 and shards: 0" }}
+{{- if (.Values.persistence).enabled }}
+{{- if gt (int .Values.replicas) 1 }}
+{{- fail "replicas cannot share the volume of persistence; set replicas: 1, or use etcd.endpoints instead" }}
+{{- else if or $etcd $settings.data_dir }}
+{{- fail "persistence, etcd and settings.data_dir each select the config store; set only one of them" }}
+{{- else if not $clusterStore }}
+{{- fail "persistence holds only the config store of handlers, and needs the cluster store for the rest; remove clusterStore.enabled: false" }}
+{{- else if or $settings.namespaces $settings.selector }}
+{{- fail "settings.namespaces and settings.selector need shards, which persistence turns off; use etcd.endpoints instead" }}
+{{- end }}
+{{- $_ := set $settings "data_dir" "/data/host" }}
+{{- else if .Values.shards }}
+{{- if not (or $etcd (and $clusterStore (not $settings.data_dir))) }}
+{{- fail "sharding needs a shared config store; set etcd.endpoints, or clusterStore.enabled: true without settings.data_dir, or replicas: 1 and shards: 0" }}
+{{- end }}
+{{- if not (or $settings.vault $clusterStore) }}
+{{- fail "sharding needs a shared secret store, so that all replicas use the same secrets and seal key; set settings.vault, or clusterStore.enabled: true, or replicas: 1 and shards: 0" }}
 {{- end }}
 {{- $sharding := deepCopy (.Values.settings.sharding | default dict) }}
 {{- $_ := set $sharding "shards" .Values.shards }}

@@ -1,3 +1,4 @@
+{{- include "configurator.checkLayout" . -}}
 apiVersion: v1
 kind: ConfigMap
 metadata:

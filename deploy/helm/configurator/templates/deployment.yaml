@@ -7,6 +7,26 @@ metadata:
     {{- include "configurator.labels" . | nindent 4 }}
 spec:
   replicas: {{ .Values.replicas }}
+  {{- if include "configurator.clusterStore" . }}
+  {{- $installed := lookup "apps/v1" "Deployment" .Release.Namespace (include "configurator.name" .) }}
+  strategy:
+    {{- if and .Values.shards (not (.Values.persistence).enabled) }}
+    # These are the defaults. Helm must own the fields to remove them when it switches to Recreate.
+    type: RollingUpdate
+    rollingUpdate:
+      maxSurge: 25%
+      maxUnavailable: 25%
+    {{- else if and (dig "spec" "strategy" "rollingUpdate" "" $installed) (not (contains "f:maxSurge" (toJson $installed))) }}
+    # Helm does not own the fields yet, so only the next upgrade can switch to Recreate.
+    type: RollingUpdate
+    rollingUpdate:
+      maxSurge: 0
+      maxUnavailable: 100%
+    {{- else }}
+    # Without shards, only one host may run at a time.
+    type: Recreate
+    {{- end }}
+  {{- end }}
   selector:
     matchLabels:
       {{- include "configurator.selector" . | nindent 6 }}
@@ -120,6 +140,10 @@ spec:
             {{- end }}
             - name: cache
               mountPath: /cache
+            {{- if (.Values.persistence).enabled }}
+            - name: data
+              mountPath: /data
+            {{- end }}
             {{- if .Values.recordings.volume }}
             - name: recordings
               mountPath: /recordings
@@ -152,6 +176,11 @@ spec:
           emptyDir:
             sizeLimit: 2560Mi
           {{- end }}
+        {{- if (.Values.persistence).enabled }}
+        - name: data
+          persistentVolumeClaim:
+            claimName: {{ .Values.persistence.existingClaim | default (include "configurator.name" .) | quote }}
+        {{- end }}
         {{- with .Values.recordings.volume }}
         - name: recordings
           {{- toYaml . | nindent 10 }}
