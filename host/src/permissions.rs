@@ -222,7 +222,13 @@ impl Permissions {
     /// Grants the permissions for the cluster store, which keeps the host's records and secrets in Secrets of this namespace.
     pub fn grant_cluster_store(&mut self, namespace: &str) {
         let verbs = ["create", "delete", "get", "list", "update"];
-        self.grant(&Scope::Namespace(namespace.to_owned()), "", "secrets", &[], &verbs);
+        self.grant(
+            &Scope::Namespace(namespace.to_owned()),
+            "",
+            "secrets",
+            &[],
+            &verbs,
+        );
     }
 
     fn grant_events(&mut self, scope: &Scope) {

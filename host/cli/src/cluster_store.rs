@@ -39,9 +39,15 @@ pub enum Access {
 
 /// Returns the namespace of the store.
 pub fn namespace(settings: &Settings, client: &Client) -> String {
-    let default = settings.kubeconfig.as_ref().map_or(client.default_namespace(), |_| DEFAULT_NAMESPACE);
+    let default = settings
+        .kubeconfig
+        .as_ref()
+        .map_or(client.default_namespace(), |_| DEFAULT_NAMESPACE);
     let given = settings.cluster_store.namespace.as_deref();
-    given.or(settings.sharding.namespace.as_deref()).unwrap_or(default).to_owned()
+    given
+        .or(settings.sharding.namespace.as_deref())
+        .unwrap_or(default)
+        .to_owned()
 }
 
 /// Checks the permissions for the store, and creates its namespace if that is missing.
@@ -53,7 +59,10 @@ pub async fn prepare(client: &Client, namespace: &str) -> anyhow::Result<Access>
     needed.grant_cluster_store(namespace);
     let mut denied = Vec::new();
     for permission in needed.to_list() {
-        if !is_allowed(client, &permission).await.context("cannot check the permissions for the cluster store")? {
+        if !is_allowed(client, &permission)
+            .await
+            .context("cannot check the permissions for the cluster store")?
+        {
             denied.push(permission.verb);
         }
     }
@@ -64,7 +73,9 @@ pub async fn prepare(client: &Client, namespace: &str) -> anyhow::Result<Access>
             denied.join(", ")
         )));
     }
-    create_namespace(client, namespace).await.with_context(|| format!("cannot create the namespace {namespace} for the cluster store"))
+    create_namespace(client, namespace)
+        .await
+        .with_context(|| format!("cannot create the namespace {namespace} for the cluster store"))
 }
 
 async fn is_allowed(client: &Client, permission: &Permission) -> Result<bool, ObjectError> {
@@ -76,9 +87,14 @@ async fn is_allowed(client: &Client, permission: &Permission) -> Result<bool, Ob
         verb: Some(permission.verb.to_owned()),
         ..ResourceAttributes::default()
     });
-    let review = Api::<SelfSubjectAccessReview>::all(client.clone()).create(&PostParams::default(), &review).await?;
+    let review = Api::<SelfSubjectAccessReview>::all(client.clone())
+        .create(&PostParams::default(), &review)
+        .await?;
     let status = review.status.unwrap_or_default();
-    match status.evaluation_error.filter(|error| !status.allowed && !error.is_empty()) {
+    match status
+        .evaluation_error
+        .filter(|error| !status.allowed && !error.is_empty())
+    {
         // An authorizer that is unavailable has denied nothing.
         Some(error) => Err(kube::Error::Service(error.into()).into()),
         None => Ok(status.allowed),
@@ -117,7 +133,9 @@ mod tests {
 
     async fn prepare_with_response(code: u16, body: Value) -> anyhow::Result<Access> {
         let server = tower::service_fn(move |_: http::Request<Body>| {
-            let response = http::Response::builder().status(code).body(Body::from(body.to_string().into_bytes()));
+            let response = http::Response::builder()
+                .status(code)
+                .body(Body::from(body.to_string().into_bytes()));
             std::future::ready(Ok::<_, Infallible>(response.unwrap()))
         });
         prepare(&Client::new(server, "default"), "hosts").await
@@ -125,9 +143,15 @@ mod tests {
 
     #[tokio::test]
     async fn only_a_definite_answer_counts_as_a_denial() {
-        let denied = prepare_with_response(201, json!({"spec": {}, "status": {"allowed": false}})).await;
+        let denied =
+            prepare_with_response(201, json!({"spec": {}, "status": {"allowed": false}})).await;
         assert!(matches!(denied, Ok(Access::Denied(_))));
-        let failures = [401, 403, 429, 500, 503].map(|code| (code, json!({"kind": "Status", "status": "Failure", "code": code})));
+        let failures = [401, 403, 429, 500, 503].map(|code| {
+            (
+                code,
+                json!({"kind": "Status", "status": "Failure", "code": code}),
+            )
+        });
         let undecided = json!({"spec": {}, "status": {"allowed": false, "evaluationError": "the webhook timed out"}});
         for (code, body) in failures.into_iter().chain([(201, undecided)]) {
             let result = prepare_with_response(code, body).await;

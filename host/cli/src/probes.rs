@@ -33,7 +33,11 @@ struct ProbedHost {
 ///
 /// # Errors
 /// Fails if the port is in use.
-pub async fn serve(address: SocketAddr, probes: Arc<Probes>, stop: CancellationToken) -> anyhow::Result<SocketAddr> {
+pub async fn serve(
+    address: SocketAddr,
+    probes: Arc<Probes>,
+    stop: CancellationToken,
+) -> anyhow::Result<SocketAddr> {
     let listener = tokio::net::TcpListener::bind(address)
         .await
         .map_err(|error| {
@@ -42,7 +46,9 @@ pub async fn serve(address: SocketAddr, probes: Arc<Probes>, stop: CancellationT
             )
         })?;
     let bound = listener.local_addr()?;
-    let metrics = |State(probes): State<Arc<Probes>>| ready(([(header::CONTENT_TYPE, METRICS_TYPE)], probes.metrics()));
+    let metrics = |State(probes): State<Arc<Probes>>| {
+        ready(([(header::CONTENT_TYPE, METRICS_TYPE)], probes.metrics()))
+    };
     let liveness = |State(probes): State<Arc<Probes>>| ready(probes.liveness());
     let readiness = |State(probes): State<Arc<Probes>>| ready(probes.readiness());
     let router: Router = Router::new()
@@ -77,7 +83,9 @@ impl Probes {
     }
 
     fn metrics(&self) -> String {
-        self.host.get().map_or_else(|| "# EOF\n".to_owned(), |host| host.metrics.encode())
+        self.host
+            .get()
+            .map_or_else(|| "# EOF\n".to_owned(), |host| host.metrics.encode())
     }
 
     fn liveness(&self) -> (StatusCode, String) {
@@ -92,7 +100,11 @@ impl Probes {
     }
 
     fn readiness(&self) -> (StatusCode, String) {
-        let report = self.host.get().map(|host| host.report.borrow().clone()).unwrap_or_default();
+        let report = self
+            .host
+            .get()
+            .map(|host| host.report.borrow().clone())
+            .unwrap_or_default();
         if report.is_ready() {
             return (StatusCode::OK, "ok\n".to_owned());
         }
@@ -108,6 +120,9 @@ impl Probes {
             None if waiting.is_empty() => "the first listing".into(),
             None => waiting.join(", "),
         };
-        (StatusCode::SERVICE_UNAVAILABLE, format!("not ready: waiting for {awaited}\n"))
+        (
+            StatusCode::SERVICE_UNAVAILABLE,
+            format!("not ready: waiting for {awaited}\n"),
+        )
     }
 }

@@ -32,7 +32,12 @@ const WIDTH: usize = 110;
 #[derive(Args)]
 pub struct RbacArgs {
     /// Files or folders with Configurators and with the CustomResourceDefinitions of the kinds they watch. Repeatable.
-    #[arg(short = 'f', long = "filename", value_name = "FILE", required_unless_present = "cluster_store")]
+    #[arg(
+        short = 'f',
+        long = "filename",
+        value_name = "FILE",
+        required_unless_present = "cluster_store"
+    )]
     files: Vec<PathBuf>,
     /// Name of the host's ServiceAccount and of the roles and bindings for it. Roles and bindings for other ServiceAccounts are named
     /// NAME-ACCOUNT.
@@ -98,8 +103,8 @@ async fn permissions(args: &RbacArgs) -> anyhow::Result<AllPermissions> {
     let mut all = AllPermissions::default();
     all.host.grant_host(&args.namespace);
     if args.cluster_store {
- all.host.grant_cluster_store(&args.namespace);
-}
+        all.host.grant_cluster_store(&args.namespace);
+    }
     for manifest in configurators {
         let description = format!("{} {}", manifest.file.display(), manifest.name());
         let read = manifest

@@ -25,12 +25,13 @@ use self::components::{builder, module_sources, recorder, test_support};
 use self::presence::Presence;
 use self::startup::Startup;
 use crate::probes::Probes;
-use crate::stores::Stores;
 use crate::settings::{LogFormat, Settings};
 use crate::signals::StopSignals;
+use crate::stores::Stores;
 use crate::style::{FAINT, GOOD, NAME};
 use crate::{
-    admin, builtin_modules, cluster_store, embedded, load_spinner, manifests, policy, probes, servers, telemetry,
+    admin, builtin_modules, cluster_store, embedded, load_spinner, manifests, policy, probes,
+    servers, telemetry,
 };
 
 /// The time without activity after which the host counts as settled. A settled host has no run that is in progress, queued or waiting for a
@@ -150,7 +151,11 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
             outln!("{FAINT}metrics and health at http://{bound}/metrics, /livez, /readyz{FAINT:#}");
         }
     }
-    let startup = Startup { client: &client, awaited_url, probes: &probes };
+    let startup = Startup {
+        client: &client,
+        awaited_url,
+        probes: &probes,
+    };
     let stores = tokio::select! {
         stores = startup.select_stores(settings, stores) => stores?,
         () = signals.next() => {
@@ -254,8 +259,8 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
         () = signals.next() => tasks.abort(),
     }
     if let Some(presence) = presence {
- presence.end().await;
-}
+        presence.end().await;
+    }
     if let Some(serving) = serving {
         serving
             .await

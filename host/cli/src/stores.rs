@@ -73,7 +73,11 @@ impl Stores {
             }
             None => Arc::new(embedded::open_secret_store(settings).await?),
         };
-        Ok(Self { config, secrets, layout })
+        Ok(Self {
+            config,
+            secrets,
+            layout,
+        })
     }
 
     /// Switches to the cluster for the parts that the settings keep there. Sends no request.
@@ -81,7 +85,11 @@ impl Stores {
         self.layout = Layout::of(settings);
         let namespace = namespace(settings, client);
         if self.layout.records == Location::Cluster {
-            self.config = Arc::new(KubernetesRecordStore::new(client.clone(), &namespace, self.config));
+            self.config = Arc::new(KubernetesRecordStore::new(
+                client.clone(),
+                &namespace,
+                self.config,
+            ));
         }
         if self.layout.secrets == Location::Cluster {
             self.secrets = Arc::new(KubernetesSecretStore::new(client.clone(), &namespace));
@@ -105,7 +113,9 @@ impl Stores {
 impl Layout {
     /// Returns the layout that the settings ask for.
     pub fn of(settings: &Settings) -> Self {
-        let has_store = !settings.etcd.endpoints.is_empty() || settings.vault.is_some() || settings.data_dir.is_some();
+        let has_store = !settings.etcd.endpoints.is_empty()
+            || settings.vault.is_some()
+            || settings.data_dir.is_some();
         match settings.is_cluster() && settings.cluster_store.enabled.unwrap_or(!has_store) {
             true => Self::with_default(settings, Location::Cluster),
             false => Self::with_default(settings, Location::embedded(settings)),
@@ -118,7 +128,9 @@ impl Layout {
         let etcd = (!settings.etcd.endpoints.is_empty()).then_some(Location::Etcd);
         Self {
             config: etcd.unwrap_or(Location::embedded(settings)),
-            records: etcd.filter(|_| default != Location::Cluster).unwrap_or(default),
+            records: etcd
+                .filter(|_| default != Location::Cluster)
+                .unwrap_or(default),
             secrets: settings.vault.as_ref().map_or(default, |_| Location::Vault),
         }
     }
@@ -144,7 +156,10 @@ impl Layout {
 
 impl Location {
     fn embedded(settings: &Settings) -> Self {
-        settings.data_dir.as_ref().map_or(Self::Memory, |_| Self::Folder)
+        settings
+            .data_dir
+            .as_ref()
+            .map_or(Self::Memory, |_| Self::Folder)
     }
 }
 
@@ -185,7 +200,15 @@ mod tests {
             let mut settings = Settings::read(None, given).unwrap();
             assert!(!Layout::of(&settings).uses_cluster());
             (settings.in_cluster, settings.cluster_store.enabled) = (true, enabled);
-            assert_eq!(Layout::of(&settings), Layout { config, records, secrets }, "{given} {enabled:?}");
+            assert_eq!(
+                Layout::of(&settings),
+                Layout {
+                    config,
+                    records,
+                    secrets
+                },
+                "{given} {enabled:?}"
+            );
         }
     }
 }

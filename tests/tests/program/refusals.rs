@@ -345,8 +345,14 @@ fn invalid_settings_of_the_cluster_store_are_refused() -> Result<()> {
     let sandbox = Sandbox::new()?;
     for (flags, message) in [
         ("--cluster-store", "the cluster store requires a cluster"),
-        ("--in-cluster --cluster-store-namespace a/b", "\"a/b\" is invalid"),
-        ("--in-cluster --cluster-store --shards 2 --data-dir data", "requires a shared config store"),
+        (
+            "--in-cluster --cluster-store-namespace a/b",
+            "\"a/b\" is invalid",
+        ),
+        (
+            "--in-cluster --cluster-store --shards 2 --data-dir data",
+            "requires a shared config store",
+        ),
     ] {
         let printed = sandbox.program("run", flags).fails()?;
         assert!(printed.contains(message), "{printed}");

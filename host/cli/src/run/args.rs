@@ -190,7 +190,11 @@ struct ClusterStoreArgs {
     #[serde(skip_serializing_if = "Option::is_none")]
     enabled: Option<bool>,
     /// Namespace of the cluster store. Default: the namespace of the Pod, or `configurator` with --kubeconfig.
-    #[arg(id = "store_namespace", long = "cluster-store-namespace", value_name = "NAME")]
+    #[arg(
+        id = "store_namespace",
+        long = "cluster-store-namespace",
+        value_name = "NAME"
+    )]
     #[serde(skip_serializing_if = "Option::is_none")]
     namespace: Option<String>,
 }

@@ -23,18 +23,28 @@ pub(super) struct Presence {
 impl Presence {
     pub(super) fn start(client: &Client, namespace: &str) -> Self {
         let api = Api::<Lease>::namespaced(client.clone(), namespace);
-        Self { renewing: tokio::spawn(renew(api.clone())), api }
+        Self {
+            renewing: tokio::spawn(renew(api.clone())),
+            api,
+        }
     }
 
     pub(super) async fn end(self) {
         self.renewing.abort();
         // If the deletion fails, the Lease expires.
-        let _ = timeout(Duration::from_secs(1), self.api.delete(NAME, &DeleteParams::default())).await;
+        let _ = timeout(
+            Duration::from_secs(1),
+            self.api.delete(NAME, &DeleteParams::default()),
+        )
+        .await;
     }
 }
 
 async fn renew(api: Api<Lease>) {
-    let (params, holder) = (PatchParams::apply("configurator").force(), crate::servers::default_host_name());
+    let (params, holder) = (
+        PatchParams::apply("configurator").force(),
+        crate::servers::default_host_name(),
+    );
     let mut has_warned = false;
     loop {
         let lease = Patch::Apply(json!({
@@ -47,7 +57,10 @@ async fn renew(api: Api<Lease>) {
             && !std::mem::replace(&mut has_warned, true)
         {
             let error = configurator_host::objects::describe_error(&error);
-            tracing::warn!(error, "cannot renew the Lease {NAME}, so `configurator store` may not notice this host");
+            tracing::warn!(
+                error,
+                "cannot renew the Lease {NAME}, so `configurator store` may not notice this host"
+            );
         }
         tokio::time::sleep(INTERVAL).await;
     }

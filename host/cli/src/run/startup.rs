@@ -39,12 +39,18 @@ impl Startup<'_> {
 
     /// Adds the cluster store if the settings select it. Continues without it only if the cluster denies access, and the settings neither
     /// ask for the store nor share it with other hosts.
-    pub(super) async fn select_stores(&self, settings: &Settings, stores: Stores) -> anyhow::Result<Stores> {
+    pub(super) async fn select_stores(
+        &self,
+        settings: &Settings,
+        stores: Stores,
+    ) -> anyhow::Result<Stores> {
         if !Layout::of(settings).uses_cluster() {
             return Ok(stores);
         }
         let given = &settings.cluster_store;
-        let is_optional = given.enabled.is_none() && given.namespace.is_none() && settings.sharding.shards.is_none();
+        let is_optional = given.enabled.is_none()
+            && given.namespace.is_none()
+            && settings.sharding.shards.is_none();
         if is_optional {
             // A host whose roles are not bound yet must wait for them, rather than choose memory.
             self.apply_definitions().await?;
@@ -59,19 +65,27 @@ impl Startup<'_> {
                     tracing::warn!("this host keeps its state in memory: {reason}");
                     return Ok(stores);
                 }
-                Ok(Access::Denied(reason)) => self.wait(anyhow::Error::msg(reason), &mut backoff).await?,
+                Ok(Access::Denied(reason)) => {
+                    self.wait(anyhow::Error::msg(reason), &mut backoff).await?
+                }
                 Err(error) => self.wait_if_transient(error, &mut backoff).await?,
             }
         }
         match settings.log_format {
-            LogFormat::Text => outln!("{FAINT}the cluster store is in the namespace {namespace}{FAINT:#}"),
+            LogFormat::Text => {
+                outln!("{FAINT}the cluster store is in the namespace {namespace}{FAINT:#}")
+            }
             LogFormat::Json => tracing::info!(namespace, "using the cluster store"),
         }
         Ok(stores.with_cluster(settings, self.client))
     }
 
     /// Waits if the cluster is unreachable or untrusted, or does not yet authenticate or authorize this host. Returns any other error.
-    async fn wait_if_transient(&self, error: anyhow::Error, backoff: &mut Duration) -> anyhow::Result<()> {
+    async fn wait_if_transient(
+        &self,
+        error: anyhow::Error,
+        backoff: &mut Duration,
+    ) -> anyhow::Result<()> {
         match manifests::is_transient(&error) {
             true => self.wait(error, backoff).await,
             false => Err(error),

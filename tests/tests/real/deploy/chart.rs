@@ -138,17 +138,52 @@ async fn the_chart_refuses_replicas_without_shared_stores() {
             .unwrap_or(stderr)
     };
     expect![
-        "sharding needs a shared config store; set etcd.endpoints, or replicas: 1 and shards: 0"
+        "sharding needs a shared config store; set etcd.endpoints, or clusterStore.enabled: true without settings.data_dir, or replicas: 1 and shards: 0"
     ]
-    .assert_eq(&refused(""));
+    .assert_eq(&refused("clusterStore: {enabled: false}"));
     let etcd = "etcd: {endpoints: ['https://etcd:2379']}";
-    expect!["sharding needs a shared secret store, so that all replicas use the same secrets and seal key; set settings.vault, or replicas: 1 and shards: 0"]
+    expect!["sharding needs a shared secret store, so that all replicas use the same secrets and seal key; set settings.vault, or clusterStore.enabled: true, or replicas: 1 and shards: 0"]
         .assert_eq(&refused(etcd));
-    expect!["sharding needs a shared secret store, so that all replicas use the same secrets and seal key; set settings.vault, or replicas: 1 and shards: 0"]
+    expect!["sharding needs a shared secret store, so that all replicas use the same secrets and seal key; set settings.vault, or clusterStore.enabled: true, or replicas: 1 and shards: 0"]
         .assert_eq(&refused(&format!("replicas: 1\n{etcd}")));
     expect!["without shards, every replica would process every object; set shards, or replicas: 1"]
         .assert_eq(&refused("shards: 0"));
-    cluster.helm(&render, "{replicas: 1, shards: 0}");
+    expect!["replicas cannot share the volume of persistence; set replicas: 1, or use etcd.endpoints instead"].assert_eq(&refused("persistence: {enabled: true}"));
+    assert!(
+        !cluster
+            .helm(&render, "{replicas: 1, shards: 0}")
+            .contains("cluster_store")
+    );
+    assert!(
+        cluster
+            .helm(&render, &format!("clusterStore: {{enabled: true}}\n{etcd}"))
+            .contains("cluster_store")
+    );
+}
+
+#[tokio::test]
+async fn the_chart_grants_the_printed_permissions_of_the_cluster_store() {
+    let rules = |objects: Vec<Value>| {
+        let mut rules = Vec::new();
+        for object in &objects {
+            let granted = object["rules"].as_array().into_iter().flatten();
+            rules.extend(
+                granted.map(|rule| (object["metadata"]["namespace"].clone(), rule.clone())),
+            );
+        }
+        rules
+    };
+    let printed = rules(
+        configurator_yaml::from_multiple(&rbac(&[], "--cluster-store --namespace shop")).unwrap(),
+    );
+    let mut rendered = rules(render("shop", "clusterStore: {enabled: true}").await);
+    rendered.retain(|(_, rule)| {
+        rule["resources"] != json!(["clusterconfigurators/status", "configurators/status"])
+    });
+    assert!(
+        printed.len() == rendered.len() && printed.iter().all(|rule| rendered.contains(rule)),
+        "{printed:?}\n{rendered:?}"
+    );
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

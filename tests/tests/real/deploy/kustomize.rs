@@ -6,7 +6,7 @@ use expect_test::expect;
 use k8s_openapi::api::core::v1::Pod;
 use kube::api::{Api, ListParams};
 
-use crate::deploy::cluster::{Cluster, check_generated, file};
+use crate::deploy::cluster::{Cluster, check_generated, file, rbac};
 
 #[test]
 fn the_committed_manifests_match_the_generated_ones() {
@@ -15,6 +15,10 @@ fn the_committed_manifests_match_the_generated_ones() {
     check_generated(
         "deploy/helm/configurator/crds/configurator.yaml",
         &definition,
+    );
+    check_generated(
+        "deploy/kustomize/cluster-store/rbac.yaml",
+        &rbac(&[], "--cluster-store"),
     );
     // Run the command that the kustomization of pod-config documents.
     let program = Program::new("rbac")
@@ -29,6 +33,7 @@ fn the_committed_manifests_match_the_generated_ones() {
 #[test]
 fn the_base_settings_are_valid() {
     check_settings(&file("deploy/kustomize/base/config.toml"));
+    check_settings(&file("deploy/kustomize/cluster-store/config.toml"));
 }
 
 /// Checks that the program accepts the settings and fails only because it is not running in a Pod.
@@ -81,4 +86,11 @@ async fn the_manifests_are_accepted_by_a_real_cluster() {
             found.items.len() == 2
         })
         .await;
+
+    let folder = file("deploy/kustomize/cluster-store");
+    let manifests = cluster.kubectl(&format!("kustomize {}", folder.display()), "");
+    for dependency in ["[etcd]", "[vault]", "secretName:", "kind: ServiceMonitor"] {
+        assert!(!manifests.contains(dependency), "{dependency}");
+    }
+    cluster.kubectl("apply --server-side --validate=strict -f -", &manifests);
 }

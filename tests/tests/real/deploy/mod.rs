@@ -4,6 +4,7 @@
 
 mod chart;
 pub mod cluster;
+mod cluster_only;
 mod kustomize;
 mod least_privilege;
 mod node;

@@ -15,7 +15,7 @@ use configurator_tests::guests;
 use configurator_tests::program::{Running, target_path};
 use futures::TryStreamExt as _;
 use k8s_openapi::api::core::v1::{ConfigMap, Pod, PodSpec, Secret, Volume};
-use kube::runtime::{WatchStreamExt as _, watcher};
+use kube::runtime::watcher;
 use kube::{Api, ResourceExt as _};
 use tempfile::TempDir;
 
@@ -65,11 +65,19 @@ impl<'a> Node<'a> {
             .collect()
     }
 
-    /// Starts each new Pod. Returns only after a failure.
+    /// Starts each new Pod, and stops each deleted Pod. Returns only after a failure.
     pub async fn run(&mut self) -> Result<()> {
         let api = Api::<Pod>::namespaced(self.cluster.client.clone(), self.namespace);
-        let mut pods = pin!(watcher(api, watcher::Config::default()).applied_objects());
-        while let Some(pod) = pods.try_next().await? {
+        let mut pods = pin!(watcher(api, watcher::Config::default()));
+        while let Some(event) = pods.try_next().await? {
+            let pod = match event {
+                watcher::Event::Apply(pod) | watcher::Event::InitApply(pod) => pod,
+                watcher::Event::Delete(pod) => {
+                    self.processes[&pod.name_any()].signal("TERM")?;
+                    continue;
+                }
+                watcher::Event::Init | watcher::Event::InitDone => continue,
+            };
             let name = pod.name_any();
             if self.processes.contains_key(&name) {
                 continue;
@@ -80,20 +88,31 @@ impl<'a> Node<'a> {
         anyhow::bail!("the watch of Pods has ended")
     }
 
-    async fn start(&self, name: &str, pod: &PodSpec) -> Result<Running> {
+    /// Starts the process of a Pod.
+    pub async fn start(&self, name: &str, pod: &PodSpec) -> Result<Running> {
         let root = self.folder.path().join(name).display().to_string();
         let container = &pod.containers[0];
         // The settings and the variables contain the absolute paths of volumes.
         let relocate = |text: &str| text.replace("\"/", &format!("\"{root}/"));
+        let mut vault = String::new();
+        fs::create_dir_all(&root)?;
         for mount in container.volume_mounts.iter().flatten() {
             let folder = PathBuf::from(format!("{root}{}", mount.mount_path));
-            fs::create_dir_all(&folder)?;
             let volume = pod
                 .volumes
                 .iter()
                 .flatten()
                 .find(|volume| volume.name == mount.name);
+            if let Some(claim) = &volume.unwrap().persistent_volume_claim {
+                let kept = self.folder.path().join("claims").join(&claim.claim_name);
+                fs::create_dir_all(&kept)?;
+                std::os::unix::fs::symlink(kept, &folder)?;
+            }
+            fs::create_dir_all(&folder)?;
             for (file, text) in self.files(volume.unwrap()).await? {
+                if text.contains("[vault]") {
+                    vault = format!("CONFIGURATOR_VAULT__AUTH__JWT_FILE='{root}/token'");
+                }
                 fs::write(folder.join(file), relocate(&text))?;
             }
         }
@@ -120,7 +139,7 @@ impl<'a> Node<'a> {
         let script = format!(
             r#"#!/bin/sh
             exec env -i {variables} HOSTNAME={name} CONFIGURATOR_METRICS_LISTEN=127.0.0.1:0 CONFIGURATOR_MODULE_CACHE={cache:?} \
-                CONFIGURATOR_IN_CLUSTER=false CONFIGURATOR_KUBECONFIG="{root}/kubeconfig" CONFIGURATOR_VAULT__AUTH__JWT_FILE="{root}/token" \
+                CONFIGURATOR_IN_CLUSTER=false CONFIGURATOR_KUBECONFIG="{root}/kubeconfig" {vault} \
                 {program:?} "$@"
             "#
         );

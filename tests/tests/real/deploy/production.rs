@@ -22,6 +22,7 @@ async fn the_production_tutorial_works() -> Result<()> {
     let setup = format!(
         "export KUBECONFIG={kubeconfig:?} PATH={kubectl:?}:{helm:?}:$PATH
         REGISTRY={registry} ETCD={etcd} VAULT={vault} CHART={chart:?}
+        VAULT_TOKEN={token}
         cat {ca:?} {registry_ca:?} > ca.crt; cp {cert:?} tls.crt; cp {key:?} tls.key",
         kubeconfig = info.kubernetes.kubeconfig,
         kubectl = node.programs(),
@@ -29,6 +30,7 @@ async fn the_production_tutorial_works() -> Result<()> {
         registry = registry.address,
         etcd = info.store.endpoints[0],
         vault = info.vault.url,
+        token = info.vault.token,
         chart = file("deploy/helm/configurator"),
         ca = info.ca,
         registry_ca = registry.ca,
@@ -43,7 +45,7 @@ async fn the_production_tutorial_works() -> Result<()> {
     };
     let logs = node.logs();
     result.with_context(|| logs.join("\n"))?;
-    assert_eq!(logs.len(), 2);
+    assert_eq!(logs.len(), 4);
     for log in logs {
         assert!(
             !log.contains("forbidden") && !log.contains(r#""ERROR""#),
