@@ -43,6 +43,7 @@ mod settings;
 mod shell;
 mod signals;
 mod simulate;
+mod store;
 mod stores;
 mod style;
 mod table;
@@ -150,6 +151,9 @@ enum Command {
     Plan(plan::PlanArgs),
     /// Restore an earlier revision of a set, and hold the set at that revision.
     Undo(plan::UndoArgs),
+    /// Back up, move and recover the stores of stopped hosts.
+    #[command(subcommand)]
+    Store(store::StoreCommand),
     /// Compile the module on standard input to machine code. For internal use by the host.
     #[command(hide = true)]
     CompileModule {
@@ -244,6 +248,7 @@ pub fn main() -> ExitCode {
         Command::Sets(args) => sets::sets(&args),
         Command::Plan(args) => plan::plan(args),
         Command::Undo(args) => plan::undo(args),
+        Command::Store(command) => store::store(&command),
         Command::CompileModule { arguments } => {
             compile(&arguments).map(ExitCode::from).map_err(Into::into)
         }

@@ -27,4 +27,5 @@ mod sets;
 mod shards;
 mod sink_conformance;
 mod store_access;
+mod store_commands;
 mod tenancy;

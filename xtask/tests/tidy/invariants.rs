@@ -349,6 +349,7 @@ fn no_sink_decides_to_retry() {
         host/vault/src/lib.rs: send
         host/vault/src/lib.rs: create
         host/vault/src/lib.rs: delete_all
+        host/vault/src/lib.rs: list
         host/vault/src/lib.rs: probe
         host/vault/src/session.rs: keep_renewing
         host/vault/src/session.rs: on_refused_renewal"#]]

@@ -136,7 +136,7 @@ fn replace_keyed_parts(key: &StateKey, object: &mut ObjectSet, warnings: &mut Ve
         warnings.push("its `pre-terminate` requests are lost; a deletion of the owner is blocked until the set has been ready again".to_owned());
     }
     if spec.has_history {
-        warnings.push("a lost key takes its revisions with it; a set that `undo` holds then returns to the handler's entries".to_owned());
+        warnings.push("revisions under the old key are lost; a set that `undo` holds returns to the handler's entries".to_owned());
     }
     if spec
         .members

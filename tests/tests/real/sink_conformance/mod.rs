@@ -3,5 +3,6 @@
 mod concurrency;
 pub mod fixture;
 mod partitions;
+mod restores;
 mod secrets;
 mod transactions;
