@@ -1,7 +1,7 @@
 //! Hides the Secrets in which hosts store their data.
 //!
 //! RBAC cannot keep a Configurator from these Secrets, because it may act with the host's own account. The filter therefore sits below
-//! every client of the host: those for requests, watches, sets, parameters and pull secrets.
+//! every client of the host: those for requests, watches, sets and parameters.
 
 use http::{Method, Request, Response, StatusCode, Uri};
 use http_body_util::BodyExt as _;

@@ -318,7 +318,7 @@ fn no_sink_decides_to_retry() {
         r"retry::decide|RetryLayer|with_retries",
         expect![""],
     );
-    // Lists the async functions that loop, sleep or discard a login. In `host/sinks`, they only read chunks and pages, or wait for memory.
+    // Lists the async functions that loop, sleep or discard a login. In `host/sinks`, they read chunks and pages, resolve conflicts, or wait for memory.
     // If a new function resends a request, describe it in `ARCHITECTURE.md`.
     let repeats =
         Regex::new(r"\bloop \{|\bwhile |\bfor \w+ in \d|\bsleep\w*\(|\.forget\(").unwrap();
@@ -332,11 +332,20 @@ fn no_sink_decides_to_retry() {
         }
     }
     expect![[r#"
+        host/sinks/src/blobs.rs: read
+        host/sinks/src/blobs/chunks.rs: append
+        host/sinks/src/blobs/requests.rs: list
+        host/sinks/src/blobs/requests.rs: list_metadata
+        host/sinks/src/configstore/kubernetes.rs: update
+        host/sinks/src/configstore/kubernetes.rs: stamp
         host/sinks/src/http.rs: run
         host/sinks/src/kubernetes.rs: exchange
         host/sinks/src/kubernetes/verbs.rs: list
         host/sinks/src/response_budget.rs: wait_for_reserve
         host/sinks/src/response_budget.rs: take
+        host/sinks/src/secretstore/kubernetes.rs: put
+        host/sinks/src/secretstore/kubernetes.rs: raise_marker
+        host/sinks/src/secretstore/kubernetes.rs: delete
         host/etcd/src/batcher.rs: submit
         host/etcd/src/lib.rs: send_with_retry
         host/etcd/src/lib.rs: commit_if
