@@ -11,12 +11,15 @@ use std::pin::pin;
 use std::process::Command;
 
 use anyhow::Result;
+use configurator_host::objects::if_exists;
 use configurator_tests::guests;
 use configurator_tests::program::{Running, target_path};
 use futures::TryStreamExt as _;
 use k8s_openapi::api::core::v1::{ConfigMap, Pod, PodSpec, Secret, Volume};
+use kube::api::{Patch, PatchParams};
 use kube::runtime::watcher;
 use kube::{Api, ResourceExt as _};
+use serde_json::json;
 use tempfile::TempDir;
 
 use crate::deploy::cluster::Cluster;
@@ -68,7 +71,7 @@ impl<'a> Node<'a> {
     /// Starts each new Pod, and stops each deleted Pod. Returns only after a failure.
     pub async fn run(&mut self) -> Result<()> {
         let api = Api::<Pod>::namespaced(self.cluster.client.clone(), self.namespace);
-        let mut pods = pin!(watcher(api, watcher::Config::default()));
+        let mut pods = pin!(watcher(api.clone(), watcher::Config::default()));
         while let Some(event) = pods.try_next().await? {
             let pod = match event {
                 watcher::Event::Apply(pod) | watcher::Event::InitApply(pod) => pod,
@@ -83,6 +86,12 @@ impl<'a> Node<'a> {
                 continue;
             }
             let process = self.start(&name, &pod.spec.unwrap()).await?;
+            // A rolling update waits for this.
+            let ready = json!({"status": {"conditions": [{"type": "Ready", "status": "True"}]}});
+            if_exists(
+                api.patch_status(&name, &PatchParams::default(), &Patch::Merge(ready))
+                    .await,
+            )?;
             self.processes.insert(name, process);
         }
         anyhow::bail!("the watch of Pods has ended")

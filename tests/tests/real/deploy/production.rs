@@ -45,7 +45,7 @@ async fn the_production_tutorial_works() -> Result<()> {
     };
     let logs = node.logs();
     result.with_context(|| logs.join("\n"))?;
-    assert_eq!(logs.len(), 4);
+    assert!(logs.len() >= 6, "{logs:?}");
     for log in logs {
         assert!(
             !log.contains("forbidden") && !log.contains(r#""ERROR""#),
