@@ -16,6 +16,7 @@ use serde::Deserialize;
 use tracing::Instrument as _;
 
 pub(crate) use self::graph::{GraphPlan, ReadyConditions};
+use crate::cache::ReadCache;
 use crate::clock::SharedClock;
 use crate::declarative::{DeclarativeJob, DeclarativeRequests};
 use crate::events::Subject;
@@ -73,6 +74,7 @@ pub struct Executor {
     metrics: Arc<Metrics>,
     /// Publishes the warnings of servers.
     publisher: Option<crate::events::Publisher>,
+    cache: ReadCache,
 }
 
 /// The outcome of executing a plan.
@@ -122,7 +124,20 @@ impl Executor {
             declarative,
             metrics,
             publisher: None,
+            cache: ReadCache::default(),
         }
+    }
+
+    /// Returns an executor for the Configurator that has this cache.
+    pub(crate) fn with_cache(&self, cache: ReadCache) -> Self {
+        Self {
+            cache,
+            ..self.clone()
+        }
+    }
+
+    pub(crate) const fn cache(&self) -> &ReadCache {
+        &self.cache
     }
 
     /// Returns the sinks.
@@ -228,6 +243,7 @@ impl Executor {
         };
         let scope = || Scope {
             warnings: self.warning_handler(run, owner(step, run), redactor),
+            cache: self.cache.access(request, run, redactor),
             ..scope(step, run, keys)
         };
         match &step.action {

@@ -41,6 +41,7 @@ pub(crate) struct HostContext {
     pub(crate) secret_generator: Arc<dyn SecretGenerator>,
     pub(crate) partitions: Arc<dyn Partitions>,
     pub(crate) response_budget: ResponseBudget,
+    pub(crate) cache_budgets: Arc<crate::cache::CacheBudgets>,
     pub(crate) guest: GuestRuntime,
     pub(crate) call_mode: CallMode,
     /// The keys from which calls get secure random numbers.

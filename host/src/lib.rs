@@ -13,6 +13,7 @@ pub mod host;
 pub mod permissions;
 pub mod scope;
 
+mod cache;
 pub mod call_mode;
 pub mod configurator;
 pub mod declarative;

@@ -1,6 +1,7 @@
 //! The host's Prometheus metrics.
 
 mod budgets;
+mod cache;
 mod sets;
 #[cfg(test)]
 mod tests;
@@ -21,6 +22,8 @@ use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
 use prometheus_client::registry::Registry;
 
 use self::budgets::Budgets;
+pub(crate) use self::cache::CacheMetrics;
+use self::cache::{CacheFamilies, CacheMemory};
 use self::sets::SetFamilies;
 pub(crate) use self::sets::{IdleGuard, MemberCounts, SetCounts, SetMetrics};
 use crate::sinks::response_budget::ResponseBudget;
@@ -39,6 +42,7 @@ pub struct Metrics {
     flows: Family<FlowLabels, Counter>,
     steps: Family<RunLabels, Counter>,
     sets: SetFamilies,
+    cache: CacheFamilies,
     events_dropped: Counter,
     recordings_dropped: Counter,
     declarative_failed: Counter,
@@ -134,6 +138,7 @@ impl Metrics {
             flows: Family::default(),
             steps: Family::default(),
             sets: SetFamilies::default(),
+            cache: CacheFamilies::default(),
             events_dropped: Counter::default(),
             recordings_dropped: Counter::default(),
             declarative_failed: Counter::default(),
@@ -232,6 +237,7 @@ impl Metrics {
             metrics.lease_rollbacks.clone(),
         );
         metrics.sets.register(&mut registry);
+        metrics.cache.register(&mut registry);
         registry.register_collector(Box::new(Budgets {
             guest,
             response_budget,
@@ -365,6 +371,22 @@ impl Metrics {
 
     pub(crate) fn recordings_dropped(&self) -> Counter {
         self.recordings_dropped.clone()
+    }
+
+    /// Adds the gauges of the read caches' memory.
+    pub(crate) fn with_cache_memory(
+        mut self,
+        budget: crate::informers::Budget,
+        limit: u64,
+    ) -> Self {
+        self.registry
+            .register_collector(Box::new(CacheMemory { budget, limit }));
+        self
+    }
+
+    /// Returns the metrics for the read cache of a Configurator.
+    pub(crate) fn cache_of(&self, configurator: &ObjectRef) -> CacheMetrics {
+        self.cache.of(configurator)
     }
 
     /// Returns the metrics for the desired sets of a Configurator.

@@ -163,8 +163,10 @@ impl Sink for ObservedSink {
         scope: &Scope,
     ) -> Result<SinkResponse, Fault> {
         let response = self.inner.execute(operation, scope).await;
-        self.availability
-            .record_response(operation, scope, response.as_ref());
+        if !crate::cache::has_answered(scope) {
+            self.availability
+                .record_response(operation, scope, response.as_ref());
+        }
         response
     }
 

@@ -479,6 +479,30 @@ impl Permissions {
         }
     }
 
+    /// Grants the watches with which `spec.cache` follows the objects that handlers read or apply. The host also works without them.
+    pub fn grant_cache(&mut self, configurator: &Configurator) {
+        let (owner, cache) = (configurator.key.to_string(), configurator.cache);
+        for (index, rule) in configurator.capabilities.kubernetes.iter().enumerate() {
+            let has = |verb: KubernetesVerb| rule.verbs.contains(&verb);
+            let is_status = rule.subresources.iter().any(|name| name == "status");
+            let reads =
+                cache.is_enabled() && (has(KubernetesVerb::Get) || has(KubernetesVerb::List));
+            let writes = cache.reads
+                && (has(KubernetesVerb::Apply) || is_status && has(KubernetesVerb::Patch));
+            let is_followed = (reads || writes) && (rule.subresources.is_empty() || is_status);
+            if !is_followed || rule.names.is_empty() {
+                continue;
+            }
+            let path = format!("spec.capabilities.kubernetes[{index}]");
+            let names = self.names(&owner, &path, &rule.names);
+            for scope in self.scopes(&owner, &path, &rule.namespaces) {
+                for (group, resource) in group_resource_pairs(&rule.api_groups, &rule.resources) {
+                    self.grant(&scope, group, resource, &names, &["list", "watch"]);
+                }
+            }
+        }
+    }
+
     /// Grants the RBAC verbs that the sink needs for one verb of a capability.
     fn grant_verb(
         &mut self,

@@ -144,6 +144,10 @@ pub struct WorkerReport {
     pub parked: BTreeMap<SinkName, String>,
     /// The reason why the worker currently cannot watch objects.
     pub watch_error: Option<String>,
+    /// True if the Configurator sets an option of `spec.cache`.
+    pub has_cache: bool,
+    /// The reason why cached reads go to the server.
+    pub uncached: Option<crate::resource::DegradedStatus>,
 }
 
 #[cfg(test)]

@@ -225,6 +225,7 @@ impl Worker {
             heartbeat.step(step).await;
         }
         self.watches.stop_objects();
+        self.parts.context.cache.stop();
         // Finish the cleanups in progress, so that the host does not repeat them after a restart.
         std::mem::take(&mut self.cleaning).finish().await;
         self.report();

@@ -158,6 +158,9 @@ pub struct Settings {
     /// The total [memory for responses](program.md#memory) to runs in progress. Defaults to an eighth of the process's memory limit, and at
     /// least `80Mi`.
     pub response_memory: Option<ByteSize>,
+    /// The total [memory for cached objects](../how-to/cache.md#memory). Defaults to an eighth of the process's memory limit, and at least
+    /// `32Mi`.
+    pub read_cache_memory: Option<ByteSize>,
     /// The maximum number of modules that the host [compiles](program.md#compilation) concurrently, each in its own process.
     pub parallel_compilations: u32,
     /// The memory limit of a compiler process.
@@ -271,6 +274,7 @@ impl Default for Settings {
             background_work: None,
             guest_memory: None,
             response_memory: None,
+            read_cache_memory: None,
             parallel_compilations: 2,
             compile_memory: ByteSize(640 << 20),
             compile_seconds: 120,

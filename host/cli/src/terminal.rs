@@ -6,7 +6,7 @@ use std::time::Instant;
 
 use anstyle::{AnsiColor, Style};
 use configurator_core::count::counted;
-use configurator_core::handler::{CallFault, HandlerOutput};
+use configurator_core::handler::{CallFault, HandlerOutput, WatchEvent};
 use configurator_core::plan::Plan;
 use configurator_core::request::ObjectRef;
 use configurator_core::result::RequestResult;
@@ -122,7 +122,10 @@ impl RunObserver for Terminal {
             [only] => only.key.to_string(),
             [first, ..] => format!("{} and {} more", first.key, members.len() - 1),
         };
-        let event = members.first().map_or("", |member| member.event.name());
+        let event = match members.first().map(|member| member.event) {
+            Some(WatchEvent::Resync) => Escaped(run.cause()).to_string(),
+            event => event.map_or("", WatchEvent::name).to_owned(),
+        };
         let (style, mark, detail) = match end {
             RunEnd::Finished(Finish::Succeeded | Finish::Idle { .. }) => (GOOD, "✓", String::new()),
             RunEnd::Finished(Finish::Restart { after, failure, .. }) => (

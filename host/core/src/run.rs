@@ -25,6 +25,7 @@ use crate::module::RunModule;
 use crate::output::{self, AppliedObjects, OutputRules};
 use crate::pipeline::HandlerRef;
 use crate::plan::{EarlierSuccesses, EntryId, Plan};
+use crate::queue::RunCause;
 use crate::request::{ObjectRef, SinkName};
 use crate::result::{RequestResult, ResultEntry};
 use crate::retry::Attempts;
@@ -165,6 +166,7 @@ pub struct Run {
     pipeline: Option<Box<PipelineRun>>,
     requeue_at: Option<Timestamp>,
     writes: BTreeSet<String>,
+    cause: RunCause,
 }
 
 /// A value that the host attaches to a run.
@@ -218,6 +220,7 @@ impl Run {
             pipeline: None,
             requeue_at: None,
             writes: BTreeSet::new(),
+            cause: RunCause::default(),
         }
     }
 
@@ -226,6 +229,17 @@ impl Run {
     #[must_use]
     pub fn id(&self) -> &str {
         &self.id
+    }
+
+    /// Returns why the run has started. Handlers do not see it.
+    #[must_use]
+    pub const fn cause(&self) -> &RunCause {
+        &self.cause
+    }
+
+    /// Sets the [cause](Self::cause).
+    pub fn set_cause(&mut self, cause: RunCause) {
+        self.cause = cause;
     }
 
     /// Returns the module whose handlers the run calls. It never changes during the run.

@@ -123,6 +123,7 @@ pub fn status_of(
                 .has_volatile_keys
                 .then(|| (conditions::DURABLE, not_durable())),
         )
+        .chain(cached(state, others).map(|cached| (conditions::CACHED, cached)))
         .map(|(name, (status, reason, message))| {
             let message = obstacles::with_way_out(state, (name, status), message);
             let since = Transition::of(before, name, status);
@@ -175,7 +176,8 @@ pub fn host_status(state: &ObservedState, name: &str, shards: u16, hosts: usize)
             reason: reason.to_owned(),
             message,
         }),
-        uncached: None,
+        // A CRD that has `spec.cache` has this field too.
+        uncached: report.uncached.clone().filter(|_| report.has_cache),
         module_digest: module_digest(state),
         canary: state.local_canary.clone(),
         rolled_back: state.rolled_back.clone(),
@@ -442,6 +444,28 @@ fn permitted(state: &ObservedState) -> (&'static str, &'static str, String) {
             "Checking",
             "the host checks the permissions when the Configurator runs".into(),
         ),
+    }
+}
+
+fn cached<'a>(
+    state: &'a ObservedState,
+    others: &'a [HostStatus],
+) -> Option<(&'static str, &'a str, String)> {
+    let here = state
+        .report
+        .uncached
+        .iter()
+        .map(|cause| (cause, cause.message.clone()));
+    let elsewhere = others.iter().filter_map(|host| {
+        let cause = host.uncached.as_ref()?;
+        Some((cause, format!("on host {}: {}", host.name, cause.message)))
+    });
+    match here.chain(elsewhere).next() {
+        Some((cause, message)) => Some(("False", cause.reason.as_str(), message)),
+        None => state
+            .report
+            .has_cache
+            .then(|| ("True", "AsExpected", String::new())),
     }
 }
 

@@ -11,6 +11,7 @@ use parking_lot::{Mutex, MutexGuard};
 use serde::Deserialize;
 use serde_json::json;
 
+use crate::cache::ReadCache;
 use crate::cluster::faults::{fault_of, is_uid_mismatch};
 use crate::objects;
 use crate::resource::key_of;
@@ -26,6 +27,7 @@ pub struct Finalizer {
     namespace: String,
     name: String,
     manager: String,
+    cache: ReadCache,
     state: Mutex<FinalizerState>,
 }
 
@@ -82,8 +84,14 @@ impl Finalizer {
             namespace: configurator.namespace.clone(),
             name: finalizer_name(configurator),
             manager: configurator_core::field_manager::of_requests(configurator),
+            cache: ReadCache::default(),
             state: Mutex::default(),
         }
+    }
+
+    /// Makes the changes of the finalizer visible to cached reads.
+    pub(crate) fn with_cache(self, cache: ReadCache) -> Self {
+        Self { cache, ..self }
     }
 
     /// Records that the object had the finalizer at this version (`None` if the server's versions are not numeric). Ignores an observation
@@ -276,10 +284,21 @@ impl Finalizer {
                 ..PatchParams::default()
             };
             let patch = Patch::Merge(&patch);
-            match objects::if_exists(
-                api.patch_metadata(&objects::path_segment(&key.name), &params, &patch)
-                    .await,
-            ) {
+            let write = self.cache.begin_write(&self.resource, key, None);
+            let patched = api
+                .patch_metadata(&objects::path_segment(&key.name), &params, &patch)
+                .await;
+            match &patched {
+                Ok(object) => write.finish_at(
+                    object
+                        .metadata
+                        .resource_version
+                        .as_deref()
+                        .unwrap_or_default(),
+                ),
+                Err(error) => write.fail(error),
+            }
+            match objects::if_exists(patched) {
                 Ok(Some(changed)) => {
                     return Ok(ChangeOutcome {
                         version: version_of(&changed.metadata),

@@ -20,6 +20,7 @@ use configurator_guest::runtime::{GuestError, GuestRuntime};
 use tokio::sync::{Semaphore, watch};
 
 use super::Host;
+use crate::cache::{CacheBudgets, CachingSink, READ_CACHE_MEMORY};
 use crate::call_mode::CallMode;
 use crate::clock::{Clock, SharedClock, SystemClock};
 use crate::cluster::{self, Cluster};
@@ -109,6 +110,7 @@ pub struct HostBuilder {
     guest: Option<GuestRuntime>,
     guest_options: Option<GuestOptions>,
     response_memory: Option<u64>,
+    read_cache_memory: Option<u64>,
     background: Background,
     call_mode: CallMode,
     observer: Option<SharedObserver>,
@@ -276,6 +278,13 @@ impl HostBuilder {
     #[must_use]
     pub fn response_memory(mut self, bytes: u64) -> Self {
         self.response_memory = Some(bytes);
+        self
+    }
+
+    /// Sets the memory budget for the objects that answer cached reads, in bytes. One namespace or ClusterConfigurator gets at most half of
+    /// what the others leave. Default: an eighth of the process's memory limit, and at least 32 MiB.
+    pub fn read_cache_memory(mut self, bytes: u64) -> Self {
+        self.read_cache_memory = Some(bytes);
         self
     }
 
@@ -472,7 +481,7 @@ impl HostBuilder {
         let secretstore = SecretstoreSink::new(secret_store.clone(), generator.clone())
             .partitions(partitions.clone());
         let sinks = Sinks {
-            kubernetes: Arc::new(kubernetes),
+            kubernetes: Arc::new(CachingSink(kubernetes)),
             configstore: Arc::new(configstore),
             secretstore: Arc::new(secretstore),
             http: self.http_sink.unwrap_or(default_http),
@@ -486,11 +495,14 @@ impl HostBuilder {
         let response_memory =
             response_memory.unwrap_or_else(|| RESPONSE_MEMORY.of(available_memory()));
         let response_budget = ResponseBudget::new(response_memory);
-        let metrics = Arc::new(Metrics::new(
-            guest.clone(),
-            response_budget.clone(),
-            background,
-        ));
+        let cache_memory = self
+            .read_cache_memory
+            .unwrap_or_else(|| READ_CACHE_MEMORY.of(available_memory()));
+        let cache_budgets = Arc::new(CacheBudgets::new(cache_memory));
+        let metrics = Arc::new(
+            Metrics::new(guest.clone(), response_budget.clone(), background)
+                .with_cache_memory(cache_budgets.total(), cache_memory),
+        );
         let seed = self
             .seed
             .unwrap_or_else(|| getrandom::u64().unwrap_or_default());
@@ -571,6 +583,7 @@ impl HostBuilder {
             }),
             executor,
             response_budget,
+            cache_budgets,
             declarative,
             clock,
             publisher,

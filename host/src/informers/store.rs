@@ -74,6 +74,33 @@ impl Store {
             .collect()
     }
 
+    /// Returns the label that the fewest objects of a namespace have. The time is proportional to their number.
+    pub(crate) fn rarest<'l>(
+        &self,
+        namespace: &str,
+        labels: impl Iterator<Item = (&'l str, &'l str)>,
+    ) -> Option<(&'l str, &'l str)> {
+        let first = Arc::new(ObjectRef {
+            namespace: namespace.to_owned(),
+            name: String::new(),
+        });
+        let mut cursors = Vec::from_iter(labels.map(|label| {
+            let hash = self.hasher.hash_one(label);
+            (label, hash, self.by_label.range((hash, first.clone())..))
+        }));
+        while cursors.len() > 1 {
+            for (label, hash, cursor) in &mut cursors {
+                let has_more = cursor.next().is_some_and(|(found, key)| {
+                    *found == *hash && (namespace.is_empty() || key.namespace == namespace)
+                });
+                if !has_more {
+                    return Some(*label);
+                }
+            }
+        }
+        cursors.first().map(|(label, ..)| *label)
+    }
+
     /// Returns the estimated memory of the objects.
     pub(crate) const fn bytes(&self) -> usize {
         self.bytes

@@ -21,6 +21,8 @@ pub(crate) enum InboxEvent {
     },
     /// The object is being deleted.
     Deleted,
+    /// Something has changed that a check or the upkeep has read.
+    Dependency,
     /// An awaited object has changed.
     Changed(ObservedVersion),
     /// A reference to a Command, and the action that it requests.
@@ -60,6 +62,13 @@ impl Inbox {
         let mut events = self.events.lock();
         let index = events.iter().position(matches)?;
         events.drain(..=index).next_back()
+    }
+
+    /// Removes an event, and returns whether it was queued.
+    pub(crate) fn remove(&self, event: &InboxEvent) -> bool {
+        let mut events = self.events.lock();
+        let index = events.iter().position(|queued| queued == event);
+        index.and_then(|index| events.remove(index)).is_some()
     }
 
     pub(crate) fn is_empty(&self) -> bool {

@@ -14,7 +14,8 @@ fn sampled_metrics() -> Metrics {
         ..GuestOptions::default()
     };
     let guest = GuestRuntime::new(options).unwrap();
-    let metrics = Metrics::new(guest, ResponseBudget::new(128 << 20), Background::inline());
+    let metrics = Metrics::new(guest, ResponseBudget::new(128 << 20), Background::inline())
+        .with_cache_memory(crate::informers::Budget::new(0), 0);
     let key = ObjectRef::default();
     metrics.run(&key, "succeeded");
     metrics.call(&key, "ok", Duration::ZERO, 0);
@@ -35,6 +36,7 @@ fn sampled_metrics() -> Metrics {
     ] {
         metrics.count_notice(&key, &notice);
     }
+    metrics.cache_of(&key);
     let sets = metrics.sets_of(&key);
     let counts = SetCounts {
         state: String::new(),

@@ -21,6 +21,8 @@ pub mod conditions {
     pub const PERMITTED: &str = "Permitted";
     /// The data of the handlers outlives the host. The status has this condition only while it is false.
     pub const DURABLE: &str = "Durable";
+    /// The read cache works. Present with `spec.cache`, and while cached reads go to the server.
+    pub const CACHED: &str = "Cached";
     /// The names of the conditions that every status has.
     pub const ALL: [&str; 7] = [
         READY,

@@ -13,7 +13,7 @@ use std::sync::Arc;
 use configurator_core::configurator::DeletionDetection;
 use configurator_core::fault::{Fault, FaultKind, Reaction};
 use configurator_core::plan::{Failure, Plan, PlannedAction, PlannedStep};
-use configurator_core::request::{ObjectRef, SinkName};
+use configurator_core::request::{KubernetesVerb, ObjectRef, Operation, SinkName};
 use configurator_core::result::RequestResult;
 use configurator_core::retry::Attempts;
 use configurator_core::run::{
@@ -188,6 +188,17 @@ impl Driver {
             Ok(ready_when) => ready_when,
             Err(fault) => return self.run.refuse_output(fault),
         };
+        if context.cache.has_absences(&self.run)
+            && plan.steps.iter().any(deletes_object)
+            && let Err(fault) = Box::pin(context.cache.confirm_absences(&self.run)).await
+        {
+            let reaction = fault.kind.reaction();
+            let fault = Fault {
+                message: self.redactor.redact(&fault.message),
+                ..fault
+            };
+            return self.run.on_host_failure(host_failure(fault, reaction));
+        }
         let prepared = match self.track_for_deletion(plan).await {
             Ok(()) => self.assign_keys(plan).await,
             Err(fault) => Err(fault),
@@ -468,6 +479,7 @@ impl Driver {
         if let RunEnd::Finished(finish) = &end {
             let rollout = &self.context.rollout;
             rollout.record(self.run.module(), finish, &departed);
+            self.context.cache.forget_absences(&self.run);
         }
         let outcome = end.name();
         let key = &self.run.configurator().key;
@@ -478,7 +490,7 @@ impl Driver {
         let object = members
             .first()
             .map(|member| tracing::field::display(&member.key));
-        tracing::info!(target: "configurator::run", configurator = %key, run = self.run.id(), object, objects = members.len(), outcome, "a run ended");
+        tracing::info!(target: "configurator::run", configurator = %key, run = self.run.id(), object, objects = members.len(), outcome, cause = %self.run.cause(), "a run ended");
         if let Some(recording) = self.recording.take() {
             let (guest, mode) = (&self.context.guest, &self.context.call_mode);
             Box::pin(recording.finish(outcome, guest.clone(), mode.clone())).await;
@@ -494,6 +506,10 @@ impl Driver {
             run: self.run,
         }
     }
+}
+
+fn deletes_object(step: &PlannedStep) -> bool {
+    matches!(&step.request.operation, Operation::Kubernetes(request) if request.verb == KubernetesVerb::Delete)
 }
 
 fn no_sets_failure() -> Failure {

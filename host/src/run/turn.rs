@@ -28,6 +28,7 @@ use configurator_core::machine::event::Event;
 use configurator_core::machine::phase::{Machine, PhaseKind, When};
 use configurator_core::machine::state::{ObservedVersion, State};
 use configurator_core::plan::Failure;
+use configurator_core::queue::RunCause;
 use configurator_core::request::ObjectRef;
 use configurator_core::result::ResultEntry;
 use configurator_core::run::{Finish, Pause, Run, RunEnd, RunMember, RunOutcome, RunStart};
@@ -125,6 +126,7 @@ pub(crate) struct TurnParts {
     pub(crate) context: Arc<RunContext>,
     pub(crate) machine_context: Arc<MachineContext>,
     pub(crate) start: RunStart,
+    pub(crate) cause: RunCause,
     pub(crate) inbox: Arc<Inbox>,
     /// The in-memory state from the previous turn.
     pub(crate) memory: Option<Box<MachineMemory>>,
@@ -141,6 +143,7 @@ struct MachineRun {
     machine_context: Arc<MachineContext>,
     machine: Arc<Machine>,
     start: RunStart,
+    cause: RunCause,
     member: RunMember,
     inbox: Arc<Inbox>,
     permit: Option<Arc<Permit>>,
@@ -240,6 +243,7 @@ async fn await_while_polling_leaves<T>(
 impl MachineRun {
     async fn start(parts: TurnParts) -> Result<Self, (TurnEnd, Option<Box<MachineMemory>>)> {
         let TurnParts {
+            cause,
             context,
             machine_context,
             start,
@@ -309,6 +313,7 @@ impl MachineRun {
         let mode = start.configurator.machine.as_ref();
         let interval = mode.map_or(Duration::ZERO, |mode| mode.checkpoint_interval);
         let mut run = Self {
+            cause,
             checkpoint: Checkpoint::new(interval, context.clock.now()),
             record_due: context.clock.now().after(RECORD_AFTER),
             context,
@@ -333,7 +338,8 @@ impl MachineRun {
             changed: Vec::new(),
             writes: TurnWrites::default(),
         };
-        if is_being_deleted {
+        // The turn evaluates its checks anyway.
+        if run.inbox.remove(&InboxEvent::Dependency) || is_being_deleted {
             run.abort_upkeep();
         }
         run.restart_outdated();

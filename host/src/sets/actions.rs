@@ -487,6 +487,7 @@ impl MemberActions<'_> {
         );
         let mut scope = scope_for(self.run, self.run.members().first(), &name.to_string());
         scope.companion = companion;
+        scope.cache = self.executor.cache().write_through();
         scope.warnings =
             self.executor
                 .warning_handler(self.run, self.run.members().first(), self.redactor);

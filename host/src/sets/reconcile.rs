@@ -236,6 +236,15 @@ impl<'a> SetRun<'a> {
             false => {
                 permissions::check_pruned(self.run, desired, &set.members, &self.sets.kinds)
                     .await?;
+                let cache = self.executor.cache();
+                if cache.has_absences(self.run)
+                    && set
+                        .members
+                        .inventory()
+                        .any(|(key, _)| desired.entry_of(key).is_none())
+                {
+                    Box::pin(cache.confirm_absences(self.run)).await?;
+                }
                 pruning_of(&object, &change, options)
             }
         };

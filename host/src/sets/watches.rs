@@ -20,6 +20,7 @@ use kube::api::ApiResource;
 
 use super::registry::{MemberObservation, Sets};
 use super::watched_kinds::WatchedKind;
+use crate::cache::ReadCache;
 use crate::clock::SharedClock;
 use crate::informers::updates::{self, Update, Updates};
 use crate::informers::{self, Events, Watch, WatchError};
@@ -51,6 +52,8 @@ pub(crate) struct WatchOptions {
 
 /// The watches of one Configurator.
 pub(crate) struct MemberWatches {
+    /// Learns the versions of the members, so that a run reads no older one.
+    cache: ReadCache,
     client: Client,
     options: WatchOptions,
     /// The kinds and namespaces in which the sets have members.
@@ -87,10 +90,15 @@ impl MemberWatches {
         Self {
             client,
             options,
+            cache: ReadCache::default(),
             desired: HashSet::new(),
             cluster_wide_denied: HashSet::new(),
             watches: HashMap::new(),
         }
+    }
+
+    pub(crate) fn with_cache(self, cache: ReadCache) -> Self {
+        Self { cache, ..self }
     }
 
     /// Replaces the set of watched kinds.
@@ -215,6 +223,12 @@ impl MemberWatches {
         sets: &Sets,
         now: Timestamp,
     ) -> Vec<ObjectRef> {
+        if let Update::Applied(object) | Update::Deleted(object) = &event {
+            self.cache.observe(
+                [&watched.group, &watched.version, &watched.plural],
+                kube::Resource::meta(object),
+            );
+        }
         match event {
             Update::Listed(listed) => sets.apply_listing(watched, listed, now),
             Update::Applied(object) => observe(watched, object, sets, now).into_iter().collect(),

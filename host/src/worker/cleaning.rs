@@ -98,6 +98,10 @@ impl Worker {
         self.machines.take_memory(&key);
         self.listing.forget(&uid);
         self.parts.context.own_fields.forget(&key);
+        // A successor with the same name may already have run.
+        if self.queue.known(&key).is_none_or(|(known, _)| known == uid) {
+            self.parts.context.cache.forget(&key);
+        }
         self.runs.forget(&key);
         if let Some(awaited) = self.watches.awaited() {
             awaited.set_awaited(&key, Vec::new());

@@ -81,6 +81,8 @@ pub(super) enum WorkerEvent<E> {
     Drift(ObjectRef),
     /// Objects that kept their finalizer need the worker again.
     Leftovers(Vec<Leftover>),
+    /// Dependencies or the state of the read cache have changed.
+    Cache,
     /// The list of retrying objects has changed.
     Retrying,
 }
@@ -140,10 +142,10 @@ impl Watches {
         let context = &parts.context;
         let awaited = || Box::new(AwaitedWatches::new(context.client.clone(), parts.seed));
         let members = || {
-            Box::new(MemberWatches::new(
-                context.client.clone(),
-                watch_options(parts),
-            ))
+            Box::new(
+                MemberWatches::new(context.client.clone(), watch_options(parts))
+                    .with_cache(context.cache.clone()),
+            )
         };
         Self {
             commands: Some(command_stream(parts)),
@@ -204,6 +206,7 @@ impl Worker {
         let module_changes = pin!(self.signals.module_changes.next());
         let leftovers = pin!(self.cleaning.next());
         let retrying = pin!(self.parts.context.retrying.changed.notified());
+        let cache = pin!(self.parts.context.cache.changed());
         let slots = pin!(slots.next());
         let kinds = pin!(if_some(sets.map(Sets::kinds_changed)));
         let commands = pin!(self.commands.next());
@@ -226,6 +229,7 @@ impl Worker {
             Some(owner) = if_some(self.drifts.as_mut().map(StreamExt::next)), if !is_draining => {
                 Some(WorkerEvent::Drift(owner))
             }
+            () = cache, if !is_draining => Some(WorkerEvent::Cache),
             event = commands, if !is_draining => Some(event),
             leftovers = leftovers, if !is_draining || is_full => Some(WorkerEvent::Leftovers(leftovers)),
             event = event, if !is_full => Some(event),
@@ -251,6 +255,7 @@ impl Worker {
             }
             // A report follows every event.
             WorkerEvent::Retrying => {}
+            WorkerEvent::Cache => self.on_dependencies(),
             WorkerEvent::Shards => {
                 if let Some(claim) = self.parts.claim.clone() {
                     self.sync_shards(&claim);
@@ -285,6 +290,7 @@ impl Worker {
             WorkerEvent::Related(changes) => self.on_related(changes),
             WorkerEvent::Command(event) => self.on_command_event(*event),
             WorkerEvent::Awaited(machine, seen) => {
+                self.parts.context.cache.observe_awaited(&seen);
                 self.wake_machine(&machine, InboxEvent::Changed(seen))
             }
             WorkerEvent::MemberKinds => {

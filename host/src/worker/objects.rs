@@ -57,6 +57,10 @@ impl Worker {
                 .context
                 .own_fields
                 .retain(|key| self.queue.known(key).is_some());
+            self.parts
+                .context
+                .cache
+                .retain(|key| self.queue.known(key).is_some());
             self.execute(actions);
         }
         if held.is_empty() {
@@ -94,7 +98,11 @@ impl Worker {
     /// Watches the related kinds. Returns `None` if the Configurator has no related kinds.
     fn related_changes(&self) -> Option<RelatedStream> {
         let kinds = self.parts.related.iter().cloned().map(|related| {
-            let events = self.streams(&related.resource, related.is_namespaced, ("", ""));
+            let events = self.streams(
+                &related.resource,
+                related.is_namespaced,
+                (&related.kind.label_selector, ""),
+            );
             let clock = self.parts.context.clock.clone();
             let configurator = self.parts.configurator.clone();
             let events = events.map(|(_, event)| event).filter(move |event| {
@@ -150,6 +158,12 @@ impl Worker {
                 parts
                     .informers
                     .subscribe(subject, &parts.context.client, &parts.tasks, parts.seed);
+            let (cache, kind) = (parts.context.cache.clone(), resource.clone());
+            let events = events.inspect(move |event| {
+                if let Ok(Event::Apply(object) | Event::Delete(object)) = event {
+                    cache.observe([&kind.group, &kind.version, &kind.plural], object.meta());
+                }
+            });
             streams.push(events.map(move |event| (namespace.clone(), event)).boxed());
         }
         streams

@@ -123,6 +123,8 @@ impl Worker {
             }),
             looping: self.failures.looping(),
             parked: self.parked(),
+            has_cache: self.parts.configurator.cache.is_enabled(),
+            uncached: self.parts.context.cache.fallback(),
             watch_error: self.listing.error().map(str::to_owned),
         };
         self.parts

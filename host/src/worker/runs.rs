@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use configurator_core::fault::{Fault, FaultKind, Reaction};
 use configurator_core::handler::WatchEvent;
-use configurator_core::queue::{Action, Ticket};
+use configurator_core::queue::{Action, RunCause, Ticket};
 use configurator_core::request::ObjectRef;
 use configurator_core::retry::Attempts;
 use configurator_core::run::{
@@ -21,6 +21,7 @@ use futures::stream::FuturesUnordered;
 use tokio::sync::oneshot;
 
 use super::{EndedRun, Worker};
+use crate::machine::inbox::InboxEvent;
 use crate::run::driver::{PausedWork, RunReport, drive};
 use crate::run::slots::{Slot, SlotEvent, SlotMailbox};
 use crate::run::turn::{TurnParts, take_turn};
@@ -124,11 +125,35 @@ impl Worker {
                 .watch
                 .starts_run(WatchEvent::Modified)
         {
+            self.queue.note_cause(key, RunCause::Drift);
             self.on_related(Ok([configurator_core::related::AffectedObjects::Object(
                 key.clone(),
             )]
             .into()));
         }
+    }
+
+    /// Runs the objects again whose dependencies have changed.
+    pub(super) fn on_dependencies(&mut self) {
+        for (key, read) in self.parts.context.cache.take_outdated() {
+            if self.queue.known(&key).is_none() {
+                self.parts.context.cache.forget(&key);
+            } else if self.parts.context.machine.is_some() {
+                self.queue.note_cause(&key, RunCause::Dependency(read));
+                self.wake_machine(&key, InboxEvent::Dependency);
+            } else {
+                let actions = self.queue.on_dependency(&key, read, self.now());
+                self.execute(actions);
+            }
+        }
+    }
+
+    /// Returns why a run starts. A batch takes the cause of its first object.
+    fn cause(&self, members: &[RunMember]) -> RunCause {
+        members
+            .first()
+            .map(|member| self.queue.cause(&member.key))
+            .unwrap_or_default()
     }
 
     /// Handles a change to the members of the object's set.
@@ -201,6 +226,7 @@ impl Worker {
                 } => {
                     for member in &members {
                         self.parts.context.own_fields.clear_removals(&member.key);
+                        self.parts.context.cache.begin_run(member);
                     }
                     let start = self.run_start(members, chain, attempts);
                     self.start(ticket, start, is_suspect);
@@ -239,7 +265,8 @@ impl Worker {
         if start.chain == Chain::Phases && self.parts.context.machine.is_some() {
             return self.take_turn(ticket, start, is_suspect);
         }
-        let (run, step) = Run::start(start, self.now());
+        let (mut run, step) = Run::start(start, self.now());
+        run.set_cause(self.cause(run.members()));
         self.drive(ticket, run, step, is_suspect);
     }
 
@@ -308,10 +335,12 @@ impl Worker {
         let inbox = self.machines.open_inbox(&member.key).clone();
         let memory = self.machines.take_memory(&member.key);
         let members = start.members.clone();
+        let cause = self.cause(&members);
         let stop = self.stop.clone();
         let slot = Slot::new(ticket, is_suspect, self.runs.slot_events.clone());
         self.spawn(ticket, members, |permit| {
             let parts = TurnParts {
+                cause,
                 stop,
                 context,
                 machine_context,

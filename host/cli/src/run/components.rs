@@ -80,6 +80,10 @@ pub(super) fn builder(
         .state_retention(settings.state_retention())
         .partition_grace(settings.partition_grace())
         .grace(settings.grace());
+    let builder = match settings.read_cache_memory {
+        Some(memory) => builder.read_cache_memory(memory.0),
+        None => builder,
+    };
     let builder = match settings.response_memory {
         Some(memory) => builder.response_memory(memory.0),
         None => builder,

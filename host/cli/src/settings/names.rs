@@ -249,6 +249,7 @@ mod tests {
             background_work
             guest_memory
             response_memory
+            read_cache_memory
             parallel_compilations
             compile_memory
             compile_seconds

@@ -7,6 +7,7 @@ use configurator_core::configurator::{Configurator, DeletionDetection};
 use super::Reconciler;
 use super::load::{LoadedConfigurator, recorder};
 use super::release::has_own_finalizer;
+use crate::cache::{CacheParts, ReadCache};
 use crate::cluster::identification::identified;
 use crate::cluster::impersonation::acting_as;
 use crate::deletion::finalizer::Finalizer;
@@ -82,9 +83,22 @@ impl Reconciler {
             true => (identified(client, key.clone()), Informers::default()),
             false => (client, host.informers.clone()),
         };
-        let finalizer =
-            by_finalizer.then(|| Box::new(Finalizer::new(client.clone(), resource.clone(), &key)));
         let configurator = Arc::new(configurator);
+        let cache = ReadCache::new(CacheParts {
+            configurator: configurator.clone(),
+            client: client.clone(),
+            informers: informers.clone(),
+            budgets: host.cache_budgets.clone(),
+            metrics: host.metrics.clone(),
+            clock: host.clock.clone(),
+            tasks: self.tasks.clone(),
+            seed: host.seed,
+        });
+        let finalizer = by_finalizer.then(|| {
+            Box::new(
+                Finalizer::new(client.clone(), resource.clone(), &key).with_cache(cache.clone()),
+            )
+        });
         let sets = configurator.sets.is_some().then(|| {
             let inventories = InventoryStore::new(
                 host.client.clone(),
@@ -115,7 +129,8 @@ impl Reconciler {
             call_mode: host.call_mode.clone(),
             random_keys: host.random_keys.clone(),
             rollout: Arc::new(Rollout::new(module, rolled_back)),
-            executor: host.executor.clone(),
+            executor: host.executor.with_cache(cache.clone()),
+            cache,
             responses: host.response_budget.clone(),
             suspects: SuspectRequests::new(configurator.concurrency),
             clock: host.clock.clone(),

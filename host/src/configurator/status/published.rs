@@ -62,7 +62,7 @@ pub fn transitions(status: &ConfiguratorStatus) -> Box<[Transition]> {
     let transitions = status.conditions.iter().filter_map(|condition| {
         Some(Transition {
             condition: intern(&conditions::ALL, &condition.type_)
-                .or_else(|| intern(&[conditions::DURABLE], &condition.type_))?,
+                .or_else(|| intern(&[conditions::DURABLE, conditions::CACHED], &condition.type_))?,
             status: intern(&STATUSES, &condition.status)?,
             since: condition.last_transition_time.clone(),
         })

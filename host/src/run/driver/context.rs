@@ -7,6 +7,7 @@ use configurator_guest::runtime::GuestRuntime;
 use kube::Client;
 use kube::api::ApiResource;
 
+use crate::cache::ReadCache;
 use crate::call_mode::CallMode;
 use crate::clock::SharedClock;
 use crate::deletion::finalizer::Finalizer;
@@ -38,6 +39,8 @@ pub struct RunContext {
     pub rollout: Arc<Rollout>,
     /// Executes the requests that handlers return.
     pub executor: Executor,
+    /// Answers cached reads, and tracks dependencies.
+    pub(crate) cache: ReadCache,
     /// The memory budget for responses.
     pub responses: ResponseBudget,
     /// Limits the requests of suspects, which are objects that may slow down others.

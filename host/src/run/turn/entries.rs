@@ -158,6 +158,7 @@ impl MachineRun {
         step: Step,
         end: impl FnOnce(Box<RunOutcome<Run>>) -> LeafEnd + Send + 'static,
     ) {
+        run.set_cause(self.cause.clone());
         run.add_known_secrets(&self.memory.secrets);
         let token = run.token();
         let machine = Some(LeafContext {

@@ -54,6 +54,13 @@ impl MachineRun {
                         is_canceled,
                     }
                 }
+                InboxEvent::Dependency => {
+                    self.abort_upkeep();
+                    Event::Observed {
+                        is_changed: false,
+                        is_canceled: self.memory.state.has_seen_cancellation,
+                    }
+                }
                 InboxEvent::Deleted => {
                     self.is_being_deleted = true;
                     self.abort_upkeep();

@@ -1,0 +1,124 @@
+//! Confirms with the server that the objects which a run did not find in the cache do not exist.
+
+use std::collections::{HashMap, HashSet};
+use std::sync::Arc;
+
+use configurator_core::fault::{Fault, FaultKind};
+use configurator_core::request::ObjectRef;
+use configurator_core::run::Run;
+
+use super::ReadCache;
+use super::query::Query;
+use super::view::KnownChange;
+use crate::cluster::faults::fault_of;
+use crate::informers::CachedObject;
+use crate::objects::hash;
+use crate::sinks::kubernetes::DEFAULT_TIMEOUT;
+
+/// The unconfirmed absences of the runs in progress, by object.
+#[derive(Default)]
+pub(super) struct Absences(HashMap<ObjectRef, RunAbsences>);
+
+#[derive(Default, Clone)]
+struct RunAbsences {
+    /// The cached reads that imply an absence, with the objects that they did return.
+    reads: HashMap<Arc<Query>, Arc<HashSet<u64>>>,
+    /// The objects that the run has written since.
+    written: HashSet<u64>,
+}
+
+impl Absences {
+    pub(super) fn record_read(
+        &mut self,
+        readers: &[ObjectRef],
+        query: &Arc<Query>,
+        found: &[Arc<CachedObject>],
+    ) {
+        let found: Arc<HashSet<u64>> =
+            Arc::new(found.iter().map(|object| id(query, &object.key)).collect());
+        for reader in readers {
+            let reads = &mut self.0.entry(reader.clone()).or_default().reads;
+            reads.entry(query.clone()).or_insert_with(|| found.clone());
+        }
+    }
+
+    pub(super) fn record_write(&mut self, writer: &ObjectRef, target: &Query) {
+        if let Some(run) = self.0.get_mut(writer) {
+            run.written.insert(id(target, &target.key));
+        }
+    }
+
+    pub(super) fn clear(&mut self, reader: &ObjectRef) {
+        self.0.remove(reader);
+    }
+
+    pub(super) fn retain(&mut self, keep: impl Fn(&ObjectRef) -> bool) {
+        self.0.retain(|key, _| keep(key));
+    }
+}
+
+fn id(query: &Query, key: &ObjectRef) -> u64 {
+    hash((&query.resource.group, &query.resource.plural, key))
+}
+
+impl ReadCache {
+    /// Returns whether a run relies on an absence that only the cache has shown.
+    pub(crate) fn has_absences(&self, run: &Run) -> bool {
+        self.active().is_some_and(|cache| {
+            let state = cache.state();
+            run.members()
+                .iter()
+                .any(|member| state.absences.0.contains_key(&member.key))
+        })
+    }
+
+    /// Repeats on the server each cached list of a run, and each cached `get` that found nothing.
+    ///
+    /// # Errors
+    /// Fails with a conflict if the server has an object that the run did not see. The next attempt sees it.
+    pub(crate) async fn confirm_absences(&self, run: &Run) -> Result<(), Fault> {
+        let Some(cache) = self.active() else {
+            return Ok(());
+        };
+        let mut all = RunAbsences::default();
+        for member in run.members() {
+            if let Some(absences) = cache.state().absences.0.get(&member.key).cloned() {
+                all.reads.extend(absences.reads);
+                all.written.extend(absences.written);
+            }
+        }
+        let mut outcome = Ok(());
+        for (query, found) in &all.reads {
+            let subject = format!("confirming a cached read of {}", query.resource.plural);
+            let fetching = query.fetch(&cache.parts.client, |object| {
+                let key = ObjectRef { namespace: object.namespace.clone().unwrap_or_default(), name: object.name.clone().unwrap_or_default() };
+                if !found.contains(&id(query, &key)) && !all.written.contains(&id(query, &key)) {
+                    let version = object.resource_version.as_deref().and_then(|version| version.parse().ok());
+                    cache.record([&query.resource.group, &query.resource.version, &query.resource.plural], &key, || version.map_or(KnownChange::Unknown, KnownChange::Observed));
+                    let message = format!("{subject}: the cache did not show {key} yet; the host deletes nothing, and repeats the run");
+                    outcome = Err(Fault::new(FaultKind::ResourceConflict, message));
+                }
+            });
+            tokio::time::timeout(DEFAULT_TIMEOUT, fetching)
+                .await
+                .map_err(|_| {
+                    Fault::new(
+                        FaultKind::ApiServerUnavailable,
+                        format!("{subject}: no response within {DEFAULT_TIMEOUT:?}"),
+                    )
+                })?
+                .map_err(|error| fault_of(&subject, false, &error))?;
+        }
+        outcome.map(|()| self.forget_absences(run))
+    }
+
+    /// Forgets the absences of a run, because they are confirmed or the run has finished.
+    pub(crate) fn forget_absences(&self, run: &Run) {
+        if let Some(cache) = self.active() {
+            let mut state = cache.state();
+            for member in run.members() {
+                state.absences.clear(&member.key);
+            }
+        }
+    }
+}

@@ -1,0 +1,321 @@
+//! The read cache of a Configurator. It answers reads from informers, and runs an object again when something changes that it read.
+//!
+//! | file | job |
+//! |---|---|
+//! | `sink` | decides whether the cache or the server answers a request |
+//! | `watches` | starts, widens and ends watches |
+//! | `view`, `writes` | add the Configurator's own writes to what a watch shows |
+//! | `dependencies`, `monitor` | find the objects that a change affects |
+//! | `absences` | asks the server before an absence causes a deletion |
+//!
+//! A cache has no state and no task until a request uses it.
+
+mod absences;
+mod budgets;
+mod dependencies;
+mod fingerprint;
+mod monitor;
+mod query;
+mod selector;
+mod sink;
+mod view;
+mod watches;
+mod writes;
+
+use std::sync::{Arc, OnceLock};
+
+use configurator_core::configurator::Configurator;
+use configurator_core::handler::WatchEvent;
+use configurator_core::request::ObjectRef;
+use configurator_core::run::RunMember;
+use configurator_core::time::Timestamp;
+use kube::Client;
+use parking_lot::{Mutex, MutexGuard};
+use tokio::sync::Notify;
+use tokio_util::sync::CancellationToken;
+
+use self::absences::Absences;
+pub(crate) use self::budgets::{CacheBudgets, READ_CACHE_MEMORY};
+use self::dependencies::{Dependencies, Progress};
+use self::fingerprint::Fingerprint;
+use self::query::{Query, Resources};
+pub(crate) use self::sink::{CachingSink, has_answered};
+use self::watches::{Coverage, Watches};
+use crate::clock::SharedClock;
+use crate::informers::{Budget, Informer, Informers, Listener, Subject};
+use crate::metrics::{CacheMetrics, Metrics};
+use crate::resource::DegradedStatus;
+use crate::tasks::{TaskKind, Tasks, if_some};
+
+/// The read cache of one Configurator. Clones share it. The default passes every request to the server.
+#[derive(Clone, Default)]
+pub(crate) struct ReadCache(Option<Arc<Cache>>);
+
+/// The inputs of a cache.
+pub(crate) struct CacheParts {
+    pub configurator: Arc<Configurator>,
+    /// Acts as the Configurator's account.
+    pub client: Client,
+    pub informers: Informers,
+    pub budgets: Arc<CacheBudgets>,
+    pub metrics: Arc<Metrics>,
+    pub clock: SharedClock,
+    pub tasks: Tasks,
+    pub seed: u64,
+}
+
+struct Cache {
+    parts: CacheParts,
+    state: OnceLock<Box<Mutex<State>>>,
+    budget: OnceLock<Arc<Budget>>,
+    /// Wakes the monitor.
+    has_work: Notify,
+    /// Wakes the worker.
+    has_news: Notify,
+    stop: CancellationToken,
+}
+
+struct State {
+    resources: Resources,
+    watches: Watches,
+    dependencies: Dependencies,
+    absences: Absences,
+    sweep_at: Timestamp,
+    fallback: Option<DegradedStatus>,
+    metrics: CacheMetrics,
+}
+
+impl ReadCache {
+    pub(crate) fn new(parts: CacheParts) -> Self {
+        Self(Some(Arc::new(Cache {
+            parts,
+            state: OnceLock::new(),
+            budget: OnceLock::new(),
+            has_work: Notify::new(),
+            has_news: Notify::new(),
+            stop: CancellationToken::new(),
+        })))
+    }
+
+    fn active(&self) -> Option<&Arc<Cache>> {
+        self.0.as_ref().filter(|cache| cache.is_active())
+    }
+
+    /// Waits until [`take_outdated`](Self::take_outdated) or [`fallback`](Self::fallback) may return something new.
+    pub(crate) fn changed(&self) -> impl Future<Output = ()> {
+        if_some(self.0.as_ref().map(|cache| cache.has_news.notified()))
+    }
+
+    /// Takes the objects that must run again, each with a description of the dependency that has changed.
+    pub(crate) fn take_outdated(&self) -> Vec<(Arc<ObjectRef>, Arc<str>)> {
+        let Some(cache) = self.active() else {
+            return Vec::new();
+        };
+        let (mut state, now) = (cache.state(), cache.parts.clock.now());
+        let outdated = std::iter::from_fn(|| state.dependencies.pop_due(now)).collect();
+        if state.dependencies.has_work() {
+            cache.has_work.notify_one();
+        }
+        outdated
+    }
+
+    /// Returns the memory of the Configurator's tenant, if it sets `spec.cache.reads`.
+    pub(crate) fn budget(&self) -> Option<Budget> {
+        let cache = self
+            .0
+            .as_ref()
+            .filter(|cache| cache.parts.configurator.cache.reads)?;
+        Some(cache.budget().clone())
+    }
+
+    /// Returns why reads go to the server, if any do.
+    pub(crate) fn fallback(&self) -> Option<DegradedStatus> {
+        self.active()?.state().fallback.clone()
+    }
+
+    /// Forgets what an object has read, because a new run reads again. A machine may resume an earlier run, unless its object has changed.
+    pub(crate) fn begin_run(&self, member: &RunMember) {
+        if let Some(cache) = self.active()
+            && (cache.parts.configurator.machine.is_none() || member.event != WatchEvent::Resync)
+        {
+            let mut state = cache.state();
+            state.dependencies.clear(&member.key);
+            state.absences.clear(&member.key);
+        }
+    }
+
+    /// Forgets an object that this host no longer handles.
+    pub(crate) fn forget(&self, key: &ObjectRef) {
+        if let Some(cache) = self.active() {
+            let mut state = cache.state();
+            state.dependencies.forget(key);
+            state.absences.clear(key);
+        }
+    }
+
+    /// Forgets all objects except those that `keep` selects.
+    pub(crate) fn retain(&self, keep: impl Fn(&ObjectRef) -> bool) {
+        if let Some(cache) = self.active() {
+            let mut state = cache.state();
+            state.dependencies.retain(&keep);
+            state.absences.retain(&keep);
+        }
+    }
+
+    /// Ends the watches. Declarative requests that are still queued go to the server.
+    pub(crate) fn stop(&self) {
+        if let Some(cache) = &self.0 {
+            cache.stop.cancel();
+        }
+        if let Some(cache) = self.active() {
+            let mut state = cache.state();
+            (state.watches, state.dependencies) = (Watches::default(), Dependencies::new(0));
+            state.metrics.remove();
+        }
+    }
+}
+
+impl Cache {
+    fn is_active(&self) -> bool {
+        self.state.get().is_some()
+    }
+
+    fn budget(&self) -> &Budget {
+        self.budget
+            .get_or_init(|| self.parts.budgets.of(&self.parts.configurator.key))
+            .as_ref()
+    }
+
+    /// Locks the state. The first call activates the cache.
+    fn state(self: &Arc<Self>) -> MutexGuard<'_, State> {
+        let activate = || {
+            self.parts
+                .tasks
+                .spawn_until_drained(TaskKind::Watch, self.clone().monitor());
+            Box::new(Mutex::new(State {
+                resources: Resources::default(),
+                watches: Watches::default(),
+                dependencies: Dependencies::new(self.parts.budgets.for_dependencies()),
+                absences: Absences::default(),
+                sweep_at: Timestamp::default(),
+                fallback: None,
+                metrics: self.parts.metrics.cache_of(&self.parts.configurator.key),
+            }))
+        };
+        self.state.get_or_init(activate).lock()
+    }
+
+    /// Starts a watch for a query if necessary, and waits for its listing. Returns whether the query has a working watch.
+    async fn watch(self: &Arc<Self>, query: &Query) -> bool {
+        // The watches of the cluster, of the namespace and of the query itself may fail in turn.
+        for _ in 0..4 {
+            if self.stop.is_cancelled() {
+                break;
+            }
+            let coverage = self
+                .state()
+                .watches
+                .cover(query, self.parts.clock.now(), |scope| self.open(scope));
+            match coverage {
+                Coverage::Synced => return true,
+                Coverage::Starting(informer, timeout) => tokio::select! {
+                    biased;
+                    () = informer.started() => {}
+                    () = self.parts.clock.sleep(timeout) => {}
+                },
+                Coverage::Unavailable => break,
+            }
+        }
+        self.has_work.notify_one();
+        false
+    }
+
+    fn open(self: &Arc<Self>, scope: &Arc<Query>) -> (Arc<Informer>, Listener) {
+        let CacheParts {
+            configurator,
+            client,
+            informers,
+            tasks,
+            seed,
+            ..
+        } = &self.parts;
+        let all = Subject::new(
+            configurator.service_account.clone(),
+            (*scope.resource).clone(),
+            &scope.key.namespace,
+        );
+        let subject = match scope.is_list() {
+            true => Subject {
+                label_selector: scope.labels().to_owned(),
+                field_selector: scope.fields().to_owned(),
+                ..all
+            },
+            false => all.named(&scope.key.name),
+        };
+        let informer = informers.informer(subject, client, self.budget(), tasks, *seed);
+        let (cache, scope) = (Arc::downgrade(self), scope.clone());
+        let listener = informer.listen(move |change| {
+            if let Some(cache) = cache.upgrade() {
+                cache.on_change(&scope, change);
+            }
+        });
+        // An informer that another Configurator has started may not show the earlier writes of this one.
+        informer.relist();
+        self.has_work.notify_one();
+        (informer, listener)
+    }
+
+    fn track(
+        &self,
+        state: &mut State,
+        query: &Arc<Query>,
+        readers: &[ObjectRef],
+        progress: Progress,
+    ) {
+        for reader in readers {
+            state
+                .dependencies
+                .record(reader, query, progress, self.parts.clock.now());
+        }
+        if state.dependencies.has_work() {
+            self.has_work.notify_one();
+        }
+    }
+}
+
+/// The dependency on a request that the server answers. It exists from before the request, so no change is lost. Dropping it records the
+/// result.
+struct InFlight<'a> {
+    cache: &'a Arc<Cache>,
+    query: Arc<Query>,
+    readers: &'a [ObjectRef],
+    result: Option<Fingerprint>,
+}
+
+impl<'a> InFlight<'a> {
+    fn new(cache: &'a Arc<Cache>, query: Arc<Query>, readers: &'a [ObjectRef]) -> Self {
+        cache.track(&mut cache.state(), &query, readers, Progress::Sent);
+        Self {
+            cache,
+            query,
+            readers,
+            result: None,
+        }
+    }
+}
+
+impl Drop for InFlight<'_> {
+    fn drop(&mut self) {
+        self.cache.track(
+            &mut self.cache.state(),
+            &self.query,
+            self.readers,
+            Progress::Ended(self.result),
+        );
+    }
+}
+
+/// Returns whether an HTTP status is the server's lasting answer to a request.
+const fn is_refusal(status: u16) -> bool {
+    matches!(status, 400 | 403..=406 | 409 | 413..=422)
+}

@@ -1,0 +1,244 @@
+//! The objects that a read returns, or that a watch follows.
+
+use std::fmt;
+use std::hash::{Hash, Hasher};
+use std::sync::Arc;
+
+use configurator_core::kubernetes_call::{PAGE_SIZE, path_segment};
+use configurator_core::request::{KubernetesRequest, KubernetesVerb, ObjectRef, api_version};
+use kube::Client;
+use kube::api::{ApiResource, ListParams, ObjectMeta};
+
+use super::selector::Selector;
+use crate::informers::CachedObject;
+use crate::objects;
+
+/// One object, or a list of objects.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Query {
+    pub resource: Arc<ApiResource>,
+    /// The object. For a list, the name is empty, and an empty namespace means all namespaces.
+    pub key: ObjectRef,
+    pub selector: Option<Box<Selector>>,
+    pub part: Part,
+}
+
+/// The part of an object whose changes matter.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum Part {
+    /// Everything, for a read.
+    Whole,
+    /// A subresource that was read. Only the server can return it.
+    Subresource(Box<str>),
+    /// Everything that an apply can set.
+    Content,
+    /// The status, for a status write.
+    Status,
+}
+
+impl Part {
+    pub(super) const fn is_written(&self) -> bool {
+        matches!(self, Self::Content | Self::Status)
+    }
+}
+
+impl Query {
+    pub(super) fn of(request: &KubernetesRequest, resource: Arc<ApiResource>) -> Self {
+        let (labels, fields) = match request.verb {
+            KubernetesVerb::List => (
+                request.label_selector.as_deref(),
+                request.field_selector.as_deref(),
+            ),
+            _ => (None, None),
+        };
+        Self {
+            resource,
+            key: ObjectRef {
+                namespace: request.namespace.clone(),
+                name: request.name.clone(),
+            },
+            selector: Selector::new(labels.unwrap_or_default(), fields.unwrap_or_default()),
+            part: match (request.verb.is_mutating(), request.subresource.as_deref()) {
+                (false, None) => Part::Whole,
+                (false, Some(name)) => Part::Subresource(name.into()),
+                (true, Some("status")) => Part::Status,
+                (true, _) => Part::Content,
+            },
+        }
+    }
+
+    pub(super) fn is_list(&self) -> bool {
+        self.key.name.is_empty()
+    }
+
+    pub(super) fn labels(&self) -> &str {
+        self.selector
+            .as_ref()
+            .map_or("", |selector| &selector.labels)
+    }
+
+    pub(super) fn fields(&self) -> &str {
+        self.selector
+            .as_ref()
+            .map_or("", |selector| &selector.fields)
+    }
+
+    pub(super) fn required_labels(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.selector
+            .iter()
+            .flat_map(|selector| selector.required_labels())
+    }
+
+    /// Returns whether the cache can evaluate the label selector.
+    pub(super) fn is_parsed(&self) -> bool {
+        self.selector
+            .as_ref()
+            .is_none_or(|selector| selector.is_parsed())
+    }
+
+    /// Returns whether an object with this key can be in the result.
+    pub(super) fn spans(&self, key: &ObjectRef) -> bool {
+        match self.is_list() {
+            true => self.key.namespace.is_empty() || self.key.namespace == key.namespace,
+            false => self.key == *key,
+        }
+    }
+
+    /// Returns whether an object has the selected labels.
+    pub(super) fn selects(&self, object: &CachedObject) -> bool {
+        self.selector
+            .as_ref()
+            .is_none_or(|selector| selector.matches(|key| object.labels.get(key)))
+    }
+
+    /// Returns whether a watch of this query can answer `other`.
+    pub(super) fn covers(&self, other: &Self) -> bool {
+        self.spans(&other.key)
+            && self.resource == other.resource
+            && self.fields() == other.fields()
+            && (self.labels() == other.labels() || self.labels().is_empty() && other.is_parsed())
+    }
+
+    /// Returns the list of all objects in `namespace` that the field selector selects.
+    pub(super) fn widened(&self, namespace: &str) -> Self {
+        Self {
+            resource: self.resource.clone(),
+            key: ObjectRef {
+                namespace: namespace.to_owned(),
+                name: String::new(),
+            },
+            selector: Selector::new("", self.fields()),
+            part: Part::Whole,
+        }
+    }
+
+    /// Reads from the server, with the verb of the original read, and passes each object to `visit`.
+    pub(super) async fn fetch(
+        &self,
+        client: &Client,
+        mut visit: impl FnMut(&ObjectMeta) + Send,
+    ) -> kube::Result<()> {
+        let api = objects::api_for(client.clone(), &self.resource, &self.key.namespace);
+        if !self.is_list() {
+            let found = match &self.part {
+                Part::Subresource(name) => {
+                    let found = api
+                        .get_subresource(name, &path_segment(&self.key.name))
+                        .await;
+                    objects::if_exists(found)?.map(|object| object.metadata)
+                }
+                _ => objects::get_metadata(&api, &self.key.name).await?,
+            };
+            found.iter().for_each(visit);
+            return Ok(());
+        }
+        let mut next = Some(
+            ListParams::default()
+                .labels(self.labels())
+                .fields(self.fields())
+                .limit(PAGE_SIZE as u32),
+        );
+        while let Some(params) = next {
+            let page = api.list_metadata(&params).await?;
+            for object in &page.items {
+                visit(&object.metadata);
+            }
+            next = objects::next_page(params, &page.metadata);
+        }
+        Ok(())
+    }
+}
+
+impl Hash for Query {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        (
+            &self.resource.plural,
+            &self.key,
+            self.labels(),
+            self.fields(),
+        )
+            .hash(state);
+    }
+}
+
+/// Formats the resource and the key. Omits the selectors, into which a handler may have put a secret.
+impl fmt::Display for Query {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.resource.plural)?;
+        if !self.resource.group.is_empty() {
+            write!(f, ".{}", self.resource.group)?;
+        }
+        match (self.is_list(), self.key.namespace.as_str()) {
+            (true, "") => Ok(()),
+            (true, namespace) => write!(f, " in {namespace}"),
+            (false, _) => write!(f, " {}", self.key),
+        }
+    }
+}
+
+/// The resources of earlier requests, so that their queries share one copy.
+#[derive(Default)]
+pub(super) struct Resources(Vec<Arc<ApiResource>>);
+
+impl Resources {
+    const MAX: usize = 64;
+
+    pub(super) fn of(&mut self, request: &KubernetesRequest) -> Arc<ApiResource> {
+        self.get([
+            &request.plural,
+            &request.group,
+            &request.version,
+            &request.kind,
+        ])
+    }
+
+    pub(super) fn share(&mut self, resource: &ApiResource) -> Arc<ApiResource> {
+        self.get([
+            &resource.plural,
+            &resource.group,
+            &resource.version,
+            &resource.kind,
+        ])
+    }
+
+    fn get(&mut self, names: [&String; 4]) -> Arc<ApiResource> {
+        if let Some(known) = self
+            .0
+            .iter()
+            .find(|known| [&known.plural, &known.group, &known.version, &known.kind] == names)
+        {
+            return known.clone();
+        }
+        let [plural, group, version, kind] = names.map(String::clone);
+        let resource = Arc::new(ApiResource {
+            api_version: api_version(&group, &version),
+            group,
+            version,
+            kind,
+            plural,
+        });
+        self.0.truncate(Self::MAX);
+        self.0.push(resource.clone());
+        resource
+    }
+}

@@ -1,0 +1,267 @@
+//! One Configurator's view of an informer: its store, plus the changes that the Configurator knows of and the store does not show yet.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use configurator_core::request::ObjectRef;
+use configurator_core::time::Timestamp;
+
+use super::query::Query;
+use crate::informers::{CachedObject, Informer, Store};
+
+/// The time within which a watch must show a write. After that, the informer lists again.
+const MAX_LAG: Duration = Duration::from_secs(60);
+/// The maximum number of objects with changes that the store does not show.
+const MAX_AHEAD: usize = 2048;
+/// The size of the largest written object that a view keeps. Reads of a larger one go to the server until the store shows it.
+const MAX_KEPT_BYTES: usize = 32 << 10;
+
+/// A change of an object that the watches may not have shown yet.
+#[derive(Debug, Clone)]
+pub(super) enum KnownChange {
+    /// A write returned this object.
+    Written(Arc<CachedObject>),
+    /// A write gave the object this resource version.
+    WrittenAt(u64),
+    /// A write deleted the object with this uid.
+    Deleted(Box<str>),
+    /// The server reported that the object does not exist.
+    Absent,
+    /// A write may have changed the object in any way.
+    Unknown,
+    /// Another watch or the server has shown this resource version.
+    Observed(u64),
+}
+
+/// The result of a query.
+pub(super) struct Answer {
+    /// The objects, ordered as a server orders them.
+    pub objects: Vec<Arc<CachedObject>>,
+    /// The resource version that the store has reached.
+    pub version: u64,
+}
+
+pub(super) struct View {
+    pub scope: Arc<Query>,
+    pub informer: Arc<Informer>,
+    ahead: BTreeMap<ObjectRef, Ahead>,
+}
+
+/// The knowledge about one object that is newer than the store.
+#[derive(Default)]
+struct Ahead {
+    /// The store is outdated until it reaches this version.
+    version: u64,
+    /// The object at that version.
+    object: Option<Arc<CachedObject>>,
+    deleted_uid: Option<Box<str>>,
+    is_unknown: bool,
+    is_own_write: bool,
+    since: Timestamp,
+}
+
+/// Only the server knows the state of an object.
+struct InDoubt;
+
+impl Ahead {
+    fn is_reached(&self, store: &Store) -> bool {
+        store.version().unwrap_or_default() >= self.version
+    }
+
+    fn is_shown(&self, store: &Store) -> bool {
+        self.is_reached(store) && !self.is_unknown && self.deleted_uid.is_none()
+    }
+
+    fn current<'a>(
+        &'a self,
+        key: &ObjectRef,
+        store: &'a Store,
+    ) -> Result<Option<&'a Arc<CachedObject>>, InDoubt> {
+        let object = match self.is_reached(store) {
+            _ if self.is_unknown => return Err(InDoubt),
+            true => store.get(key),
+            false => Some(self.object.as_ref().ok_or(InDoubt)?),
+        };
+        Ok(object.filter(|object| self.deleted_uid.as_ref() != Some(&object.uid)))
+    }
+
+    fn advance(&mut self, version: u64, object: Option<&Arc<CachedObject>>) {
+        if version > self.version || version == self.version && object.is_some() {
+            (self.version, self.object) = (version, object.cloned());
+        }
+    }
+}
+
+impl View {
+    pub(super) const fn new(scope: Arc<Query>, informer: Arc<Informer>) -> Self {
+        Self {
+            scope,
+            informer,
+            ahead: BTreeMap::new(),
+        }
+    }
+
+    /// Answers a query that the scope covers. Returns `None` if only the server can.
+    pub(super) fn answer(&self, query: &Query) -> Option<Answer> {
+        let answer = self.informer.read(|store| {
+            let objects = match query.is_list() {
+                true => self.list(query, store).ok()?,
+                false => Vec::from_iter(self.get(&query.key, store).ok()?.cloned()),
+            };
+            let is_usable = objects
+                .iter()
+                .all(|object| object.version.is_some() && object.json.is_some());
+            is_usable.then(|| Answer {
+                objects,
+                version: store.version().unwrap_or_default(),
+            })
+        });
+        answer.ok()?
+    }
+
+    fn get<'a>(
+        &'a self,
+        key: &ObjectRef,
+        store: &'a Store,
+    ) -> Result<Option<&'a Arc<CachedObject>>, InDoubt> {
+        match self.ahead.get(key) {
+            Some(ahead) => ahead.current(key, store),
+            None => Ok(store.get(key)),
+        }
+    }
+
+    fn list(&self, query: &Query, store: &Store) -> Result<Vec<Arc<CachedObject>>, InDoubt> {
+        let namespace = &query.key.namespace;
+        let mut objects = store.list(namespace, store.rarest(namespace, query.required_labels()));
+        objects.retain(|object| !self.ahead.contains_key(&*object.key));
+        for (key, ahead) in self
+            .ahead
+            .range(&query.key..)
+            .take_while(|(key, _)| query.spans(key))
+        {
+            objects.extend(ahead.current(key, store)?.cloned());
+        }
+        objects.retain(|object| query.selects(object));
+        objects.sort_by(|object, other| storage_key(&object.key).cmp(storage_key(&other.key)));
+        Ok(objects)
+    }
+
+    /// Records a change of an object that the scope spans. A written object has the API version `version`.
+    pub(super) fn record(
+        &mut self,
+        key: &ObjectRef,
+        change: &KnownChange,
+        version: &str,
+        now: Timestamp,
+    ) {
+        let is_absent = |store: &Store| matches!(self.get(key, store), Ok(None));
+        if matches!(change, KnownChange::Absent) && self.informer.read(is_absent) == Ok(true) {
+            return;
+        }
+        // The changes of other clients must not cause a relist.
+        if matches!(change, KnownChange::Observed(_)) && self.ahead.len() >= MAX_AHEAD / 2 {
+            return;
+        }
+        let mut ahead = self.ahead.remove(key).unwrap_or_else(|| Ahead {
+            since: now,
+            ..Ahead::default()
+        });
+        match change {
+            KnownChange::Written(object) => {
+                let is_selectable = self.scope.fields().is_empty() && self.scope.is_parsed();
+                let fits = object
+                    .json
+                    .as_ref()
+                    .is_some_and(|json| json.size() <= MAX_KEPT_BYTES);
+                let is_kept = is_selectable && fits && self.scope.resource.version == version;
+                ahead.advance(
+                    object.version.unwrap_or_default(),
+                    is_kept.then_some(object),
+                );
+                ahead.is_unknown = object.version.is_none();
+            }
+            KnownChange::WrittenAt(version) | KnownChange::Observed(version) => {
+                ahead.advance(*version, None)
+            }
+            KnownChange::Deleted(uid) => ahead.deleted_uid = Some(uid.clone()),
+            KnownChange::Absent | KnownChange::Unknown => ahead.is_unknown = true,
+        }
+        if !matches!(change, KnownChange::Observed(_)) {
+            (ahead.is_own_write, ahead.since) = (true, now);
+        }
+        if self.informer.read(|store| ahead.is_shown(store)) != Ok(true) {
+            self.ahead.insert(key.clone(), ahead);
+        }
+        if self.ahead.len() > MAX_AHEAD {
+            self.expire(now);
+            if self.ahead.len() > MAX_AHEAD / 2 {
+                self.relist();
+            }
+        }
+    }
+
+    /// Forgets a change that the store now shows. `removed_uid` belongs to an object that has left the store.
+    pub(super) fn on_event(&mut self, key: &ObjectRef, removed_uid: Option<&str>) {
+        let Some(ahead) = self.ahead.get_mut(key) else {
+            return;
+        };
+        let is_shown = self.informer.read(|store| {
+            if ahead.is_reached(store) && ahead.deleted_uid.as_deref() == removed_uid {
+                ahead.deleted_uid = None;
+            }
+            ahead.is_shown(store)
+        });
+        if is_shown == Ok(true) {
+            self.ahead.remove(key);
+        }
+    }
+
+    /// Forgets old changes. Lists again if the store may lack one of them.
+    pub(super) fn expire(&mut self, now: Timestamp) {
+        let Self {
+            scope,
+            informer,
+            ahead,
+        } = self;
+        let is_behind = informer.read(|store| {
+            let mut is_behind = false;
+            ahead.retain(|key, ahead| {
+                if now.since(ahead.since) < MAX_LAG {
+                    return !ahead.is_shown(store);
+                }
+                let stored = store.get(key).map(|object| object.version);
+                let agrees = ahead.current(key, store).is_ok_and(|object| {
+                    object
+                        .filter(|object| scope.selects(object))
+                        .map(|object| object.version)
+                        == stored
+                });
+                // A watch with a selector never shows the changes of other objects.
+                is_behind |= !agrees && (ahead.is_own_write || scope.selector.is_none());
+                false
+            });
+            is_behind
+        });
+        if is_behind == Ok(true) {
+            self.relist();
+        }
+    }
+
+    pub(super) fn is_ahead(&self) -> bool {
+        !self.ahead.is_empty()
+    }
+
+    fn relist(&mut self) {
+        self.informer.relist();
+        self.ahead.clear();
+    }
+}
+
+/// Returns the text by which a server orders an object.
+fn storage_key(key: &ObjectRef) -> impl Iterator<Item = u8> {
+    key.namespace
+        .bytes()
+        .chain(std::iter::once(b'/'))
+        .chain(key.name.bytes())
+}

@@ -1,0 +1,307 @@
+//! Makes the writes of a Configurator visible to its cached reads.
+
+use std::sync::Arc;
+
+use configurator_core::document::Document;
+use configurator_core::fault::Fault;
+use configurator_core::request::{KubernetesRequest, KubernetesVerb, ObjectRef};
+use configurator_core::result::SinkResponse;
+use kube::api::ApiResource;
+use serde::Serialize;
+
+use super::dependencies::Progress;
+use super::fingerprint::Fingerprint;
+use super::monitor::SWEEP_INTERVAL;
+use super::query::{Part, Query};
+use super::view::KnownChange;
+use super::{Cache, InFlight, ReadCache, is_refusal};
+use crate::informers::CachedObject;
+use crate::objects::{items, text};
+
+/// A write in progress. If it is dropped unfinished, its outcome counts as unknown.
+pub(crate) struct Write<'a> {
+    /// `None` once the write has finished.
+    cache: Option<&'a Arc<Cache>>,
+    target: Target<'a>,
+    /// The dependency on the written part.
+    dependency: Option<InFlight<'a>>,
+}
+
+#[derive(Clone, Copy)]
+enum Target<'a> {
+    Object(&'a ApiResource, &'a ObjectRef),
+    Request(&'a KubernetesRequest),
+}
+
+impl ReadCache {
+    /// Returns a cached object, so that the caller can skip a status write. Makes `dependent` run again when the status changes. Returns
+    /// `None` without `spec.cache.reads`, and if the object is absent or in doubt.
+    pub(crate) async fn peek(
+        &self,
+        resource: &ApiResource,
+        key: &ObjectRef,
+        dependent: &ObjectRef,
+    ) -> Option<Document> {
+        let cache = self
+            .0
+            .as_ref()
+            .filter(|cache| cache.parts.configurator.cache.reads)?;
+        let query = cache.status_of(resource, key);
+        Box::pin(cache.watch(&query)).await;
+        cache
+            .look_up(&query, std::slice::from_ref(dependent))?
+            .first()?
+            .json
+            .clone()
+    }
+
+    /// Starts a write that does not pass through the sink. The status that it returns starts no run of `dependent`.
+    pub(crate) fn begin_write<'a>(
+        &'a self,
+        resource: &'a ApiResource,
+        key: &'a ObjectRef,
+        dependent: Option<&'a ObjectRef>,
+    ) -> Write<'a> {
+        let dependency = self.active().zip(dependent).and_then(|(cache, dependent)| {
+            let query = cache.status_of(resource, key);
+            let has_peeked = cache.state().dependencies.contains(dependent, &query);
+            has_peeked.then(|| InFlight::new(cache, query, std::slice::from_ref(dependent)))
+        });
+        Write {
+            cache: self.0.as_ref(),
+            target: Target::Object(resource, key),
+            dependency,
+        }
+    }
+
+    /// Records that another watch has shown this version of an object, so that the run which the event starts reads nothing older.
+    /// `resource` holds the group, the version and the plural.
+    pub(crate) fn observe(&self, resource: [&str; 3], object: &kube::api::ObjectMeta) {
+        // In a chain with dependencies, the late event starts another run instead.
+        if let Some(cache) = self.active()
+            && (!cache.parts.configurator.cache.dependencies
+                || cache.parts.configurator.machine.is_some())
+            && let Some(Ok(version)) = object.resource_version.as_deref().map(str::parse)
+        {
+            let key = ObjectRef {
+                namespace: object.namespace.clone().unwrap_or_default(),
+                name: object.name.clone().unwrap_or_default(),
+            };
+            cache.record(resource, &key, || KnownChange::Observed(version));
+        }
+    }
+
+    /// Works like [`observe`](Self::observe), for an object that a machine waits for.
+    pub(crate) fn observe_awaited(
+        &self,
+        seen: &configurator_core::machine::state::ObservedVersion,
+    ) {
+        if let Some(cache) = self.active() {
+            let object = seen.object.clone();
+            let key = ObjectRef {
+                namespace: object.namespace,
+                name: object.name,
+            };
+            cache.record(
+                [&object.group, &object.version, &object.plural],
+                &key,
+                || {
+                    seen.version
+                        .parse()
+                        .map_or(KnownChange::Absent, KnownChange::Observed)
+                },
+            );
+        }
+    }
+}
+
+impl Cache {
+    fn status_of(self: &Arc<Self>, resource: &ApiResource, key: &ObjectRef) -> Arc<Query> {
+        let resource = self.state().resources.share(resource);
+        Arc::new(Query {
+            resource,
+            key: key.clone(),
+            selector: None,
+            part: Part::Status,
+        })
+    }
+
+    /// Returns the cached result of a query, and makes `readers` depend on it.
+    pub(super) fn look_up(
+        self: &Arc<Self>,
+        query: &Arc<Query>,
+        readers: &[ObjectRef],
+    ) -> Option<Vec<Arc<CachedObject>>> {
+        // The event of any later change waits for this lock, and so finds the dependency.
+        let mut state = self.state();
+        let objects = state.watches.answer(query)?.objects;
+        if !readers.is_empty() {
+            self.track(
+                &mut state,
+                query,
+                readers,
+                Progress::Cached(Fingerprint::of_cached(&query.part, &objects)),
+            );
+        }
+        Some(objects)
+    }
+
+    /// Passes a change to the views that span its object. Computes and returns the change only if there is such a view.
+    pub(super) fn record(
+        self: &Arc<Self>,
+        [group, version, plural]: [&str; 3],
+        key: &ObjectRef,
+        change: impl Fn() -> KnownChange,
+    ) -> Option<KnownChange> {
+        let (mut state, now) = (self.state(), self.parts.clock.now());
+        let mut known = None;
+        for view in state.watches.views() {
+            let watched = &view.scope.resource;
+            if view.scope.spans(key) && watched.plural == plural && watched.group == group {
+                view.record(key, known.get_or_insert_with(&change), version, now);
+            }
+        }
+        if known.is_some() && state.sweep_at > now.after(SWEEP_INTERVAL) {
+            state.sweep_at = now.after(SWEEP_INTERVAL);
+            self.has_work.notify_one();
+        }
+        known
+    }
+}
+
+impl<'a> Write<'a> {
+    pub(super) const fn of_request(
+        cache: &'a Arc<Cache>,
+        request: &'a KubernetesRequest,
+        dependency: Option<InFlight<'a>>,
+    ) -> Self {
+        Self {
+            cache: Some(cache),
+            target: Target::Request(request),
+            dependency,
+        }
+    }
+
+    /// Finishes with the whole object that the server returned.
+    pub(crate) fn finish(mut self, result: Result<&impl Serialize, &kube::Error>) {
+        match result {
+            Ok(object) => self.record(|| {
+                Document::of(object).map_or(KnownChange::Unknown, |object| written(&object, false))
+            }),
+            Err(error) => self.fail(error),
+        }
+    }
+
+    /// Finishes with the resource version that the server returned.
+    pub(crate) fn finish_at(mut self, version: &str) {
+        self.record(|| {
+            version
+                .parse()
+                .map_or(KnownChange::Unknown, KnownChange::WrittenAt)
+        });
+    }
+
+    /// Finishes with an error.
+    pub(crate) fn fail(mut self, error: &kube::Error) {
+        if matches!(error, kube::Error::Api(status) if is_unapplied(status.code)) {
+            self.cache = None;
+        }
+    }
+
+    pub(super) fn finish_request(
+        mut self,
+        request: &KubernetesRequest,
+        response: &Result<SinkResponse, Fault>,
+    ) {
+        match (
+            response
+                .as_ref()
+                .map(|response| response.query_objects.first()),
+            request.subresource.as_deref(),
+        ) {
+            (Err(fault), _) if fault.status.is_some_and(is_unapplied) => self.cache = None,
+            (Err(_), _) => {}
+            (Ok(None), _) => self.record(|| KnownChange::Absent),
+            (Ok(Some(object)), None | Some("status")) => {
+                self.record(|| written(object, request.verb == KubernetesVerb::Delete))
+            }
+            (Ok(Some(_)), Some("token")) => self.cache = None,
+            (Ok(Some(object)), Some(_)) => {
+                self.finish_at(text(&object.to_value(), "/metadata/resourceVersion"))
+            }
+        }
+    }
+
+    fn record(&mut self, change: impl Fn() -> KnownChange) {
+        // A watch that starts later lists after this write.
+        let Some(cache) = self.cache.take().filter(|cache| cache.is_active()) else {
+            return;
+        };
+        let known = match self.target {
+            Target::Object(resource, key) => cache.record(
+                [&resource.group, &resource.version, &resource.plural],
+                key,
+                change,
+            ),
+            Target::Request(request) => {
+                let key = ObjectRef {
+                    namespace: request.namespace.clone(),
+                    name: request.name.clone(),
+                };
+                cache.record(
+                    [&request.group, &request.version, &request.plural],
+                    &key,
+                    change,
+                )
+            }
+        };
+        if let (Some(dependency), Some(KnownChange::Written(object))) =
+            (&mut self.dependency, known)
+        {
+            dependency.result = Some(Fingerprint::of_cached(&dependency.query.part, &[object]));
+        }
+    }
+}
+
+impl Drop for Write<'_> {
+    fn drop(&mut self) {
+        self.record(|| KnownChange::Unknown);
+    }
+}
+
+/// Returns whether an HTTP status shows that a write had no effect.
+const fn is_unapplied(status: u16) -> bool {
+    is_refusal(status) || matches!(status, 401 | 429)
+}
+
+/// Interprets the response to a successful write.
+fn written(response: &Document, is_deletion: bool) -> KnownChange {
+    if is_deletion || response.as_str().contains("\"deletionTimestamp\"") {
+        let object = response.to_value();
+        let is_gone = match text(&object, "/metadata/deletionTimestamp") {
+            "" => is_deletion,
+            _ => {
+                let grace = object
+                    .pointer("/metadata/deletionGracePeriodSeconds")
+                    .and_then(serde_json::Value::as_u64);
+                grace == Some(0)
+                    && items(&object, "/metadata/finalizers").is_empty()
+                    && items(&object, "/spec/finalizers").is_empty()
+            }
+        };
+        if is_gone {
+            // A server responds with the last state of the object, or with a `Status`.
+            let uids = [
+                text(&object, "/metadata/uid"),
+                text(&object, "/details/uid"),
+            ];
+            return uids
+                .into_iter()
+                .find(|uid| !uid.is_empty())
+                .map_or(KnownChange::Unknown, |uid| KnownChange::Deleted(uid.into()));
+        }
+    }
+    CachedObject::parse(response.clone()).map_or(KnownChange::Unknown, |object| {
+        KnownChange::Written(Arc::new(object))
+    })
+}
