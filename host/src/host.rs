@@ -72,7 +72,7 @@ impl Host {
     /// Returns a check for a liveness probe. It names the loops that make no progress. A loop that waits for a server does not count.
     pub fn liveness_check(&self) -> impl Fn() -> Vec<String> + Clone + Send + Sync + use<> {
         let liveness = self.tasks.liveness().clone();
-        let unavailable = self.context.availability.unavailable();
+        let unavailable = self.context.requests.availability.unavailable();
         move || {
             // Only runs wait for HTTP endpoints.
             if unavailable
@@ -140,16 +140,16 @@ impl Host {
             let election = Election::new(
                 shards.clone(),
                 context.client.clone(),
-                context.config_store.clone(),
+                context.stores.config_store.clone(),
                 context.metrics.clone(),
-                context.publisher.clone(),
+                context.outputs.publisher.clone(),
             );
             tasks.spawn(
                 TaskKind::Election,
                 liveness.essential("the election", election.run(tasks.clone(), context.seed)),
             );
         }
-        if let Some(recorder) = context.recorder.clone() {
+        if let Some(recorder) = context.outputs.recorder.clone() {
             let expiry = recorder.expire_periodically(context.clock.clone());
             tasks.spawn_until_drained(TaskKind::Worker, expiry);
         }

@@ -36,64 +36,89 @@ use crate::tenancy::Tenancy;
 /// The state that all Configurators of a host share.
 pub(crate) struct HostContext {
     pub(crate) client: Client,
-    pub(crate) config_store: Arc<dyn ConfigStore>,
-    pub(crate) secret_store: Arc<dyn SecretStore>,
-    pub(crate) secret_generator: Arc<dyn SecretGenerator>,
-    pub(crate) partitions: Arc<dyn Partitions>,
-    pub(crate) response_budget: ResponseBudget,
     pub(crate) cache_budgets: Arc<crate::cache::CacheBudgets>,
-    pub(crate) guest: GuestRuntime,
-    pub(crate) call_mode: CallMode,
-    /// The keys from which calls get secure random numbers.
-    pub(crate) random_keys: Arc<RandomKeys>,
-    pub(crate) modules: Arc<dyn ModuleSource>,
-    pub(crate) executor: Executor,
-    pub(crate) declarative: DeclarativeRequests,
     pub(crate) clock: SharedClock,
+    pub(crate) stores: HostStores,
+    pub(crate) handlers: Handlers,
+    pub(crate) requests: Requests,
+    pub(crate) outputs: Outputs,
+    pub(crate) settings: Settings,
     pub(crate) tenancy: Arc<Tenancy>,
-    pub(crate) publisher: Publisher,
-    pub(crate) observer: SharedObserver,
-    pub(crate) recorder: Option<Arc<Recorder>>,
     pub(crate) metrics: Arc<Metrics>,
-    pub(crate) availability: Arc<Availability>,
-    pub(crate) max_retry_after: Duration,
-    pub(crate) max_status_size: u64,
-    pub(crate) command_limits: CommandLimits,
-    /// The Configurator whose permissions the host does not review.
-    pub(crate) unreviewed: Option<ObjectRef>,
     /// The watches of objects.
     pub(crate) informers: Informers,
-    /// True if requests to Kubernetes name their Configurator. Configurators then share no watch.
-    pub(crate) identifies_requests: bool,
-    /// True if failed objects run again by themselves.
-    pub(crate) recovers: bool,
     /// True if the keys of handlers are lost with this host.
     pub(crate) has_volatile_config_store: bool,
-    pub(crate) state_retention: Duration,
-    /// The time for which the host keeps a namespace's part of the stores after finding that the Namespace is missing.
-    pub(crate) partition_grace: Duration,
     pub(crate) seed: u64,
     /// The shards that this host holds, if sharding is enabled.
     pub(crate) shards: Option<Arc<Shards>>,
     /// Claims Configurators for this host's group. `None` if sharding is disabled.
     pub(crate) claims: Option<Arc<ClaimClient>>,
-    /// The Configurators that this host runs.
-    pub(crate) scope: HostScope,
-    /// The key that seals machine states with a checksum.
-    pub(crate) state_key: Arc<HostKey>,
     /// The flows that are defined as separate resources. `None` until they are known.
     pub(crate) flows: watch::Sender<Option<Arc<FlowSet>>>,
+}
+
+/// The stores, and the key that seals the records in them.
+pub(crate) struct HostStores {
+    pub(crate) config_store: Arc<dyn ConfigStore>,
+    pub(crate) secret_store: Arc<dyn SecretStore>,
+    pub(crate) secret_generator: Arc<dyn SecretGenerator>,
+    pub(crate) partitions: Arc<dyn Partitions>,
+    /// The key that seals machine states with a checksum.
+    pub(crate) state_key: Arc<HostKey>,
+}
+
+/// What the host needs to load modules and to call their handlers.
+pub(crate) struct Handlers {
+    pub(crate) guest: GuestRuntime,
+    pub(crate) call_mode: CallMode,
+    /// The keys from which calls get secure random numbers.
+    pub(crate) random_keys: Arc<RandomKeys>,
+    pub(crate) modules: Arc<dyn ModuleSource>,
+}
+
+/// What the host needs to execute the requests of handlers.
+pub(crate) struct Requests {
+    pub(crate) response_budget: ResponseBudget,
+    pub(crate) executor: Executor,
+    pub(crate) declarative: DeclarativeRequests,
+    pub(crate) availability: Arc<Availability>,
+}
+
+/// The recipients of what happens in a host.
+pub(crate) struct Outputs {
+    pub(crate) publisher: Publisher,
+    pub(crate) observer: SharedObserver,
+    pub(crate) recorder: Option<Arc<Recorder>>,
+}
+
+/// The settings that apply to all Configurators.
+pub(crate) struct Settings {
+    pub(crate) max_retry_after: Duration,
+    pub(crate) max_status_size: u64,
+    pub(crate) command_limits: CommandLimits,
+    /// The Configurator whose permissions the host does not review.
+    pub(crate) unreviewed: Option<ObjectRef>,
+    /// True if requests to Kubernetes name their Configurator. Configurators then share no watch.
+    pub(crate) identifies_requests: bool,
+    /// True if failed objects run again by themselves.
+    pub(crate) recovers: bool,
+    pub(crate) state_retention: Duration,
+    /// The time for which the host keeps a namespace's part of the stores after finding that the Namespace is missing.
+    pub(crate) partition_grace: Duration,
+    /// The Configurators that this host runs.
+    pub(crate) scope: HostScope,
 }
 
 impl HostContext {
     /// Returns the stores that a Configurator's sets use.
     pub(crate) fn stores_of(&self, configurator: &Configurator) -> Stores {
         Stores {
-            config: self.config_store.clone(),
-            secrets: self.secret_store.clone(),
-            generator: self.secret_generator.clone(),
-            partitions: self.partitions.clone(),
-            key: self.state_key.clone(),
+            config: self.stores.config_store.clone(),
+            secrets: self.stores.secret_store.clone(),
+            generator: self.stores.secret_generator.clone(),
+            partitions: self.stores.partitions.clone(),
+            key: self.stores.state_key.clone(),
             namespace: configurator.key.namespace.clone(),
             partition: configurator.partition.clone(),
         }

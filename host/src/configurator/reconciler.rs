@@ -216,7 +216,7 @@ impl Reconciler {
         let uid = resource.uid().unwrap_or_default();
         let subject = Subject::configurator(&resource.key(), &uid);
         let event = HostEvent::warning(subject, reason, message);
-        self.host.publisher.publish(event);
+        self.host.outputs.publisher.publish(event);
     }
 
     /// Stops the worker of a deleted Configurator and removes its records, which are no longer needed.

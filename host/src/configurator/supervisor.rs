@@ -117,7 +117,7 @@ impl Supervisor {
                         self.sweep_due = Some(true);
                     }
                 }
-                Ok(()) = namespaces.changed(), if self.host.scope.is_limited() => {
+                Ok(()) = namespaces.changed(), if self.host.settings.scope.is_limited() => {
                     self.apply_scope();
                 }
                 Some(event) = flows.next() => self.on_flow(event),
@@ -246,7 +246,7 @@ impl Supervisor {
         let namespaces = self.host.tenancy.namespaces.known();
         let namespace = namespaces.as_ref().and_then(|all| all.get(&key.namespace));
         let namespace_labels = namespace.map(|namespace| &namespace.labels);
-        let scope = &self.host.scope;
+        let scope = &self.host.settings.scope;
         scope.contains(key, resource.labels(), namespace_labels)
     }
 

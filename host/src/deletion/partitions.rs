@@ -116,7 +116,7 @@ impl Cleaner<'_> {
         let gone: Vec<NamespaceId> = ids.filter(|id| !exists(id)).collect();
         // Remember deletions in other shards, in case this host takes over. A standby host rarely scans, so these entries must also expire.
         self.deleted.retain(|(_, uid), deleted_at| {
-            now < deleted_at.after(host.partition_grace)
+            now < deleted_at.after(host.settings.partition_grace)
                 || Shards::permit(host.shards.as_ref(), uid).is_ok()
         });
         // Record all deletions first, so that a scan retries them after a failure.
@@ -153,7 +153,7 @@ impl Cleaner<'_> {
             if let Some(deleted_at) = self.deleted.get_mut(id) {
                 *deleted_at = now;
             } else {
-                let due = found.unwrap_or(now).after(host.partition_grace);
+                let due = found.unwrap_or(now).after(host.settings.partition_grace);
                 if found.is_none() {
                     mark(host, id, now, due).await?;
                 }
@@ -190,7 +190,7 @@ fn marker_key((name, uid): &NamespaceId) -> String {
 async fn read_markers(
     host: &HostContext,
 ) -> Result<BTreeMap<NamespaceId, Option<Timestamp>>, Fault> {
-    let stored = host.config_store.scan(ORPHANS).await?;
+    let stored = host.stores.config_store.scan(ORPHANS).await?;
     let markers = stored.iter().filter_map(|(key, value)| {
         let (name, uid) = key.strip_prefix(ORPHANS)?.split_once('/')?;
         Some(((name.to_owned(), uid.to_owned()), value.parse().ok()))
@@ -223,7 +223,7 @@ async fn write(host: &HostContext, (_, uid): &NamespaceId, write: Write) -> Resu
         return Ok(false);
     };
     let fences = Permit::fences_of(permit.as_ref());
-    host.config_store.write(vec![write], fences).await?;
+    host.stores.config_store.write(vec![write], fences).await?;
     Ok(true)
 }
 
@@ -235,21 +235,25 @@ async fn remove(host: &HostContext, (name, uid): &NamespaceId) -> Result<bool, F
     let fences = Permit::fences_of(permit.as_ref());
     let partition = Partition::of_namespace(name, uid);
     let write = Write::DeletePrefix(partition.prefix().to_owned());
-    host.config_store.write(vec![write], fences).await?;
-    host.secret_store.delete_all(partition.prefix()).await?;
+    host.stores.config_store.write(vec![write], fences).await?;
+    host.stores
+        .secret_store
+        .delete_all(partition.prefix())
+        .await?;
     Ok(true)
 }
 
 /// Returns the partitions of both stores whose namespaces do not exist.
 async fn find_orphans(host: &HostContext) -> Result<BTreeSet<NamespaceId>, Fault> {
     let mut found = BTreeSet::new();
-    let config = host.config_store.as_ref();
+    let config = host.stores.config_store.as_ref();
     for name in segments_below(config, NAMESPACES).await? {
         let uids = segments_below(config, &format!("{NAMESPACES}{name}/")).await?;
         found.extend(uids.into_iter().map(|uid| (name.clone(), uid)));
     }
-    for name in host.secret_store.folders(NAMESPACES).await? {
+    for name in host.stores.secret_store.folders(NAMESPACES).await? {
         let uids = host
+            .stores
             .secret_store
             .folders(&format!("{NAMESPACES}{name}/"))
             .await?;

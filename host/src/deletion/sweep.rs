@@ -40,9 +40,9 @@ pub(crate) async fn remove_records(host: &HostContext, uid: &str) -> Result<(), 
         return Ok(());
     };
     let fences = Permit::fences_of(permit.as_ref());
-    let ledger = Ledger::new(host.config_store.clone(), uid);
+    let ledger = Ledger::new(host.stores.config_store.clone(), uid);
     ledger.remove_all(fences).await?;
-    Effects::remove_all(host.config_store.as_ref(), uid, fences).await
+    Effects::remove_all(host.stores.config_store.as_ref(), uid, fences).await
 }
 
 /// Marks the state records of a deleted Configurator as retired. The host removes them when the retention period ends.
@@ -58,10 +58,10 @@ async fn retire(host: &HostContext, owner: &str) -> Result<(), Fault> {
         return Ok(());
     };
     let fences = Permit::fences_of(permit.as_ref());
-    let records = StateRecords::of_owner(host.config_store.clone(), owner);
+    let records = StateRecords::of_owner(host.stores.config_store.clone(), owner);
     let now = host.clock.now();
     records.retire(now, fences).await?;
-    match host.state_retention.is_zero() {
+    match host.settings.state_retention.is_zero() {
         true => records.remove_retired(now, fences).await,
         false => Ok(()),
     }
@@ -71,7 +71,7 @@ async fn retire(host: &HostContext, owner: &str) -> Result<(), Fault> {
 /// no host was running.
 pub(crate) async fn sweep(host: Arc<HostContext>, is_thorough: bool) {
     let sweeping = async {
-        let store = host.config_store.as_ref();
+        let store = host.stores.config_store.as_ref();
         let mut recorded = Names::default();
         if is_thorough {
             recorded.uids.extend(Ledger::owners(store).await?);
@@ -105,13 +105,13 @@ pub(crate) async fn sweep(host: Arc<HostContext>, is_thorough: bool) {
                 continue;
             };
             let fences = Permit::fences_of(permit.as_ref());
-            let records = StateRecords::of_owner(host.config_store.clone(), owner);
+            let records = StateRecords::of_owner(host.stores.config_store.clone(), owner);
             match (existing.owners.contains(owner), retired.get(owner)) {
                 (true, None) => {}
                 (true, Some(_)) => records.resume(fences).await?,
                 (false, None) => retire(&host, owner).await?,
                 (false, Some(since)) => {
-                    if host.clock.now() >= since.after(host.state_retention) {
+                    if host.clock.now() >= since.after(host.settings.state_retention) {
                         records.remove_retired(*since, fences).await?;
                     }
                 }

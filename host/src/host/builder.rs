@@ -27,7 +27,7 @@ use crate::cluster::{self, Cluster};
 use crate::declarative::DeclarativeRequests;
 use crate::events::Publisher;
 use crate::executor::Executor;
-use crate::host_context::HostContext;
+use crate::host_context::{Handlers, HostContext, HostStores, Outputs, Requests, Settings};
 use crate::informers::Informers;
 use crate::machine::pending::CommandLimits;
 use crate::metrics::Metrics;
@@ -563,46 +563,57 @@ impl HostBuilder {
             }),
             shards,
             claims,
-            scope: self.scope,
-            state_key,
-            random_keys: Arc::new(random_keys),
             flows: watch::Sender::new(None),
             client: retrying_client,
-            config_store,
-            secret_store,
-            secret_generator: generator,
-            partitions,
-            guest,
-            call_mode: self.call_mode,
-            modules: Arc::new(PolicyCheckedSource {
-                source: Arc::new(PanicGuard(
-                    self.modules
-                        .unwrap_or_else(|| Arc::new(ModuleDirectory::new("."))),
-                )),
-                policy,
-            }),
-            executor,
-            response_budget,
             cache_budgets,
-            declarative,
             clock,
-            publisher,
-            observer: self.observer.unwrap_or_else(|| Arc::new(NoObserver)),
-            recorder: (self.recorder)
-                .map(|recorder| Arc::new(recorder.with_drop_counter(metrics.recordings_dropped()))),
-            identifies_requests: self.identifies_requests,
-            recovers: !self.lacks_recovery,
             has_volatile_config_store: self.has_volatile_config_store,
-            metrics,
-            availability,
-            max_retry_after,
-            max_status_size: self.max_status_size.unwrap_or(DEFAULT_MAX_STATUS_SIZE),
-            command_limits: self.command_limits,
-            unreviewed: self.unreviewed,
             informers: Informers::default(),
-            state_retention: self.state_retention.unwrap_or(DEFAULT_STATE_RETENTION),
-            partition_grace: self.partition_grace.unwrap_or(DEFAULT_PARTITION_GRACE),
             seed,
+            stores: HostStores {
+                state_key,
+                config_store,
+                secret_store,
+                secret_generator: generator,
+                partitions,
+            },
+            handlers: Handlers {
+                random_keys: Arc::new(random_keys),
+                guest,
+                call_mode: self.call_mode,
+                modules: Arc::new(PolicyCheckedSource {
+                    source: Arc::new(PanicGuard(
+                        self.modules
+                            .unwrap_or_else(|| Arc::new(ModuleDirectory::new("."))),
+                    )),
+                    policy,
+                }),
+            },
+            requests: Requests {
+                executor,
+                response_budget,
+                declarative,
+                availability,
+            },
+            outputs: Outputs {
+                publisher,
+                observer: self.observer.unwrap_or_else(|| Arc::new(NoObserver)),
+                recorder: (self.recorder).map(|recorder| {
+                    Arc::new(recorder.with_drop_counter(metrics.recordings_dropped()))
+                }),
+            },
+            metrics,
+            settings: Settings {
+                scope: self.scope,
+                identifies_requests: self.identifies_requests,
+                recovers: !self.lacks_recovery,
+                max_retry_after,
+                max_status_size: self.max_status_size.unwrap_or(DEFAULT_MAX_STATUS_SIZE),
+                command_limits: self.command_limits,
+                unreviewed: self.unreviewed,
+                state_retention: self.state_retention.unwrap_or(DEFAULT_STATE_RETENTION),
+                partition_grace: self.partition_grace.unwrap_or(DEFAULT_PARTITION_GRACE),
+            },
         });
         let (reports, _) = watch::channel(HostReport::default());
         Ok(Host {

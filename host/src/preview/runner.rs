@@ -77,21 +77,21 @@ impl<'a> Runner<'a> {
         let journal = Arc::<Journal>::default();
         let kubernetes = Arc::new(DryRunKubernetes::new(client, journal.clone()));
         let config = Arc::new(ConfigOverlay::new(
-            host.config_store.clone(),
+            host.stores.config_store.clone(),
             journal.clone(),
         ));
         let secrets = Arc::new(SecretOverlay::new(
-            host.secret_store.clone(),
+            host.stores.secret_store.clone(),
             journal.clone(),
         ));
         let sinks = Sinks {
             kubernetes: kubernetes.clone(),
             configstore: Arc::new(
-                ConfigstoreSink::new(config.clone()).partitions(host.partitions.clone()),
+                ConfigstoreSink::new(config.clone()).partitions(host.stores.partitions.clone()),
             ),
             secretstore: Arc::new(
-                SecretstoreSink::new(secrets.clone(), host.secret_generator.clone())
-                    .partitions(host.partitions.clone()),
+                SecretstoreSink::new(secrets.clone(), host.stores.secret_generator.clone())
+                    .partitions(host.stores.partitions.clone()),
             ),
             http: Arc::new(UnsentSink(journal.clone())),
             extension: Arc::new(UnsentSink(journal.clone())),
@@ -104,8 +104,8 @@ impl<'a> Runner<'a> {
                 journal: journal.clone(),
             }));
         let metrics = Arc::new(Metrics::new(
-            host.guest.clone(),
-            host.response_budget.clone(),
+            host.handlers.guest.clone(),
+            host.requests.response_budget.clone(),
             Background::inline(),
         ));
         let (publisher, events) = Publisher::new(metrics.clone());
@@ -115,9 +115,9 @@ impl<'a> Runner<'a> {
             Tasks::default(),
             publisher.clone(),
             metrics.clone(),
-            host.response_budget.clone(),
+            host.requests.response_budget.clone(),
         );
-        let key = Arc::new(host.state_key.with_store(secrets.clone()));
+        let key = Arc::new(host.stores.state_key.with_store(secrets.clone()));
         let host_client = dry_run_client(&host.client);
         let inventories = InventoryStore::new(
             host_client.clone(),
@@ -265,13 +265,9 @@ impl<'a> Runner<'a> {
         mut step: Step,
         owner: &Owner,
     ) -> Result<(), StopReason> {
-        let HostContext {
-            clock,
-            response_budget,
-            ..
-        } = self.host;
+        let (clock, response_budget) = (&self.host.clock, &self.host.requests.response_budget);
         let responses = response_budget.resume(PausedResponses::default());
-        let yields = matches!(self.host.call_mode, CallMode::Parallel);
+        let yields = matches!(self.host.handlers.call_mode, CallMode::Parallel);
         let mut refusals = Vec::new();
         let failure = loop {
             let redactor = Arc::new(self.journal.redactor());
@@ -361,18 +357,18 @@ impl<'a> Runner<'a> {
             .ok_or_else(|| StopReason::failed("the module is not loaded"))?;
         // Calls of real runs take priority.
         let (guest, limits) = (
-            &self.host.guest,
+            &self.host.handlers.guest,
             CallLimits {
                 is_low_priority: true,
                 ..run.configurator().limits
             },
         );
         // A preview never gets the key of the real call, so it cannot reveal that call's random values.
-        let (mode, handler, input) = (&self.host.call_mode, &call.handler, &call.input);
+        let (mode, handler, input) = (&self.host.handlers.call_mode, &call.handler, &call.input);
         let report = mode
             .call(guest, &module, handler, input, limits, no_log())
             .await;
-        if self.host.random_keys.apply_to(&module) {
+        if self.host.handlers.random_keys.apply_to(&module) {
             // Any other sequence shows whether the result has random values.
             let guest = guest.with_random_key([0; 32]);
             let other = mode.call(&guest, &module, handler, input, limits, no_log());

@@ -54,10 +54,10 @@ impl PinnedModules {
         };
         let limits = limits.owned_by(uid).with_namespace(&namespace);
         Self {
-            source: host.modules.clone(),
-            guest: host.guest.clone(),
+            source: host.handlers.modules.clone(),
+            guest: host.handlers.guest.clone(),
             owner: owner_of(&limits),
-            call_mode: host.call_mode.clone(),
+            call_mode: host.handlers.call_mode.clone(),
             spec: resource.spec.module.clone(),
             policies,
             namespace,

@@ -43,12 +43,12 @@ pub(super) async fn check(
     let key = resource.key();
     let mut configurator = declaration::check(resource, flows)
         .map_err(|error| Refusal::new("Invalid", error.to_string()))?;
-    configurator.retry.max_retry_after = host.max_retry_after;
-    configurator.retry.recovers = host.recovers;
-    if !host.recovers && configurator.deletion.timeout == Duration::MAX {
+    configurator.retry.max_retry_after = host.settings.max_retry_after;
+    configurator.retry.recovers = host.settings.recovers;
+    if !host.settings.recovers && configurator.deletion.timeout == Duration::MAX {
         configurator.deletion.timeout = Duration::from_mins(10);
     }
-    configurator.limits.status_size = host.max_status_size;
+    configurator.limits.status_size = host.settings.max_status_size;
     let policy = host.tenancy.policies.wait_for(&key.namespace).await;
     check_policy(&policy, &mut configurator, resource)?;
     check_configurators(host, &policy, resource).await?;
@@ -83,7 +83,7 @@ pub(super) async fn check(
         configurator.parameters = Document::of(&sourced.merged_under(&resource.spec.parameters))
             .map_err(|error| Refusal::new("Invalid", format!("spec.parametersFrom: {error}")))?;
     }
-    check_memory(&configurator, host.guest.memory().limit())?;
+    check_memory(&configurator, host.handlers.guest.memory().limit())?;
     Ok(CheckedConfigurator {
         configurator,
         policy,

@@ -58,7 +58,7 @@ struct LoadGuard<'a> {
 
 impl Drop for LoadGuard<'_> {
     fn drop(&mut self) {
-        self.host.observer.on_load_end(&self.key);
+        self.host.outputs.observer.on_load_end(&self.key);
     }
 }
 
@@ -77,7 +77,7 @@ pub(super) async fn load(
     } = checked;
     let key = resource.key();
     let selector = declaration::namespace_selector(resource);
-    host.observer.on_notice(
+    host.outputs.observer.on_notice(
         &key,
         &Notice::Loading {
             module: resource.spec.module.display_name(),
@@ -312,7 +312,7 @@ pub(super) async fn check_state(
 
 /// Returns the recorder for the runs of a Configurator, if recording is enabled.
 pub(super) fn recorder(host: &HostContext, configurator: &Configurator) -> Option<Arc<Recorder>> {
-    let recorder = host.recorder.clone()?;
+    let recorder = host.outputs.recorder.clone()?;
     let is_enabled = configurator.record.unwrap_or(recorder.records_all());
     is_enabled.then_some(recorder)
 }

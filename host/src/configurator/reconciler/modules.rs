@@ -89,6 +89,7 @@ impl ModuleLoader<'_> {
     async fn fetch(&self, declared: DeclaredModule<'_>) -> Result<FetchedModule, Refusal> {
         let fetched = self
             .host
+            .handlers
             .modules
             .fetch(declared.spec, &self.policy.modules)
             .await;
@@ -107,8 +108,8 @@ impl ModuleLoader<'_> {
         if let Some(recorder) = self.recorder {
             recorder.store_module(bytes.clone()).await;
         }
-        let guest = &self.host.guest;
-        let loaded = match &self.host.call_mode {
+        let guest = &self.host.handlers.guest;
+        let loaded = match &self.host.handlers.call_mode {
             CallMode::Parallel => {
                 guest
                     .load_for(owner_of(&self.configurator.limits), bytes, source)

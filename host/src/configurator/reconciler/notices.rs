@@ -30,9 +30,9 @@ impl Reconciler {
                 tracing::warn!(configurator = %key, "{message}");
                 HostEvent::warning(subject(), "ModuleRolledBack", message.clone())
             }
-            _ => return self.host.observer.on_notice(&key, notice),
+            _ => return self.host.outputs.observer.on_notice(&key, notice),
         };
-        self.host.publisher.publish(event);
-        self.host.observer.on_notice(&key, notice);
+        self.host.outputs.publisher.publish(event);
+        self.host.outputs.observer.on_notice(&key, notice);
     }
 }

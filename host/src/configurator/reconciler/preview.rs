@@ -66,7 +66,7 @@ pub(crate) async fn load(
         && (status.canary.is_some() || status.rolled_back.is_some())
         && let Some(stable) = &status.module_digest
     {
-        modules.main = host.guest.loaded(stable).ok_or_else(|| Refusal::new("ModuleNotFound", format!("this host has not loaded the stable module {stable}; name a module with --module")))?;
+        modules.main = host.handlers.guest.loaded(stable).ok_or_else(|| Refusal::new("ModuleNotFound", format!("this host has not loaded the stable module {stable}; name a module with --module")))?;
     }
     // Tolerate a failed read, because the previewed change may repair an unreadable source.
     let replaced = SourcedParameters::read(&client, &policy.ceiling, &stored.parameters_from).await;

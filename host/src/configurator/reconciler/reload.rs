@@ -102,7 +102,7 @@ impl Reconciler {
                 }
             };
             let modules = &checked.policy.modules;
-            let version = source::version(&*host.modules, &resource.spec, modules).await;
+            let version = source::version(&*host.handlers.modules, &resource.spec, modules).await;
             let loaded = load(&host, checked, &resource, stable_digest).await;
             LoadResult {
                 resource,

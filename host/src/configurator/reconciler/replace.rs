@@ -77,9 +77,9 @@ impl Reconciler {
         }
         let host = &self.host;
         let ledger = needs_ledger(&configurator)
-            .then(|| Ledger::new(host.config_store.clone(), &configurator.uid));
+            .then(|| Ledger::new(host.stores.config_store.clone(), &configurator.uid));
         let client = acting_as(&host.client, configurator.service_account.as_ref());
-        let (client, informers) = match host.identifies_requests {
+        let (client, informers) = match host.settings.identifies_requests {
             true => (identified(client, key.clone()), Informers::default()),
             false => (client, host.informers.clone()),
         };
@@ -102,8 +102,8 @@ impl Reconciler {
         let sets = configurator.sets.is_some().then(|| {
             let inventories = InventoryStore::new(
                 host.client.clone(),
-                host.config_store.clone(),
-                host.state_key.clone(),
+                host.stores.config_store.clone(),
+                host.stores.state_key.clone(),
                 &configurator,
             );
             let kinds = ServedKinds::new(host.client.clone());
@@ -116,8 +116,8 @@ impl Reconciler {
             client.clone(),
             resource.clone(),
             &configurator,
-            host.config_store.clone(),
-            host.state_key.clone(),
+            host.stores.config_store.clone(),
+            host.stores.state_key.clone(),
         );
         let recorder = recorder(host, &configurator);
         let pinned_modules = PinnedModules::new(host, declared, recorder.clone());
@@ -125,21 +125,21 @@ impl Reconciler {
         let rolled_back = rolled_back.map(|rolled_back| rolled_back.digest.clone());
         let context = Arc::new(RunContext {
             machine: store.map(|store| Arc::new(MachineContext::new(store, pinned_modules))),
-            guest: host.guest.clone(),
-            call_mode: host.call_mode.clone(),
-            random_keys: host.random_keys.clone(),
+            guest: host.handlers.guest.clone(),
+            call_mode: host.handlers.call_mode.clone(),
+            random_keys: host.handlers.random_keys.clone(),
             rollout: Arc::new(Rollout::new(module, rolled_back)),
-            executor: host.executor.with_cache(cache.clone()),
+            executor: host.requests.executor.with_cache(cache.clone()),
             cache,
-            responses: host.response_budget.clone(),
+            responses: host.requests.response_budget.clone(),
             suspects: SuspectRequests::new(configurator.concurrency),
             clock: host.clock.clone(),
             client,
             host_client: host.client.clone(),
             resource,
             effects: Effects::new(
-                host.config_store.clone(),
-                host.state_key.clone(),
+                host.stores.config_store.clone(),
+                host.stores.state_key.clone(),
                 &configurator,
                 host.clock.clone(),
             ),
@@ -148,9 +148,9 @@ impl Reconciler {
             sets,
             retrying: crate::run::progress::Retrying::default(),
             own_fields: crate::run::own_fields::OwnFields::new(&key),
-            publisher: host.publisher.clone(),
+            publisher: host.outputs.publisher.clone(),
             recorder,
-            observer: host.observer.clone(),
+            observer: host.outputs.observer.clone(),
             metrics: host.metrics.clone(),
         });
         let before = self.observed.stable.replace(digest.clone());
@@ -160,7 +160,7 @@ impl Reconciler {
         self.observed.running = Some((configurator.generation, digest.clone()));
         self.observed.is_suspended = configurator.suspend;
         self.observed.report = WorkerReport::default();
-        if self.host.unreviewed.as_ref() != Some(&configurator.key) {
+        if self.host.settings.unreviewed.as_ref() != Some(&configurator.key) {
             self.permissions.start(configurator.clone(), watched);
         }
         self.reporter.publish(ReconcilerReport::default());
@@ -179,9 +179,9 @@ impl Reconciler {
             related,
             namespaces: namespaces.map(Box::new),
             informers,
-            declarative: host.declarative.clone(),
-            availability: host.availability.clone(),
-            command_limits: host.command_limits,
+            declarative: host.requests.declarative.clone(),
+            availability: host.requests.availability.clone(),
+            command_limits: host.settings.command_limits,
             requesters: host.tenancy.requesters.clone(),
             tasks: self.tasks.clone(),
             seed: host.seed,

@@ -61,7 +61,7 @@ impl Reconciler {
         if is_newer || resource.metadata.deletion_timestamp.is_some() || !self.loads.is_idle() {
             return;
         }
-        let modules = self.host.modules.clone();
+        let modules = self.host.handlers.modules.clone();
         let policy = self.admission.policy().clone();
         let polling = async move { version(&*modules, &resource.spec, &policy.modules).await };
         self.source.current = Some(in_background(polling.boxed()));
@@ -101,7 +101,7 @@ impl Reconciler {
         let intervals = resource
             .spec
             .all_modules()
-            .map(|module| self.host.modules.interval(module.spec));
+            .map(|module| self.host.handlers.modules.interval(module.spec));
         intervals.max().unwrap_or_default()
     }
 

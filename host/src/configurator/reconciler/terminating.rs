@@ -220,6 +220,7 @@ fn report(host: &HostContext, namespace: &str, reason: &str, message: String) {
         },
         uid: uid.unwrap_or_default(),
     };
-    host.publisher
+    host.outputs
+        .publisher
         .publish(HostEvent::warning(subject, reason, message).distinct());
 }
