@@ -131,6 +131,10 @@ impl SecretStore for KubernetesSecretStore {
                 fault.message += ", or stop the hosts and run `configurator store reseal`";
                 Err(fault)
             }
+            // The host that created the key may have stopped before it wrote the marker.
+            Some(key) if name == STATE_KEY && !must_exist => {
+                self.raise_marker(KEY_CREATED, 1).await.map(|()| Some(key))
+            }
             secret => Ok(secret),
         }
     }

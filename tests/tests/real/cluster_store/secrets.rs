@@ -35,7 +35,16 @@ async fn a_deleted_state_key_is_reported() -> Result<()> {
     let wire = Wire::open(Stores::Embedded).await?;
     let store = wire.secrets();
     assert_eq!(store.get(STATE_KEY).await?, None);
-    let (key, _) = store.create(STATE_KEY, Document::of(&"key")?).await?;
+    // The creator stops before it has noted that the key exists.
+    let crashing = wire.another();
+    let creator = crashing.secrets();
+    assert!(
+        crashing
+            .crash_after(2, creator.create(STATE_KEY, Document::of(&"key")?))
+            .await
+            .is_none()
+    );
+    let key = store.get(STATE_KEY).await?.unwrap();
     wire.api()
         .delete("configurator-store-state-key", &DeleteParams::default())
         .await?;
