@@ -30,7 +30,7 @@ use parking_lot::Mutex;
 pub(crate) use self::connection::relisting_after_denial;
 pub(crate) use self::informer::{Change, Informer, Listener, SyncState};
 use self::shared::SharedWatch;
-pub(crate) use self::store::{Budget, CachedObject, Labels, Store};
+pub(crate) use self::store::{Budget, CachedObject, Store};
 pub(crate) use self::watch::{Events, Watch, WatchError, WatchEvent, try_map};
 use crate::objects;
 use crate::tasks::Tasks;
