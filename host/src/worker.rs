@@ -13,7 +13,7 @@ mod leftovers;
 mod listing;
 mod machines;
 mod objects;
-mod related;
+pub(crate) mod related;
 mod report;
 mod round_robin;
 mod runs;
