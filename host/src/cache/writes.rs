@@ -55,6 +55,13 @@ impl ReadCache {
             .clone()
     }
 
+    /// Counts a write that the caller has skipped.
+    pub(crate) fn count_skipped_write(&self) {
+        if let Some(cache) = &self.0 {
+            cache.state().metrics.write_skipped();
+        }
+    }
+
     /// Starts a write that does not pass through the sink. The status that it returns starts no run of `dependent`.
     pub(crate) fn begin_write<'a>(
         &'a self,

@@ -46,6 +46,7 @@ pub use self::memento::read_unverified;
 use self::memento::{FORMAT_VERSION, check_successor, sealed_fields, split_memento};
 pub(crate) use self::reseal::RefusedState;
 use super::state_records::{Entry, StateRecords};
+use crate::cache::ReadCache;
 use crate::cluster::faults::fault_of;
 use crate::objects;
 use crate::seal::HostKey;
@@ -66,6 +67,7 @@ pub(crate) struct StateStore {
     configurator: ObjectRef,
     records: StateRecords,
     key: Arc<HostKey>,
+    cache: ReadCache,
 }
 
 /// An object, and the metadata of its stored state.
@@ -150,7 +152,13 @@ impl StateStore {
             configurator: configurator.key.clone(),
             records: StateRecords::new(config, &configurator.key),
             key,
+            cache: ReadCache::default(),
         })
+    }
+
+    /// Makes the writes of states visible to the reads of this cache.
+    pub(crate) fn with_cache(self, cache: ReadCache) -> Self {
+        Self { cache, ..self }
     }
 
     /// Loads the current object and its state, after stamping its records with `fences`.

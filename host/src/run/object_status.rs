@@ -9,6 +9,7 @@ use configurator_core::field_manager;
 use configurator_core::handler::WatchEvent;
 use configurator_core::request::ObjectRef;
 use configurator_core::run::RunMember;
+use configurator_core::time::Timestamp;
 use kube::api::{DynamicObject, GroupVersionKind, ListParams, PatchParams};
 use kube::discovery;
 use serde_json::{Value, json};
@@ -19,21 +20,18 @@ use super::progress::Progress;
 use crate::cluster::faults::{fault_of, is_uid_mismatch};
 use crate::objects;
 use crate::permissions::WatchedResource;
+use crate::unchanged::Apply;
 
 impl RunContext {
-    /// Applies the status fields of a Configurator's handlers. Returns the object, or `None` if it is deleted.
-    pub(crate) async fn write_status(
-        &self,
-        configurator: &Configurator,
-        member: &RunMember,
-        status: Value,
-    ) -> Result<Option<Value>, Fault> {
-        self.report_status(configurator, member, Some(status), None)
-            .await
+    /// Applies the status fields of a machine's nodes. A late event could not repeat them, so the cache skips nothing. Returns the object,
+    /// or `None` if it is deleted.
+    pub(crate) async fn write_status(&self, configurator: &Configurator, member: &RunMember, status: Value) -> Result<Option<Value>, Fault> {
+        let update = StatusUpdate::new(configurator, member, Some(status), None);
+        self.update_status(update, None).await
     }
 
     /// Writes the handlers' `fields`, and the conditions for `progress`. Either part stays as it is if it is `None`. The fields of a failed
-    /// attempt add to the earlier ones instead of replacing them.
+    /// attempt add to the earlier ones instead of replacing them. Sends nothing if the cached object already has this status.
     pub(crate) async fn report_status(
         &self,
         configurator: &Configurator,
@@ -41,46 +39,41 @@ impl RunContext {
         fields: Option<Value>,
         progress: Option<&Progress>,
     ) -> Result<Option<Value>, Fault> {
-        let has_failed = matches!(progress, Some(Progress::Retrying(..) | Progress::Failed(_)));
-        let is_released =
-            member.event == WatchEvent::Deleted && matches!(progress, Some(Progress::Ready));
-        let has_conditions = configurator.status_conditions && !is_released;
-        match fields {
-            None if !has_conditions => return Ok(None),
-            Some(fields) if !has_conditions && !has_failed => {
-                return self.apply_status(configurator, member, fields).await;
+        let update = StatusUpdate::new(configurator, member, fields, progress);
+        if update.fields.is_none() && !update.has_conditions {
+            return Ok(None);
+        }
+        let cached = match member.event {
+            WatchEvent::Deleted => None,
+            _ => self.cache.peek(&self.resource, &member.key, &member.key).await,
+        };
+        let cached = cached.map(|object| object.to_value()).filter(|object| objects::text(object, "/metadata/uid") == member.uid);
+        self.update_status(update, cached).await
+    }
+
+    async fn update_status(&self, mut update: StatusUpdate<'_>, cached: Option<Value>) -> Result<Option<Value>, Fault> {
+        let (configurator, member) = (update.configurator, update.member);
+        if !update.has_conditions && !update.keeps_fields && let Some(fields) = update.fields.take() {
+            return self.apply_status(configurator, member, fields, cached).await;
+        }
+        if let Some(cached) = cached {
+            match update.changed_status(&cached, self.clock.now()) {
+                None => {
+                    self.cache.count_skipped_write();
+                    return Ok(Some(cached));
+                }
+                // Fields from an outdated object must not overwrite newer ones.
+                Some(_) if update.keeps_fields => {}
+                Some(status) => return self.apply_status(configurator, member, status, Some(cached)).await,
             }
-            _ => {}
         }
         let Some(live) = self.read_watched(&member.key, &member.uid).await? else {
             return Ok(None);
         };
         let live = json!(live);
-        let owned = managed_fields::owned_through(
-            "status",
-            &field_manager::of_status(&configurator.key),
-            &live,
-        );
-        let before = owned.get("status").cloned().unwrap_or_else(|| json!({}));
-        let mut status = if has_failed || fields.is_none() {
-            before.clone()
-        } else {
-            json!({})
-        };
-        if let Some(fields) = fields {
-            merge(&mut status, fields);
-        }
-        if has_conditions {
-            let generation = member
-                .object
-                .to_value()
-                .pointer("/metadata/generation")
-                .cloned();
-            conditions::update(&mut status, &before, progress, generation, self.clock.now());
-        }
-        match status == before {
-            true => Ok(Some(live)),
-            false => self.apply_status(configurator, member, status).await,
+        match update.changed_status(&live, self.clock.now()) {
+            None => Ok(Some(live)),
+            Some(status) => self.apply_status(configurator, member, status, None).await,
         }
     }
 
@@ -110,6 +103,7 @@ impl RunContext {
         configurator: &Configurator,
         member: &RunMember,
         status: Value,
+        cached: Option<Value>,
     ) -> Result<Option<Value>, Fault> {
         let RunMember { key, uid, .. } = member;
         let limit = configurator.limits.status_size;
@@ -129,12 +123,20 @@ impl RunContext {
             "metadata": {"name": key.name, "uid": uid},
             "status": status,
         });
-        let params = PatchParams::apply(&field_manager::of_status(&configurator.key));
+        let manager = field_manager::of_status(&configurator.key);
+        let apply = Apply { manager: &manager, subresource: "status", body: &body };
+        if let Some(cached) = cached.filter(|cached| apply.changes_nothing(cached)) {
+            self.cache.count_skipped_write();
+            return Ok(Some(cached));
+        }
+        let params = PatchParams::apply(&manager);
+        let write = self.cache.begin_write(&self.resource, key, Some(key));
         let mut written = objects::apply_status(&api, &key.name, &params, &body).await;
         if matches!(&written, Err(kube::Error::Api(status)) if may_force(&status.message)) {
             self.own_fields.record_forced(key);
             written = objects::apply_status(&api, &key.name, &params.force(), &body).await;
         }
+        write.finish(written.as_ref());
         match written {
             Ok(object) => {
                 if let Ok(version) = objects::text(&object, "/metadata/resourceVersion").parse() {
@@ -174,6 +176,41 @@ impl RunContext {
             kind.kind
         );
         Err(Fault::new(FaultKind::UnsupportedResourceOperation, message))
+    }
+}
+
+/// The change that an attempt makes to the status of its object.
+struct StatusUpdate<'a> {
+    configurator: &'a Configurator,
+    member: &'a RunMember,
+    fields: Option<Value>,
+    progress: Option<&'a Progress>,
+    /// True if the fields of earlier attempts stay.
+    keeps_fields: bool,
+    has_conditions: bool,
+}
+
+impl<'a> StatusUpdate<'a> {
+    fn new(configurator: &'a Configurator, member: &'a RunMember, fields: Option<Value>, progress: Option<&'a Progress>) -> Self {
+        let has_failed = matches!(progress, Some(Progress::Retrying(..) | Progress::Failed(_)));
+        let is_released = member.event == WatchEvent::Deleted && matches!(progress, Some(Progress::Ready));
+        Self { keeps_fields: has_failed || fields.is_none(), has_conditions: configurator.status_conditions && !is_released, configurator, member, fields, progress }
+    }
+
+    /// Returns the status to apply to an object, or `None` if the Configurator already owns exactly that status.
+    fn changed_status(&self, object: &Value, now: Timestamp) -> Option<Value> {
+        let manager = field_manager::of_status(&self.configurator.key);
+        let owned = managed_fields::owned_through("status", &manager, object);
+        let before = owned.get("status").cloned().unwrap_or_else(|| json!({}));
+        let mut status = if self.keeps_fields { before.clone() } else { json!({}) };
+        if let Some(fields) = &self.fields {
+            merge(&mut status, fields.clone());
+        }
+        if self.has_conditions {
+            let generation = self.member.object.to_value().pointer("/metadata/generation").cloned();
+            conditions::update(&mut status, &before, self.progress, generation, now);
+        }
+        (status != before).then_some(status)
     }
 }
 

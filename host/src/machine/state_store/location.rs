@@ -131,7 +131,10 @@ impl StateStore {
                 set_value_at(&mut body, memento, text.into());
                 let api =
                     objects::api_for(self.client.clone(), &self.resource, &handle.key.namespace);
-                objects::apply_status(&api, &handle.key.name, &params, &body).await
+                let write = self.cache.begin_write(&self.resource, &handle.key, Some(&handle.key));
+let written = objects::apply_status(&api, &handle.key.name, &params, &body).await;
+write.finish(written.as_ref());
+written
             }
             StateLocation::ConfigMap | StateLocation::ConfigStore => {
                 let name = config_map_name(&self.configurator, &handle.uid);
@@ -149,19 +152,28 @@ impl StateStore {
                     "metadata": metadata,
                     "data": {"phase": phase, "state": nodes.to_string(), "memento": text},
                 });
-                objects::apply_json(&self.config_maps(&handle.key), &name, &params, &body).await
+                let kind = config_map_kind();
+let key = ObjectRef { namespace: companion_namespace(&handle.key.namespace).to_owned(), name };
+let write = self.cache.begin_write(&kind, &key, None);
+let written = objects::apply_json(&self.config_maps(&handle.key), &key.name, &params, &body).await;
+write.finish(written.as_ref());
+written
             }
         }
     }
 
     fn config_maps(&self, key: &ObjectRef) -> Api<DynamicObject> {
-        let kind = ApiResource::erase::<k8s_openapi::api::core::v1::ConfigMap>(&());
+        let kind = config_map_kind();
         Api::namespaced_with(
             self.client.clone(),
             companion_namespace(&key.namespace),
             &kind,
         )
     }
+}
+
+fn config_map_kind() -> ApiResource {
+    ApiResource::erase::<k8s_openapi::api::core::v1::ConfigMap>(&())
 }
 
 /// Returns the name of the ConfigMap that holds an object's state, in the object's namespace. The name identifies the Configurator and its

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use configurator_core::fault::{Fault, Reaction};
 use configurator_core::handler::EventType;
+use configurator_core::machine::action::Role;
 use configurator_core::plan::Failure;
 use configurator_core::request::ObjectRef;
 use configurator_core::run::{DepartedMember, RunEnd};
@@ -175,9 +176,10 @@ impl Driver {
         let write = |status| async move {
             self.wait_for_permit().await;
             let configurator = self.run.configurator();
-            self.context
-                .write_status(configurator, member, status)
-                .await
+match self.run.role() {
+Some(Role::Upkeep) => Box::pin(self.context.report_status(configurator, member, Some(status), None)).await,
+_ => self.context.write_status(configurator, member, status).await,
+}
         };
         match (&self.machine, status) {
             // The halves of a split batch return their statuses again.
