@@ -25,7 +25,12 @@ use crate::unchanged::Apply;
 impl RunContext {
     /// Applies the status fields of a machine's nodes. A late event could not repeat them, so the cache skips nothing. Returns the object,
     /// or `None` if it is deleted.
-    pub(crate) async fn write_status(&self, configurator: &Configurator, member: &RunMember, status: Value) -> Result<Option<Value>, Fault> {
+    pub(crate) async fn write_status(
+        &self,
+        configurator: &Configurator,
+        member: &RunMember,
+        status: Value,
+    ) -> Result<Option<Value>, Fault> {
         let update = StatusUpdate::new(configurator, member, Some(status), None);
         self.update_status(update, None).await
     }
@@ -45,16 +50,31 @@ impl RunContext {
         }
         let cached = match member.event {
             WatchEvent::Deleted => None,
-            _ => self.cache.peek(&self.resource, &member.key, &member.key).await,
+            _ => {
+                self.cache
+                    .peek(&self.resource, &member.key, &member.key)
+                    .await
+            }
         };
-        let cached = cached.map(|object| object.to_value()).filter(|object| objects::text(object, "/metadata/uid") == member.uid);
+        let cached = cached
+            .map(|object| object.to_value())
+            .filter(|object| objects::text(object, "/metadata/uid") == member.uid);
         self.update_status(update, cached).await
     }
 
-    async fn update_status(&self, mut update: StatusUpdate<'_>, cached: Option<Value>) -> Result<Option<Value>, Fault> {
+    async fn update_status(
+        &self,
+        mut update: StatusUpdate<'_>,
+        cached: Option<Value>,
+    ) -> Result<Option<Value>, Fault> {
         let (configurator, member) = (update.configurator, update.member);
-        if !update.has_conditions && !update.keeps_fields && let Some(fields) = update.fields.take() {
-            return self.apply_status(configurator, member, fields, cached).await;
+        if !update.has_conditions
+            && !update.keeps_fields
+            && let Some(fields) = update.fields.take()
+        {
+            return self
+                .apply_status(configurator, member, fields, cached)
+                .await;
         }
         if let Some(cached) = cached {
             match update.changed_status(&cached, self.clock.now()) {
@@ -64,7 +84,11 @@ impl RunContext {
                 }
                 // Fields from an outdated object must not overwrite newer ones.
                 Some(_) if update.keeps_fields => {}
-                Some(status) => return self.apply_status(configurator, member, status, Some(cached)).await,
+                Some(status) => {
+                    return self
+                        .apply_status(configurator, member, status, Some(cached))
+                        .await;
+                }
             }
         }
         let Some(live) = self.read_watched(&member.key, &member.uid).await? else {
@@ -124,7 +148,11 @@ impl RunContext {
             "status": status,
         });
         let manager = field_manager::of_status(&configurator.key);
-        let apply = Apply { manager: &manager, subresource: "status", body: &body };
+        let apply = Apply {
+            manager: &manager,
+            subresource: "status",
+            body: &body,
+        };
         if let Some(cached) = cached.filter(|cached| apply.changes_nothing(cached)) {
             self.cache.count_skipped_write();
             return Ok(Some(cached));
@@ -191,10 +219,23 @@ struct StatusUpdate<'a> {
 }
 
 impl<'a> StatusUpdate<'a> {
-    fn new(configurator: &'a Configurator, member: &'a RunMember, fields: Option<Value>, progress: Option<&'a Progress>) -> Self {
+    fn new(
+        configurator: &'a Configurator,
+        member: &'a RunMember,
+        fields: Option<Value>,
+        progress: Option<&'a Progress>,
+    ) -> Self {
         let has_failed = matches!(progress, Some(Progress::Retrying(..) | Progress::Failed(_)));
-        let is_released = member.event == WatchEvent::Deleted && matches!(progress, Some(Progress::Ready));
-        Self { keeps_fields: has_failed || fields.is_none(), has_conditions: configurator.status_conditions && !is_released, configurator, member, fields, progress }
+        let is_released =
+            member.event == WatchEvent::Deleted && matches!(progress, Some(Progress::Ready));
+        Self {
+            keeps_fields: has_failed || fields.is_none(),
+            has_conditions: configurator.status_conditions && !is_released,
+            configurator,
+            member,
+            fields,
+            progress,
+        }
     }
 
     /// Returns the status to apply to an object, or `None` if the Configurator already owns exactly that status.
@@ -202,12 +243,21 @@ impl<'a> StatusUpdate<'a> {
         let manager = field_manager::of_status(&self.configurator.key);
         let owned = managed_fields::owned_through("status", &manager, object);
         let before = owned.get("status").cloned().unwrap_or_else(|| json!({}));
-        let mut status = if self.keeps_fields { before.clone() } else { json!({}) };
+        let mut status = if self.keeps_fields {
+            before.clone()
+        } else {
+            json!({})
+        };
         if let Some(fields) = &self.fields {
             merge(&mut status, fields.clone());
         }
         if self.has_conditions {
-            let generation = self.member.object.to_value().pointer("/metadata/generation").cloned();
+            let generation = self
+                .member
+                .object
+                .to_value()
+                .pointer("/metadata/generation")
+                .cloned();
             conditions::update(&mut status, &before, self.progress, generation, now);
         }
         (status != before).then_some(status)

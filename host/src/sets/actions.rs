@@ -24,6 +24,7 @@ use tracing::Instrument as _;
 use super::containers::Survivors;
 use super::kinds::{KindName, ServedKind, ServedKinds};
 use super::live::LiveSet;
+use super::member_cache::MemberCache;
 use super::requests::{MemberRequests, Target};
 use super::snapshot::{ReadSource, generation};
 use super::stores::{Stores, if_found};
@@ -53,6 +54,7 @@ pub(super) struct MemberActions<'a> {
     pub(super) permit: Option<&'a Permit>,
     pub(super) metrics: &'a Metrics,
     pub(super) stores: &'a Stores,
+    pub(super) cache: Option<&'a MemberCache>,
 }
 
 /// An action, with all the data that it needs from the set.
@@ -312,6 +314,17 @@ impl MemberActions<'_> {
                     entry,
                     uid,
                 };
+                if *is_drift
+                    && !*is_adopted
+                    && !*is_marked_for_pruning
+                    && let Some(object) = update.unchanged(prepared.version)
+                {
+                    self.executor.cache().count_skipped_write();
+                    return Ok(ActionOutcome::Observed(
+                        Some(Box::new(object)),
+                        ReadSource::Write,
+                    ));
+                }
                 update.run(prepared, *is_adopted, *is_drift).await
             }
             PreparedStep::Mark(set) => {

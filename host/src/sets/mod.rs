@@ -20,6 +20,7 @@ mod inventory;
 mod jobs;
 mod kinds;
 mod live;
+mod member_cache;
 mod outcome;
 mod permissions;
 mod policy;

@@ -92,6 +92,7 @@ impl<'a> SetRun<'a> {
             permit: self.permit,
             metrics: self.metrics,
             stores: &self.sets.stores,
+            cache: self.sets.cache.as_ref(),
         }
     }
 
@@ -451,7 +452,11 @@ impl<'a> SetRun<'a> {
             let (sink, object) = match (key, kind) {
                 (MemberKey::Kubernetes { .. }, None) => continue,
                 (MemberKey::Kubernetes { .. }, Some(kind)) => {
-                    (SinkName::Kubernetes, actions.read((key, kind)).await?)
+                    let object = match self.cached(set, (key, kind)) {
+                        Some(cached) => Some(cached.to_value()),
+                        None => actions.read((key, kind)).await?,
+                    };
+                    (SinkName::Kubernetes, object)
                 }
                 (MemberKey::Config { .. }, _) => (SinkName::Configstore, actions.value(key).await?),
                 (MemberKey::Secret { .. }, _) => {

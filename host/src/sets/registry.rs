@@ -21,10 +21,12 @@ use super::idle::{CompletedInputs, IdleSet};
 use super::inventory::InventoryStore;
 use super::kinds::ServedKinds;
 use super::live::LiveSet;
+use super::member_cache::MemberCache;
 use super::snapshot::ReadSource;
 use super::status::UNCONFIRMED;
 use super::stores::Stores;
 use super::watched_kinds::{WatchedKind, WatchedKinds};
+use crate::informers::Budget;
 use crate::metrics::{SetCounts, SetMetrics};
 use crate::resource::object_set::SetOwner;
 use crate::seal::HostKey;
@@ -37,6 +39,7 @@ pub(crate) struct Sets {
     pub(super) key: Arc<HostKey>,
     pub(super) metrics: SetMetrics,
     pub(super) stores: Stores,
+    pub(super) cache: Option<MemberCache>,
     /// True if every event of a member object needs a run, even if no plan depends on it.
     reports_every_change: bool,
     state: Mutex<RegistryState>,
@@ -221,10 +224,30 @@ impl Sets {
             key: stores.key.clone(),
             stores,
             metrics,
+            cache: None,
             reports_every_change,
             state: Mutex::default(),
             hasher: RandomState::new(),
             kinds_changed: Notify::new(),
+        }
+    }
+
+    /// Caches members and inventories, if there is a budget for them.
+    pub(crate) fn with_cache(mut self, budget: Option<Budget>) -> Self {
+        self.cache = budget.map(MemberCache::new);
+        self.take_over();
+        self
+    }
+
+    /// Prepares for owners that another host has handled until now. Call this before their first run.
+    pub(crate) fn take_over(&self) {
+        if let Some(cache) = &self.cache {
+            let state = self.state();
+            let known = state
+                .sets
+                .iter()
+                .map(|(uid, slot)| identity(&slot.owner, uid));
+            self.inventories.take_over(cache.budget.clone(), known);
         }
     }
 
@@ -233,13 +256,7 @@ impl Sets {
     /// # Errors
     /// Fails if the API request fails.
     pub(crate) async fn has_inventory(&self, owner: &ObjectRef, uid: &str) -> Result<bool, Fault> {
-        let owner = SetOwner {
-            namespace: owner.namespace.clone(),
-            name: owner.name.clone(),
-            uid: uid.to_owned(),
-            ..SetOwner::default()
-        };
-        self.inventories.exists(&owner).await
+        self.inventories.exists(&identity(owner, uid)).await
     }
 
     /// Records whether the deletion of an owner keeps its members. The garbage collector soon removes the finalizer that says so.
@@ -500,6 +517,16 @@ impl Drop for Sets {
         for slot in self.state().sets.values() {
             self.metrics.count(slot.counts.as_ref(), None);
         }
+    }
+}
+
+/// Returns the fields of an owner that determine the name of its inventory.
+fn identity(owner: &ObjectRef, uid: &str) -> SetOwner {
+    SetOwner {
+        namespace: owner.namespace.clone(),
+        name: owner.name.clone(),
+        uid: uid.to_owned(),
+        ..SetOwner::default()
     }
 }
 

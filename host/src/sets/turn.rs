@@ -88,6 +88,9 @@ impl SetRun<'_> {
         if let Some(journal) = self.journal {
             return Box::pin(self.preview_actions(set, goal, hold, journal)).await;
         }
+        if let (Some(cache), Goal::Desired(..)) = (&self.sets.cache, goal) {
+            Box::pin(self.observe_cached(set, cache)).await?;
+        }
         let actions = self.actions();
         let parallel = self.run.configurator().concurrency;
         let starts = StartPermits::new(parallel);
@@ -396,7 +399,7 @@ impl SetRun<'_> {
 
     /// Watches the kinds of all members, unless the host already watches them. First looks up the kinds that the API did not serve before,
     /// because the set may have defined them since.
-    async fn watch(self, set: &mut LiveSet) -> Result<(), Fault> {
+    pub(super) async fn watch(self, set: &mut LiveSet) -> Result<(), Fault> {
         if set.is_watched {
             return Ok(());
         }

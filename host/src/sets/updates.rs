@@ -7,10 +7,13 @@ use configurator_core::graph::member::MemberKey;
 use configurator_core::{field_manager, glob};
 use serde_json::Value;
 
-use super::actions::{ActionOutcome, Entry, MemberActions, PreparedAction, is_field_conflict};
+use super::actions::{
+    ActionOutcome, Entry, MemberActions, PreparedAction, is_field_conflict, object_in,
+};
 use super::kinds::ServedKind;
 use super::requests::{MemberRequests, Target};
 use crate::cluster::faults::is_immutable;
+use crate::unchanged::Apply;
 
 /// The update of the object with this uid.
 #[derive(Clone, Copy)]
@@ -51,6 +54,25 @@ impl Update<'_> {
             }
             (response, _) => self.actions.on_written(self.member, response).await,
         }
+    }
+
+    /// Returns the cached member if the update would not change it, as when the server has only normalized a value. `seen` is the version
+    /// that seemed to differ.
+    pub(super) fn unchanged(self, seen: Option<u64>) -> Option<Value> {
+        let cached = self.actions.cache?.get(self.member, seen)?;
+        let live = cached.to_value();
+        let target = Target::Present(self.uid, Some(&live));
+        let operation = self
+            .actions
+            .apply(self.member, self.entry, target, false)
+            .ok()?;
+        let body: Value = serde_json::from_str(operation.kubernetes()?.body()?).ok()?;
+        let apply = Apply {
+            manager: &field_manager::of_sets(&self.actions.run.configurator().key),
+            subresource: "",
+            body: &body,
+        };
+        object_in(&cached).filter(|_| apply.changes_nothing(&live))
     }
 
     async fn write(

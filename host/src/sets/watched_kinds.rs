@@ -5,6 +5,8 @@
 use std::collections::{BTreeSet, HashMap, HashSet};
 
 use configurator_core::graph::member::MemberKey;
+use configurator_core::request::{ObjectRef, api_version};
+use kube::api::ApiResource;
 
 use super::kinds::ServedKind;
 
@@ -25,6 +27,26 @@ impl WatchedKind {
         Self {
             namespace: String::new(),
             ..self.clone()
+        }
+    }
+
+    pub(super) fn resource(&self) -> ApiResource {
+        ApiResource {
+            group: self.group.clone(),
+            version: self.version.clone(),
+            api_version: api_version(&self.group, &self.version),
+            kind: self.kind.clone(),
+            plural: self.plural.clone(),
+        }
+    }
+
+    /// Returns the key of a member of this kind.
+    pub(super) fn member(&self, ObjectRef { namespace, name }: ObjectRef) -> MemberKey {
+        MemberKey::Kubernetes {
+            group: self.group.clone(),
+            kind: self.kind.clone(),
+            namespace,
+            name,
         }
     }
 

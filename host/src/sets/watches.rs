@@ -6,6 +6,7 @@
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::pin::Pin;
+use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
@@ -16,8 +17,9 @@ use configurator_core::time::Timestamp;
 use futures::stream::{self, Fuse};
 use futures::{FutureExt as _, Stream, StreamExt};
 use kube::Client;
-use kube::api::ApiResource;
+use parking_lot::Mutex;
 
+use super::member_cache::KindStore;
 use super::registry::{MemberObservation, Sets};
 use super::watched_kinds::WatchedKind;
 use crate::cache::ReadCache;
@@ -64,6 +66,8 @@ pub(crate) struct MemberWatches {
 }
 
 struct KindWatch {
+    /// The delivered objects, if the sets have a cache.
+    store: Option<Arc<Mutex<KindStore>>>,
     source: EventSource,
     events: Fuse<Updates<LazyObject, HashSet<MemberKey>>>,
 }
@@ -151,13 +155,7 @@ impl MemberWatches {
     }
 
     fn start(&mut self, watched: WatchedKind, source: EventSource) {
-        let resource = ApiResource {
-            group: watched.group.clone(),
-            version: watched.version.clone(),
-            api_version: api_version(&watched.group, &watched.version),
-            kind: watched.kind.clone(),
-            plural: watched.plural.clone(),
-        };
+        let resource = watched.resource();
         let selector = format!("{CONFIGURATOR}={}", self.options.configurator);
         let watch =
             Watch::<LazyObject>::new(informers::api(&self.client, &resource, &watched.namespace))
@@ -169,7 +167,14 @@ impl MemberWatches {
         };
         let kind = watched.clone();
         let events = updates::incremental(events, move |object| key_of(&kind, object)).fuse();
-        self.watches.insert(watched, KindWatch { source, events });
+        self.watches.insert(
+            watched,
+            KindWatch {
+                store: None,
+                source,
+                events,
+            },
+        );
     }
 
     /// Returns the next event.
@@ -227,6 +232,17 @@ impl MemberWatches {
             self.cache.observe(
                 [&watched.group, &watched.version, &watched.plural],
                 kube::Resource::meta(object),
+            );
+        }
+        if let Some(cache) = &sets.cache
+            && let Some(watch) = self.watches.get_mut(watched)
+        {
+            let store = watch.store.get_or_insert_with(|| cache.open(watched));
+            cache.record(
+                &mut store.lock(),
+                watched,
+                &event,
+                watch.source != EventSource::Watch,
             );
         }
         match event {
@@ -317,19 +333,12 @@ fn observe(
 }
 
 fn key_of(watched: &WatchedKind, object: &LazyObject) -> MemberKey {
-    let ObjectRef { namespace, name } = object.key();
-    MemberKey::Kubernetes {
-        group: watched.group.clone(),
-        kind: watched.kind.clone(),
-        namespace,
-        name,
-    }
+    watched.member(object.key())
 }
 
 #[cfg(test)]
 mod tests {
     use std::convert::Infallible;
-    use std::sync::Arc;
 
     use http::{Request, Response};
     use kube::client::Body;

@@ -67,6 +67,9 @@ impl Worker {
             self.watches.stop_objects();
             self.listing.reset(Vec::new());
         } else if held.difference(&before).next().is_some() {
+            if let Some(sets) = &self.parts.context.sets {
+                sets.take_over();
+            }
             // The worker keeps nothing about another host's objects, so it must list again after gaining a shard.
             self.list();
         }

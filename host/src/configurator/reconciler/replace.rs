@@ -110,7 +110,9 @@ impl Reconciler {
             let metrics = host.metrics.sets_of(&key);
             let stores = host.stores_of(&configurator);
             let reruns = configurator.reruns_on_member_change();
-            Arc::new(Sets::new(inventories, kinds, stores, metrics, reruns))
+            Arc::new(
+                Sets::new(inventories, kinds, stores, metrics, reruns).with_cache(cache.budget()),
+            )
         });
         let store = StateStore::new(
             client.clone(),
@@ -119,6 +121,7 @@ impl Reconciler {
             host.stores.config_store.clone(),
             host.stores.state_key.clone(),
         );
+        let store = store.map(|store| store.with_cache(cache.clone()));
         let recorder = recorder(host, &configurator);
         let pinned_modules = PinnedModules::new(host, declared, recorder.clone());
         let rolled_back = self.observed.rolled_back.as_ref();

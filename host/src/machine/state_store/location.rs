@@ -131,10 +131,12 @@ impl StateStore {
                 set_value_at(&mut body, memento, text.into());
                 let api =
                     objects::api_for(self.client.clone(), &self.resource, &handle.key.namespace);
-                let write = self.cache.begin_write(&self.resource, &handle.key, Some(&handle.key));
-let written = objects::apply_status(&api, &handle.key.name, &params, &body).await;
-write.finish(written.as_ref());
-written
+                let write = self
+                    .cache
+                    .begin_write(&self.resource, &handle.key, Some(&handle.key));
+                let written = objects::apply_status(&api, &handle.key.name, &params, &body).await;
+                write.finish(written.as_ref());
+                written
             }
             StateLocation::ConfigMap | StateLocation::ConfigStore => {
                 let name = config_map_name(&self.configurator, &handle.uid);
@@ -153,11 +155,16 @@ written
                     "data": {"phase": phase, "state": nodes.to_string(), "memento": text},
                 });
                 let kind = config_map_kind();
-let key = ObjectRef { namespace: companion_namespace(&handle.key.namespace).to_owned(), name };
-let write = self.cache.begin_write(&kind, &key, None);
-let written = objects::apply_json(&self.config_maps(&handle.key), &key.name, &params, &body).await;
-write.finish(written.as_ref());
-written
+                let key = ObjectRef {
+                    namespace: companion_namespace(&handle.key.namespace).to_owned(),
+                    name,
+                };
+                let write = self.cache.begin_write(&kind, &key, None);
+                let written =
+                    objects::apply_json(&self.config_maps(&handle.key), &key.name, &params, &body)
+                        .await;
+                write.finish(written.as_ref());
+                written
             }
         }
     }

@@ -176,10 +176,20 @@ impl Driver {
         let write = |status| async move {
             self.wait_for_permit().await;
             let configurator = self.run.configurator();
-match self.run.role() {
-Some(Role::Upkeep) => Box::pin(self.context.report_status(configurator, member, Some(status), None)).await,
-_ => self.context.write_status(configurator, member, status).await,
-}
+            match self.run.role() {
+                Some(Role::Upkeep) => {
+                    Box::pin(
+                        self.context
+                            .report_status(configurator, member, Some(status), None),
+                    )
+                    .await
+                }
+                _ => {
+                    self.context
+                        .write_status(configurator, member, status)
+                        .await
+                }
+            }
         };
         match (&self.machine, status) {
             // The halves of a split batch return their statuses again.

@@ -15,6 +15,7 @@ mod completions;
 mod member;
 mod page;
 mod pages;
+mod prefetch;
 mod reseal;
 
 use std::collections::{BTreeSet, HashMap};
@@ -30,6 +31,7 @@ use configurator_core::request::ObjectRef;
 use kube::Client;
 use kube::api::{Api, Patch, PatchParams};
 use kube::core::{ObjectMeta, Request};
+use parking_lot::Mutex;
 use serde_json::json;
 
 use self::member::{member_spec, read_member};
@@ -67,6 +69,8 @@ pub(crate) struct InventoryStore {
     key: Arc<HostKey>,
     configurator: SetConfigurator,
     prefix: String,
+    /// `None` without `spec.cache.reads`.
+    prefetch: Mutex<Option<Arc<prefetch::Prefetch>>>,
 }
 
 /// The stored form of an inventory, without its members.
@@ -123,6 +127,7 @@ impl InventoryStore {
                 name: name.name.clone(),
                 uid: uid.clone(),
             },
+            prefetch: Mutex::default(),
             prefix: format!("{PREFIX}{}/", segment_of(name)),
         }
     }
@@ -148,6 +153,7 @@ impl InventoryStore {
     /// conflict.
     pub(crate) fn unsaved(&self, owner: &SetOwner) -> StoredInventory {
         let object_set = self.name_of(owner);
+        self.mark_used(&object_set);
         StoredInventory {
             pages: vec![self.page(&object_set, owner, 0)],
             object_set,
@@ -176,6 +182,7 @@ impl InventoryStore {
         self.config
             .stamp(&self.sequence_key(owner, 0), fences)
             .await?;
+        let listed = self.prefetched(owner).await.map(Box::new);
         let mut stored = self.unsaved(owner);
         let numbers = self.config.scan(&self.sequence_key(owner, 0)).await?;
         let numbers: HashMap<String, u64> = numbers
@@ -189,7 +196,15 @@ impl InventoryStore {
         };
         let mut inventory = Inventory::new();
         let mut head = page(0);
-        let Some(found) = self.read_page(&mut head).await? else {
+        let mut found = None;
+        if let Some(listed) = listed.filter(|listed| listed.spec.sequence == head.recorded) {
+            // Only the server's current page can prove damage.
+            found = self.verify_page(&mut head, *listed).await.ok();
+        }
+        if found.is_none() {
+            found = self.read_page(&mut head).await?;
+        }
+        let Some(found) = found else {
             if !numbers.is_empty() {
                 return Err(head.damaged("is missing"));
             }

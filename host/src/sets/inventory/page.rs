@@ -116,12 +116,21 @@ impl InventoryStore {
         let found = self.api(&name.namespace).get_opt(&name.name).await;
         let description = format!("the ObjectSet {name}");
         let found = found.map_err(|error| fault_of(&description, false, &error))?;
-        let Some(mut found) = found else {
+        let Some(found) = found else {
             return match page.recorded {
                 0 => Ok(None),
                 _ => Err(page.damaged("is missing")),
             };
         };
+        self.verify_page(page, found).await.map(Some)
+    }
+
+    /// Checks the seal and the sequence number of a stored page. On success, updates `page` to match.
+    pub(super) async fn verify_page(
+        &self,
+        page: &mut Page,
+        mut found: ObjectSet,
+    ) -> Result<ObjectSet, Fault> {
         let spec = &found.spec;
         let key = self.key.get().await?;
         if !page.is_sealed(key, spec)? {
@@ -138,7 +147,7 @@ impl InventoryStore {
         page.resource_version = found.resource_version();
         page.uid = found.uid().unwrap_or_default();
         page.content = Content::of(&mut found.spec, &found.metadata);
-        Ok(Some(found))
+        Ok(found)
     }
 
     /// Writes a page unless its spec is already stored, and returns whether it wrote the page. The given spec has no sequence number or

@@ -1,0 +1,105 @@
+//! Reads the inventories that a host takes over with one list instead of one request each.
+//!
+//! Only the host that handles an owner writes its inventory. A list that starts after the takeover therefore stays current for each
+//! inventory until this host first uses it.
+
+use std::collections::HashSet;
+use std::sync::Arc;
+
+use configurator_core::desired::marks::CONFIGURATOR;
+use configurator_core::request::ObjectRef;
+use futures::StreamExt as _;
+use kube::api::ApiResource;
+use parking_lot::Mutex;
+use tokio::sync::OnceCell;
+
+use super::InventoryStore;
+use crate::informers::{self, Budget, CachedObject, Store, Watch};
+use crate::resource::object_set::{ObjectSet, SetOwner};
+use crate::watched::LazyObject;
+
+/// The number of inventories in use at which a list that has not completed is given up.
+const MAX_USED: usize = 65_536;
+
+/// The list of one takeover. It starts with the first read.
+pub(super) struct Prefetch {
+    budget: Budget,
+    listed: OnceCell<()>,
+    state: Mutex<State>,
+}
+
+enum State {
+    /// The list has not completed. The host has used these inventories.
+    Pending(HashSet<ObjectRef>),
+    /// The listed inventories that the host has not used.
+    Listed(Store),
+}
+
+impl Prefetch {
+    /// Removes an inventory from the list, because the host may write it from now on.
+    fn take(&self, name: &ObjectRef) -> Option<Arc<CachedObject>> {
+        let state = &mut *self.state.lock();
+        match state {
+            State::Listed(unused) => return unused.remove(name),
+            State::Pending(used) if used.len() < MAX_USED => {
+                used.insert(name.clone());
+            }
+            State::Pending(_) => *state = State::Listed(Store::new(self.budget.clone())),
+        }
+        None
+    }
+}
+
+impl InventoryStore {
+    /// Discards any earlier list, because the host has taken over owners. The inventories of the owners `known` are already in use.
+    pub(in crate::sets) fn take_over(&self, budget: Budget, known: impl Iterator<Item = SetOwner>) {
+        let used = known.map(|owner| self.name_of(&owner)).collect();
+        let prefetch = Prefetch {
+            budget,
+            listed: OnceCell::new(),
+            state: Mutex::new(State::Pending(used)),
+        };
+        *self.prefetch.lock() = Some(Arc::new(prefetch));
+    }
+
+    pub(super) fn mark_used(&self, name: &ObjectRef) {
+        if let Some(prefetch) = &*self.prefetch.lock() {
+            prefetch.take(name);
+        }
+    }
+
+    /// Returns the first page of an inventory at its first use. `None` does not mean that it is absent.
+    pub(super) async fn prefetched(&self, owner: &SetOwner) -> Option<ObjectSet> {
+        let prefetch = self.prefetch.lock().clone()?;
+        prefetch
+            .listed
+            .get_or_init(|| Box::pin(self.list(&prefetch)))
+            .await;
+        let object = prefetch.take(&self.name_of(owner))?;
+        object.json.as_ref()?.read().ok()
+    }
+
+    /// Lists until a request fails or the budget is full.
+    async fn list(&self, prefetch: &Prefetch) {
+        let resource = ApiResource::erase::<ObjectSet>(&());
+        let api = informers::api(&self.client, &resource, &self.configurator.namespace);
+        let selector = format!("{CONFIGURATOR}={}", self.configurator.uid);
+        let mut pages = Watch::<LazyObject>::new(api).labels(&selector).pages();
+        let mut unused = Store::new(prefetch.budget.clone());
+        'listing: while let Some(Ok(page)) = pages.next().await {
+            for object in page.items {
+                if !prefetch.budget.has_room_for(object.size()) {
+                    break 'listing;
+                }
+                unused.insert(Arc::new(CachedObject::new(object, &resource)));
+            }
+        }
+        let mut state = prefetch.state.lock();
+        if let State::Pending(used) = &*state {
+            for name in used {
+                unused.remove(name);
+            }
+            *state = State::Listed(unused);
+        }
+    }
+}
