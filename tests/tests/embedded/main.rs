@@ -13,6 +13,7 @@ mod fixture;
 
 mod authorization;
 mod batches;
+mod cache;
 mod controller;
 mod declarations;
 mod explore;

@@ -46,15 +46,15 @@ fn json_logs_have_exactly_one_object_on_each_line() -> Result<()> {
         .filter(|line| line["message"] == "a run ended")
         .map(|line| {
             assert_eq!(text(line, "run").len(), 32, "{line}");
-            ["level", "configurator", "object", "outcome"]
+            ["level", "configurator", "object", "outcome", "cause"]
                 .map(|field| text(line, field))
                 .join(" ")
         })
         .collect();
     runs.sort_unstable();
     expect![[r#"
-        INFO pod-config shop/web-1 succeeded
-        INFO pod-config shop/web-2 succeeded"#]]
+        INFO pod-config shop/web-1 succeeded added
+        INFO pod-config shop/web-2 succeeded added"#]]
     .assert_eq(&runs.join("\n"));
     let mut messages: Vec<String> = lines.iter().map(|line| text(line, "message")).collect();
     messages.sort_unstable();

@@ -455,3 +455,32 @@ fn no_bundled_configurator_needs_a_wildcard() {
         );
     }
 }
+
+#[test]
+fn the_cache_may_watch_what_handlers_read_or_apply() {
+    let watched = |cache: &str| {
+        let file = write_temp_file(&format!(
+            r#"
+apiVersion: configurator.dev/v1alpha1
+kind: ClusterConfigurator
+metadata: {{name: reader}}
+spec:
+  watch: {{apiVersion: v1, kind: Pod}}
+  module: {{file: reader.wasm}}
+  chain: {{phases: [{{name: root}}]}}
+  cache: {cache}
+  capabilities:
+    kubernetes:
+      - {{apiGroups: [""], resources: [secrets], namespaces: [shop], names: [login], verbs: [get]}}
+      - {{apiGroups: [""], resources: [configmaps], namespaces: [shop], verbs: [apply]}}
+      - {{apiGroups: [""], resources: [services], namespaces: [shop], verbs: [delete]}}
+"#
+        ));
+        let objects: Vec<Value> = configurator_yaml::from_multiple(&rbac(&[file.path()], "")).unwrap();
+        let roles = objects.iter().filter(|object| object["metadata"]["namespace"] == "shop");
+        Vec::from_iter(roles.flat_map(summarize).filter(|line| line.contains("watch"))).join("\n")
+    };
+    assert_eq!(watched("{}"), "");
+    expect![""].assert_eq(&watched("{dependencies: true}"));
+    expect![""].assert_eq(&watched("{reads: true}"));
+}

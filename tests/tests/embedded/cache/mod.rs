@@ -1,0 +1,5 @@
+//! Cached reads and automatic dependencies, in virtual time.
+
+mod dependencies;
+mod fixture;
+mod reads;
