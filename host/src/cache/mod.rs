@@ -205,8 +205,8 @@ impl Cache {
         self.state.get_or_init(activate).lock()
     }
 
-    /// Starts a watch for a query if necessary, and waits for its listing. Returns whether the query has a working watch.
-    async fn watch(self: &Arc<Self>, query: &Query) -> bool {
+    /// Starts a watch for a query if necessary, and waits for its listing.
+    async fn watch(self: &Arc<Self>, query: &Query) {
         // The watches of the cluster, of the namespace and of the query itself may fail in turn.
         for _ in 0..4 {
             if self.stop.is_cancelled() {
@@ -217,7 +217,7 @@ impl Cache {
                 .watches
                 .cover(query, self.parts.clock.now(), |scope| self.open(scope));
             match coverage {
-                Coverage::Synced => return true,
+                Coverage::Synced => return,
                 Coverage::Starting(informer, timeout) => tokio::select! {
                     biased;
                     () = informer.started() => {}
@@ -227,7 +227,6 @@ impl Cache {
             }
         }
         self.has_work.notify_one();
-        false
     }
 
     fn open(self: &Arc<Self>, scope: &Arc<Query>) -> (Arc<Informer>, Listener) {

@@ -129,12 +129,12 @@ impl Cache {
         })
     }
 
-    /// Returns false if only the server can tell whether the query's result has changed.
+    /// Returns false if the server must tell whether the query's result has changed.
     fn compare_with_store(self: &Arc<Self>, query: &Query) -> bool {
         let mut state = self.state();
         if state.dependencies.has_readers(query) {
             let Some(answer) = state.watches.answer(query) else {
-                return false;
+                return !state.dependencies.needs_poll(query);
             };
             let current = Fingerprint::of_cached(&query.part, &answer.objects);
             state

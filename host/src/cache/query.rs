@@ -17,7 +17,7 @@ use crate::objects;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Query {
     pub resource: Arc<ApiResource>,
-    /// The object. For a list, the name is empty, and an empty namespace means all namespaces.
+    /// The object. For a list, the name is empty. For a list or a watch, an empty namespace means all namespaces.
     pub key: ObjectRef,
     pub selector: Option<Box<Selector>>,
     pub part: Part,
@@ -98,10 +98,7 @@ impl Query {
 
     /// Returns whether an object with this key can be in the result.
     pub(super) fn spans(&self, key: &ObjectRef) -> bool {
-        match self.is_list() {
-            true => self.key.namespace.is_empty() || self.key.namespace == key.namespace,
-            false => self.key == *key,
-        }
+        (self.is_list() || self.key.name == key.name) && (self.key.namespace.is_empty() || self.key.namespace == key.namespace)
     }
 
     /// Returns whether an object has the selected labels.

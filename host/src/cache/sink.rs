@@ -118,7 +118,7 @@ impl<S: Sink> Sink for CachingSink<S> {
         let resource = access.cache.state().resources.of(request);
         let query = Arc::new(Query::of(request, resource));
         let (readers, may_answer) = access.plan(call);
-        let is_synced = (may_answer || !readers.is_empty()) && access.watch(&query, scope).await;
+        if may_answer || !readers.is_empty() { access.watch(&query, scope).await; }
         let answer = match request.verb.is_mutating() {
             _ if !may_answer => None,
             true => access.skip(call, &query).map(Ok),
@@ -134,7 +134,7 @@ impl<S: Sink> Sink for CachingSink<S> {
         if request.verb.is_mutating() {
             access.note_write(&query, may_answer);
             let dependency =
-                is_synced.then(|| InFlight::new(&access.cache, query.clone(), readers));
+                may_answer.then(|| InFlight::new(&access.cache, query.clone(), readers));
             access.hide_secrets(&query);
             let write = Write::of_request(&access.cache, request, dependency);
             let response = self.0.execute(operation, scope).await;
@@ -186,15 +186,13 @@ impl Access {
         )
     }
 
-    async fn watch(&self, query: &Query, scope: &Scope) -> bool {
-        let watching = self.cache.watch(query);
-        match scope.timeout {
-            Some(timeout) => tokio::time::timeout(timeout / 2, watching)
-                .await
-                .unwrap_or_default(),
-            None => watching.await,
-        }
-    }
+    async fn watch(&self, query: &Query, scope: &Scope) {
+let watching = self.cache.watch(query);
+match scope.timeout {
+Some(timeout) => tokio::time::timeout(timeout / 2, watching).await.unwrap_or_default(),
+None => watching.await,
+}
+}
 
     /// Answers a read as the server would, or returns `None`.
     fn read(

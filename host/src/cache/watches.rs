@@ -13,7 +13,8 @@ use super::view::{Answer, View};
 use crate::informers::{Informer, Listener, SyncState};
 use crate::resource::DegradedStatus;
 
-/// The number of watches of a resource in one namespace beyond which the cache watches that namespace.
+/// The number of watches of a resource in one namespace beyond which the cache watches that namespace. The same number applies to one
+/// name in several namespaces.
 const PER_NAMESPACE: usize = 8;
 /// The number of watches of a resource beyond which the cache watches all namespaces.
 const PER_CLUSTER: usize = 32;
@@ -132,6 +133,8 @@ impl Watches {
         }
         let namespace = query.key.namespace.as_str();
         let spans_namespaces = siblings().any(|watch| watch.view.scope.key.namespace != namespace);
+let mut same_name = Query { part: Part::Whole, ..query.clone() };
+same_name.key.namespace.clear();
         let candidates = [
             (
                 query.widened(""),
@@ -142,6 +145,7 @@ impl Watches {
                 },
             ),
             (query.widened(namespace), PER_NAMESPACE),
+(same_name, if spans_namespaces && !query.is_list() { PER_NAMESPACE } else { usize::MAX }),
             (
                 Query {
                     part: Part::Whole,
