@@ -43,8 +43,8 @@ struct Readers {
     anchor: u64,
     /// The redacted description of the query, if it differs from the plain one.
     redacted: Option<Arc<str>>,
-/// The version and digest of the last write. Readers that write different values must not run each other again.
-last_written: Option<(u64, u64)>,
+    /// The version and digest of the last write. Readers that write different values must not run each other again.
+    last_written: Option<(u64, u64)>,
     seen: HashMap<Arc<ObjectRef>, Seen>,
 }
 
@@ -132,9 +132,14 @@ impl Dependencies {
                 earlier => *earlier = Some(result),
             }
         }
-if let Progress::Ended(Some(result)) = progress && query.part.is_written() && let Some(readers) = self.queries.get_mut(query) {
-readers.last_written = readers.last_written.max(Some((result.newest, result.digest)));
-}
+        if let Progress::Ended(Some(result)) = progress
+            && query.part.is_written()
+            && let Some(readers) = self.queries.get_mut(query)
+        {
+            readers.last_written = readers
+                .last_written
+                .max(Some((result.newest, result.digest)));
+        }
         if is_marked {
             self.mark(query.clone());
         }
@@ -187,7 +192,8 @@ readers.last_written = readers.last_written.max(Some((result.newest, result.dige
             query.clone(),
             Readers {
                 anchor,
-                redacted: None,last_written: None,
+                redacted: None,
+                last_written: None,
                 seen: HashMap::new(),
             },
         );
@@ -232,7 +238,13 @@ readers.last_written = readers.last_written.max(Some((result.newest, result.dige
             let Some(readers) = self.queries.get_mut(&query) else {
                 continue;
             };
-if readers.seen.remove(reader).is_some_and(|seen| seen.has_missed_comparison) { self.marked.insert(query.clone()); }
+            if readers
+                .seen
+                .remove(reader)
+                .is_some_and(|seen| seen.has_missed_comparison)
+            {
+                self.marked.insert(query.clone());
+            }
             self.bytes -= READER_BYTES;
             if !readers.seen.is_empty() {
                 continue;
@@ -273,11 +285,14 @@ if readers.seen.remove(reader).is_some_and(|seen| seen.has_missed_comparison) { 
         self.queries.contains_key(query)
     }
 
-/// Returns whether a query is worth a request while no store can answer it. The target of a write that was sent is not.
-pub(super) fn needs_poll(&self, query: &Query) -> bool {
-let was_skipped = |seen: &Seen| seen.result.is_some() && !seen.is_from_server && seen.in_flight == 0;
-self.queries.get(query).is_some_and(|readers| !query.part.is_written() || readers.seen.values().any(was_skipped))
-}
+    /// Returns whether a query is worth a request while no store can answer it. The target of a write that was sent is not.
+    pub(super) fn needs_poll(&self, query: &Query) -> bool {
+        let was_skipped =
+            |seen: &Seen| seen.result.is_some() && !seen.is_from_server && seen.in_flight == 0;
+        self.queries.get(query).is_some_and(|readers| {
+            !query.part.is_written() || readers.seen.values().any(was_skipped)
+        })
+    }
 
     fn mark(&mut self, query: Arc<Query>) {
         self.marked.insert(query);
@@ -341,15 +356,20 @@ self.queries.get(query).is_some_and(|readers| !query.part.is_written() || reader
         let Some(readers) = self.queries.get_mut(query) else {
             return;
         };
-if query.part.is_written() {
-if readers.last_written.is_some_and(|(_, digest)| digest == current.digest) { return; }
-if let Some(writer) = readers.seen.values_mut().find(|seen| seen.in_flight > 0) {
-writer.has_missed_comparison = true;
-return;
-}
-// A reader may now skip a write because of another state.
-readers.last_written = None;
-}
+        if query.part.is_written() {
+            if readers
+                .last_written
+                .is_some_and(|(_, digest)| digest == current.digest)
+            {
+                return;
+            }
+            if let Some(writer) = readers.seen.values_mut().find(|seen| seen.in_flight > 0) {
+                writer.has_missed_comparison = true;
+                return;
+            }
+            // A reader may now skip a write because of another state.
+            readers.last_written = None;
+        }
         let mut outdated = Vec::new();
         for (reader, seen) in &mut readers.seen {
             if seen.in_flight > 0 {

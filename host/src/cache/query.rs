@@ -98,7 +98,8 @@ impl Query {
 
     /// Returns whether an object with this key can be in the result.
     pub(super) fn spans(&self, key: &ObjectRef) -> bool {
-        (self.is_list() || self.key.name == key.name) && (self.key.namespace.is_empty() || self.key.namespace == key.namespace)
+        (self.is_list() || self.key.name == key.name)
+            && (self.key.namespace.is_empty() || self.key.namespace == key.namespace)
     }
 
     /// Returns whether an object has the selected labels.

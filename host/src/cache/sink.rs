@@ -118,7 +118,9 @@ impl<S: Sink> Sink for CachingSink<S> {
         let resource = access.cache.state().resources.of(request);
         let query = Arc::new(Query::of(request, resource));
         let (readers, may_answer) = access.plan(call);
-        if may_answer || !readers.is_empty() { access.watch(&query, scope).await; }
+        if may_answer || !readers.is_empty() {
+            access.watch(&query, scope).await;
+        }
         let answer = match request.verb.is_mutating() {
             _ if !may_answer => None,
             true => access.skip(call, &query).map(Ok),
@@ -187,12 +189,14 @@ impl Access {
     }
 
     async fn watch(&self, query: &Query, scope: &Scope) {
-let watching = self.cache.watch(query);
-match scope.timeout {
-Some(timeout) => tokio::time::timeout(timeout / 2, watching).await.unwrap_or_default(),
-None => watching.await,
-}
-}
+        let watching = self.cache.watch(query);
+        match scope.timeout {
+            Some(timeout) => tokio::time::timeout(timeout / 2, watching)
+                .await
+                .unwrap_or_default(),
+            None => watching.await,
+        }
+    }
 
     /// Answers a read as the server would, or returns `None`.
     fn read(

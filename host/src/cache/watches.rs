@@ -133,8 +133,11 @@ impl Watches {
         }
         let namespace = query.key.namespace.as_str();
         let spans_namespaces = siblings().any(|watch| watch.view.scope.key.namespace != namespace);
-let mut same_name = Query { part: Part::Whole, ..query.clone() };
-same_name.key.namespace.clear();
+        let mut same_name = Query {
+            part: Part::Whole,
+            ..query.clone()
+        };
+        same_name.key.namespace.clear();
         let candidates = [
             (
                 query.widened(""),
@@ -145,7 +148,14 @@ same_name.key.namespace.clear();
                 },
             ),
             (query.widened(namespace), PER_NAMESPACE),
-(same_name, if spans_namespaces && !query.is_list() { PER_NAMESPACE } else { usize::MAX }),
+            (
+                same_name,
+                if spans_namespaces && !query.is_list() {
+                    PER_NAMESPACE
+                } else {
+                    usize::MAX
+                },
+            ),
             (
                 Query {
                     part: Part::Whole,

@@ -49,12 +49,12 @@ impl ReadCache {
         let query = cache.status_of(resource, key);
         Box::pin(cache.watch(&query)).await;
         let readers = std::slice::from_ref(dependent);
-let Some(objects) = cache.look_up(&query, readers) else {
-// The write that follows supplies the result.
-cache.track(&mut cache.state(), &query, readers, Progress::Ended(None));
-return None;
-};
-objects.first()?.json.clone()
+        let Some(objects) = cache.look_up(&query, readers) else {
+            // The write that follows supplies the result.
+            cache.track(&mut cache.state(), &query, readers, Progress::Ended(None));
+            return None;
+        };
+        objects.first()?.json.clone()
     }
 
     /// Counts a write that the caller has skipped.

@@ -553,3 +553,39 @@ async fn check_scenario(configurator: &Value) -> Result<()> {
     );
     Ok(())
 }
+
+#[tokio::test]
+async fn cached_and_live_reads_are_recorded_and_replayed() -> Result<()> {
+    let folder = TempDir::new()?;
+    let mut configurator = configurator(None);
+    let spec = &mut configurator["spec"];
+    let live = json!({"verb": "list", "plural": "configmaps", "kind": "ConfigMap", "namespace": "shop", "cached": false});
+    spec["cache"] = json!({"reads": true});
+    spec["parameters"]["root"]["requests"] =
+        json!([{"name": "cached", "getConfigMap": "{name}"}, {"name": "live", "kubernetes": live}]);
+    spec["capabilities"]["kubernetes"] = json!([{"apiGroups": [""], "resources": ["configmaps"], "namespaces": ["shop"], "verbs": ["get", "list"]}]);
+    let world = record_with(folder.path(), &configurator, true).await?;
+    world
+        .until("both keys", || async { Ok(world.keys().await?.len() == 2) })
+        .await?;
+    assert_eq!(world.metric_sum("configurator_read_cache_hits", ""), 2);
+    world.stop().await?;
+    let guest = runtime();
+    let module = guest.load_blocking(&guests::scripted(), "scripted.wasm")?;
+    let found = Recording::find(folder.path())?;
+    assert_eq!(found.len(), 2);
+    for path in &found {
+        let recording = Recording::read(path)?;
+        assert!(
+            recording.calls[0]
+                .results
+                .iter()
+                .all(|result| !result.query_objects.is_empty())
+        );
+        assert_eq!(
+            recording.replay(&guest, &module, MatchMode::Bytes),
+            ReplayOutcome::default()
+        );
+    }
+    Ok(())
+}

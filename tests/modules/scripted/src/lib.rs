@@ -172,9 +172,9 @@ struct KubernetesSpec {
     #[serde(default)]
     name: String,
     subresource: Option<String>,
-labels: Option<String>,
-fields: Option<String>,
-cached: Option<bool>,
+    labels: Option<String>,
+    fields: Option<String>,
+    cached: Option<bool>,
     #[serde(default)]
     body: Value,
 }
@@ -509,7 +509,7 @@ fn kubernetes_operation(spec: KubernetesSpec) -> Result<Operation, HandlerError>
         spec.kind.leak(),
     );
     let target = (namespace.clone(), name);
-let mut operation = match verb.as_str() {
+    let mut operation = match verb.as_str() {
         "get" => with_subresource(resource.get(target), subresource),
         "list" => with_subresource(resource.list(namespace), subresource),
         "create" => with_subresource(resource.create(target, &body), subresource),
@@ -518,11 +518,13 @@ let mut operation = match verb.as_str() {
         "replace" => with_subresource(resource.replace(target, &body), subresource),
         "delete" => with_subresource(resource.delete(target), subresource),
         _ => return Err(HandlerError::fatal(format!("unknown verb {verb:?}"))),
-};
-if let Operation::Kubernetes(request) = &mut operation {
-request.label_selector = spec.labels; request.field_selector = spec.fields; request.cached = spec.cached;
-}
-Ok(operation)
+    };
+    if let Operation::Kubernetes(request) = &mut operation {
+        request.label_selector = spec.labels;
+        request.field_selector = spec.fields;
+        request.cached = spec.cached;
+    }
+    Ok(operation)
 }
 
 fn resource_of(kind: &str) -> Result<Resource, HandlerError> {

@@ -64,17 +64,32 @@ pub struct Log {
 
 impl RunObserver for Log {
     fn after_requests(&self, _: &Run, _: &str, plan: &Plan, results: &[RequestResult]) {
-        for (_, result) in plan.steps.iter().zip(results).filter(|(step, _)| !step.request.operation.is_mutating()) {
+        for (_, result) in plan
+            .steps
+            .iter()
+            .zip(results)
+            .filter(|(step, _)| !step.request.operation.is_mutating())
+        {
             let objects = result.query_objects.iter().map(|object| {
                 let object = object.to_value();
-                format!("{}={}", text(&object, "/metadata/name"), text(&object, "/data/v"))
+                format!(
+                    "{}={}",
+                    text(&object, "/metadata/name"),
+                    text(&object, "/data/v")
+                )
             });
-            self.reads.push(Vec::from_iter(objects.chain(result.error.iter().map(|fault| fault.kind.to_string()))).join(" "));
+            self.reads.push(
+                Vec::from_iter(
+                    objects.chain(result.error.iter().map(|fault| fault.kind.to_string())),
+                )
+                .join(" "),
+            );
         }
     }
 
     fn on_run_end(&self, run: &Run, _: &RunEnd) {
-        self.runs.push(format!("{}: {}", run.members()[0].key.name, run.cause()));
+        self.runs
+            .push(format!("{}: {}", run.members()[0].key.name, run.cause()));
     }
 }
 
@@ -92,12 +107,33 @@ impl Stage {
 
     pub async fn start_with(spec: Value, change: fn(HostBuilder) -> HostBuilder) -> Result<Self> {
         let mut servers = StoreLocation::default().open().await?;
-        let (client, log, api) = (servers.cluster.client.clone(), Log::default(), watch::Sender::new(Api::Healthy));
+        let (client, log, api) = (
+            servers.cluster.client.clone(),
+            Log::default(),
+            watch::Sender::new(Api::Healthy),
+        );
         let shared = (client.clone(), log.clone(), api.subscribe());
-        servers.cluster = Client::new(tower::service_fn(move |request| send(shared.clone(), request)), "default").into();
+        servers.cluster = Client::new(
+            tower::service_fn(move |request| send(shared.clone(), request)),
+            "default",
+        )
+        .into();
         let clock = VirtualClock::starting_at("2026-01-01T00:00:00Z".parse()?);
-        let world = World::start_on(servers, |builder| change(builder.clock(clock).call_mode(CallMode::Inline).observer(log.clone()))).await?;
-        let stage = Self { world, log, client, api };
+        let world = World::start_on(servers, |builder| {
+            change(
+                builder
+                    .clock(clock)
+                    .call_mode(CallMode::Inline)
+                    .observer(log.clone()),
+            )
+        })
+        .await?;
+        let stage = Self {
+            world,
+            log,
+            client,
+            api,
+        };
         stage.declare("reader", spec).await?;
         Ok(stage)
     }
@@ -138,7 +174,8 @@ impl Stage {
 
     /// Creates a watched object, and returns the results of the reads since the last call.
     pub async fn run(&self, name: &str) -> Result<Vec<String>> {
-        self.apply(object("ServiceAccount", "default", name)).await?;
+        self.apply(object("ServiceAccount", "default", name))
+            .await?;
         Ok(self.log.reads.take())
     }
 
@@ -147,7 +184,10 @@ impl Stage {
     }
 
     pub async fn delete(&self, kind: &str, name: &str) -> Result<()> {
-        objects::api(&self.client, "v1", kind, "default").await?.delete(name, &Default::default()).await?;
+        objects::api(&self.client, "v1", kind, "default")
+            .await?
+            .delete(name, &Default::default())
+            .await?;
         pass(1).await;
         Ok(())
     }
@@ -155,10 +195,20 @@ impl Stage {
     /// Returns the status and the reason of a condition.
     pub async fn condition(&self, configurator: &str, name: &str) -> Result<String> {
         pass(5).await;
-        let api = objects::api(&self.client, "configurator.dev/v1alpha1", "ClusterConfigurator", "").await?;
+        let api = objects::api(
+            &self.client,
+            "configurator.dev/v1alpha1",
+            "ClusterConfigurator",
+            "",
+        )
+        .await?;
         let object = json!(api.get(configurator).await?);
-        let found = items(&object, "/status/conditions").iter().find(|condition| condition["type"] == name);
-        Ok(found.map(|found| format!("{} {}", text(found, "/status"), text(found, "/reason"))).unwrap_or_default())
+        let found = items(&object, "/status/conditions")
+            .iter()
+            .find(|condition| condition["type"] == name);
+        Ok(found
+            .map(|found| format!("{} {}", text(found, "/status"), text(found, "/reason")))
+            .unwrap_or_default())
     }
 
     pub fn open_watches(&self) -> u64 {
@@ -202,8 +252,16 @@ pub fn spec(reads: bool, dependencies: bool, requests: &[Value]) -> Value {
 
 type Frames = StreamBody<BoxStream<'static, Result<Frame<Bytes>>>>;
 
-async fn send((client, log, mut api): (Client, Log, watch::Receiver<Api>), request: Request<Body>) -> Result<Response<Frames>> {
-    let path = request.uri().path().trim_start_matches("/api/v1/").trim_start_matches("namespaces/").to_owned();
+async fn send(
+    (client, log, mut api): (Client, Log, watch::Receiver<Api>),
+    request: Request<Body>,
+) -> Result<Response<Frames>> {
+    let path = request
+        .uri()
+        .path()
+        .trim_start_matches("/api/v1/")
+        .trim_start_matches("namespaces/")
+        .to_owned();
     let query = request.uri().query().unwrap_or_default().to_owned();
     let is_tapped = path.contains("configmaps") || path.contains("secrets");
     let is_watch = is_tapped && query.contains("watch=true");
@@ -219,7 +277,9 @@ async fn send((client, log, mut api): (Client, Log, watch::Receiver<Api>), reque
     let response = match state {
         Api::Refusing(code) if is_watch => {
             let status = json!({"kind": "Status", "apiVersion": "v1", "status": "Failure", "reason": "Test", "message": "refused", "code": code});
-            Response::builder().status(code).body(Body::from(status.to_string().into_bytes()))?
+            Response::builder()
+                .status(code)
+                .body(Body::from(status.to_string().into_bytes()))?
         }
         _ => client.send(request).await?,
     };
@@ -228,7 +288,11 @@ async fn send((client, log, mut api): (Client, Log, watch::Receiver<Api>), reque
         let frames = stream::unfold(Some((body, api)), move |open| async move {
             let (mut body, mut api) = open?;
             loop {
-                let state = if is_disturbed { *api.borrow_and_update() } else { Api::Healthy };
+                let state = if is_disturbed {
+                    *api.borrow_and_update()
+                } else {
+                    Api::Healthy
+                };
                 if let Api::Refusing(_) = state {
                     return Some((Err(anyhow!("the test has cut the watch")), None));
                 }

@@ -11,8 +11,16 @@ const NONE: [&str; 0] = [];
 
 #[tokio::test(start_paused = true)]
 async fn the_request_overrides_the_default_of_the_configurator() -> Result<()> {
-    for (default, cached, is_cached) in [(false, None, false), (false, Some(true), true), (true, None, true), (true, Some(false), false)] {
-        let requests = [read("get", json!({"name": "x", "cached": cached})), read("list", json!({"verb": "list", "cached": cached}))];
+    for (default, cached, is_cached) in [
+        (false, None, false),
+        (false, Some(true), true),
+        (true, None, true),
+        (true, Some(false), false),
+    ] {
+        let requests = [
+            read("get", json!({"name": "x", "cached": cached})),
+            read("list", json!({"verb": "list", "cached": cached})),
+        ];
         let stage = Stage::start(spec(default, false, &requests)).await?;
         stage.put("x", "1").await?;
         assert_eq!(stage.log.watches.take(), NONE);
@@ -20,20 +28,44 @@ async fn the_request_overrides_the_default_of_the_configurator() -> Result<()> {
         stage.log.requests.take();
         stage.put("x", "2").await?;
         assert_eq!(stage.run("b").await?, ["x=2", "x=2"]);
-        assert_eq!(stage.log.requests.take().len(), if is_cached { 0 } else { 2 });
+        assert_eq!(
+            stage.log.requests.take().len(),
+            if is_cached { 0 } else { 2 }
+        );
         assert_eq!(stage.log.watches.take().is_empty(), !is_cached);
-        assert_eq!(stage.world.metric_sum("configurator_read_cache_hits", ""), if is_cached { 4 } else { 0 });
-        assert_eq!(stage.condition("reader", "Cached").await?, if default { "True AsExpected" } else { "" });
+        assert_eq!(
+            stage.world.metric_sum("configurator_read_cache_hits", ""),
+            if is_cached { 4 } else { 0 }
+        );
+        assert_eq!(
+            stage.condition("reader", "Cached").await?,
+            if default { "True AsExpected" } else { "" }
+        );
     }
     Ok(())
 }
 
 #[tokio::test(start_paused = true)]
 async fn cached_lists_equal_those_of_the_server() -> Result<()> {
-    let selectors = [("", ""), ("v=1", ""), ("v!=1", ""), ("v in (2,3),v=3", ""), ("v=1,w=1", ""), ("v>1", ""), ("v", "metadata.name!=y"), ("v==,=", ""), ("", "no=1")];
-    let requests = Vec::from_iter(selectors.iter().enumerate().map(|(number, (labels, fields))| {
-        read(&format!("list-{number}"), json!({"verb": "list", "labels": labels, "fields": fields}))
-    }));
+    let selectors = [
+        ("", ""),
+        ("v=1", ""),
+        ("v!=1", ""),
+        ("v in (2,3),v=3", ""),
+        ("v=1,w=1", ""),
+        ("v>1", ""),
+        ("v", "metadata.name!=y"),
+        ("v==,=", ""),
+        ("", "no=1"),
+    ];
+    let requests = Vec::from_iter(selectors.iter().enumerate().map(
+        |(number, (labels, fields))| {
+            read(
+                &format!("list-{number}"),
+                json!({"verb": "list", "labels": labels, "fields": fields}),
+            )
+        },
+    ));
     let mut results = Vec::new();
     for is_cached in [false, true] {
         let stage = Stage::start(spec(is_cached, false, &requests)).await?;
@@ -41,7 +73,10 @@ async fn cached_lists_equal_those_of_the_server() -> Result<()> {
             stage.put(name, value).await?;
         }
         results.push(stage.run("a").await?);
-        assert_eq!(stage.world.metric_sum("configurator_read_cache_hits", ""), if is_cached { 7 } else { 0 });
+        assert_eq!(
+            stage.world.metric_sum("configurator_read_cache_hits", ""),
+            if is_cached { 7 } else { 0 }
+        );
     }
     assert_eq!(results[0].len(), selectors.len());
     assert_eq!(results[0], results[1]);
@@ -62,7 +97,12 @@ async fn a_watch_ends_when_it_has_neither_reads_nor_dependencies() -> Result<()>
         stage.log.watches.take();
         pass(620).await;
         assert_eq!(stage.log.watches.take(), NONE);
-        assert_eq!(stage.world.metric_sum("configurator_read_cache_memory_bytes", ""), 0);
+        assert_eq!(
+            stage
+                .world
+                .metric_sum("configurator_read_cache_memory_bytes", ""),
+            0
+        );
         assert_eq!(stage.run("b").await?, ["x=1"]);
     }
     Ok(())
@@ -80,21 +120,38 @@ async fn a_run_sees_earlier_writes_that_the_watch_has_not_shown() -> Result<()> 
     assert_eq!(stage.run("a").await?, ["", "ResourceNotFound"]);
     stage.set(Api::Lagging).await;
     stage.put("foreign", "1").await?;
-    for (write, expected) in [("create", ["x=1", "x=1"]), ("relabel", ["", "x=2"]), ("delete", ["", "ResourceNotFound"]), ("create-again", ["x=1", "x=1"])] {
+    for (write, expected) in [
+        ("create", ["x=1", "x=1"]),
+        ("relabel", ["", "x=2"]),
+        ("delete", ["", "ResourceNotFound"]),
+        ("create-again", ["x=1", "x=1"]),
+    ] {
         stage.run(write).await?;
         stage.log.requests.take();
-        assert_eq!(stage.run(&format!("after-{write}")).await?, expected, "{write}");
+        assert_eq!(
+            stage.run(&format!("after-{write}")).await?,
+            expected,
+            "{write}"
+        );
         assert_eq!(stage.log.requests.take(), NONE, "{write}");
     }
     pass(90).await;
-    assert_eq!(stage.run("b").await?, ["foreign=1 x=1", "x=1"], "a watch that stays behind answers no more");
+    assert_eq!(
+        stage.run("b").await?,
+        ["foreign=1 x=1", "x=1"],
+        "a watch that stays behind answers no more"
+    );
     Ok(())
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_cached_absence_is_confirmed_before_a_prune_or_a_deletion() -> Result<()> {
-    let keep = json!({"desired": {"entries": [{"name": "copy", "object": config_map("copy", "1")}]}});
-    let removals = [json!({"desired": {"allowEmpty": true}}), json!({"requests": [{"name": "delete", "deleteConfigMap": "copy"}]})];
+    let keep =
+        json!({"desired": {"entries": [{"name": "copy", "object": config_map("copy", "1")}]}});
+    let removals = [
+        json!({"desired": {"allowEmpty": true}}),
+        json!({"requests": [{"name": "delete", "deleteConfigMap": "copy"}]}),
+    ];
     for removal in removals {
         let mut spec = spec(true, false, &[get("source")]);
         spec["sets"] = json!({});
@@ -106,7 +163,14 @@ async fn a_cached_absence_is_confirmed_before_a_prune_or_a_deletion() -> Result<
             account["metadata"]["labels"] = json!({"v": value});
             stage.apply(account)
         };
-        let has_deleted = || stage.log.requests.take().iter().any(|line| line == "DELETE default/configmaps/copy");
+        let has_deleted = || {
+            stage
+                .log
+                .requests
+                .take()
+                .iter()
+                .any(|line| line == "DELETE default/configmaps/copy")
+        };
         stage.put("source", "1").await?;
         stage.run("a").await?;
         stage.delete("ConfigMap", "source").await?;
@@ -139,14 +203,20 @@ async fn reads_go_to_the_server_while_the_watch_is_broken_or_forbidden() -> Resu
         stage.log.requests.take();
         assert_eq!(stage.run("c").await?, ["x=2"]);
         assert_eq!(stage.log.requests.take(), NONE);
-        assert_eq!(stage.condition("reader", "Cached").await?, "True AsExpected");
+        assert_eq!(
+            stage.condition("reader", "Cached").await?,
+            "True AsExpected"
+        );
     }
     Ok(())
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_tenant_above_its_share_reads_from_the_server_and_leaves_room_for_others() -> Result<()> {
-    let stage = Stage::start_with(spec(true, true, &[get("large")]), |builder| builder.read_cache_memory(100_000)).await?;
+    let stage = Stage::start_with(spec(true, true, &[get("large")]), |builder| {
+        builder.read_cache_memory(100_000)
+    })
+    .await?;
     let padded = |name: &str, value: &str, bytes: usize| {
         let mut object = config_map(name, value);
         object["data"]["padding"] = "x".repeat(bytes).into();
@@ -155,9 +225,19 @@ async fn a_tenant_above_its_share_reads_from_the_server_and_leaves_room_for_othe
     stage.apply(padded("large", "1", 90_000)).await?;
     stage.apply(padded("small", "1", 30_000)).await?;
     assert_eq!(stage.run("a").await?, ["large=1"]);
-    assert_eq!(stage.condition("reader", "Cached").await?, "False OverBudget");
-    stage.declare("neighbor", spec(true, false, &[get("small")])).await?;
-    assert_eq!(stage.world.metric_sum("configurator_read_cache_hits", "neighbor"), 1);
+    assert_eq!(
+        stage.condition("reader", "Cached").await?,
+        "False OverBudget"
+    );
+    stage
+        .declare("neighbor", spec(true, false, &[get("small")]))
+        .await?;
+    assert_eq!(
+        stage
+            .world
+            .metric_sum("configurator_read_cache_hits", "neighbor"),
+        1
+    );
     stage.apply(padded("large", "2", 90_000)).await?;
     assert_eq!(stage.log.reads.take(), ["small=1", "large=2"]);
     Ok(())
@@ -165,11 +245,22 @@ async fn a_tenant_above_its_share_reads_from_the_server_and_leaves_room_for_othe
 
 #[tokio::test(start_paused = true)]
 async fn reading_one_secret_watches_only_that_secret() -> Result<()> {
-    let stage = Stage::start(spec(true, true, &[read("get", json!({"plural": "secrets", "kind": "Secret", "name": "login"}))])).await?;
+    let stage = Stage::start(spec(
+        true,
+        true,
+        &[read(
+            "get",
+            json!({"plural": "secrets", "kind": "Secret", "name": "login"}),
+        )],
+    ))
+    .await?;
     stage.apply(object("Secret", "default", "login")).await?;
     assert_eq!(stage.run("a").await?, ["login="]);
     let watches = stage.log.watches.take();
-    assert!(matches!(&watches[..], [only] if only.starts_with("default/secrets?") && only.contains("metadata.name%3Dlogin")), "{watches:?}");
+    assert!(
+        matches!(&watches[..], [only] if only.starts_with("default/secrets?") && only.contains("metadata.name%3Dlogin")),
+        "{watches:?}"
+    );
     Ok(())
 }
 
@@ -179,14 +270,24 @@ async fn many_reads_share_one_watch_and_keep_their_dependencies() -> Result<()> 
         let stage = Stage::start(spec(true, true, &[get("{name}")])).await?;
         for number in 0..120 {
             let (namespace, name) = (format!("n{}", number % namespaces), format!("o{number}"));
-            for object in [object("Namespace", "", &namespace), object("ConfigMap", &namespace, &name), object("ServiceAccount", &namespace, &name)] {
+            for object in [
+                object("Namespace", "", &namespace),
+                object("ConfigMap", &namespace, &name),
+                object("ServiceAccount", &namespace, &name),
+            ] {
                 configurator_tests::world::apply(&stage.client, &object).await?;
             }
         }
         pass(5).await;
         assert_eq!(stage.log.runs.take().len(), 120);
-        assert_eq!(stage.world.metric_sum("configurator_read_cache_hits", ""), 120);
-        assert_eq!((stage.open_watches(), stage.log.watches.take().len()), (1, most_opened));
+        assert_eq!(
+            stage.world.metric_sum("configurator_read_cache_hits", ""),
+            120
+        );
+        assert_eq!(
+            (stage.open_watches(), stage.log.watches.take().len()),
+            (1, most_opened)
+        );
         let mut changed = config_map("o0", "1");
         changed["metadata"]["namespace"] = "n0".into();
         stage.apply(changed).await?;
@@ -204,7 +305,11 @@ async fn the_cache_answers_no_read_that_the_capabilities_refuse() -> Result<()> 
     for number in 0..10 {
         stage.run(&format!("open-{number}")).await?;
     }
-    assert_eq!(stage.open_watches(), 1, "the cache holds the whole namespace");
+    assert_eq!(
+        stage.open_watches(),
+        1,
+        "the cache holds the whole namespace"
+    );
     assert_eq!(stage.run("closed").await?, ["ResourcePermission"]);
     Ok(())
 }
@@ -217,9 +322,48 @@ async fn a_preview_reads_from_the_server_and_leaves_the_cache_alone() -> Result<
     stage.run("a").await?;
     stage.log.requests.take();
     let subject = Subject::Applied(vec![object("ServiceAccount", "default", "new")]);
-    let preview = stage.world.previewer.plan(PreviewRequest::new(ObjectRef::cluster_scoped("reader"), subject)).await?;
+    let preview = stage
+        .world
+        .previewer
+        .plan(PreviewRequest::new(
+            ObjectRef::cluster_scoped("reader"),
+            subject,
+        ))
+        .await?;
     assert!(json!(preview).to_string().contains("dry"), "{preview:?}");
-    assert!(stage.log.requests.take().iter().any(|line| line == "GET default/configmaps/x"));
+    assert!(
+        stage
+            .log
+            .requests
+            .take()
+            .iter()
+            .any(|line| line == "GET default/configmaps/x")
+    );
     assert_eq!(stage.run("b").await?, ["ResourceNotFound"]);
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn one_name_in_many_namespaces_needs_one_watch_of_that_name() -> Result<()> {
+    let stage = Stage::start(spec(true, true, &[get("x")])).await?;
+    for number in 0..40 {
+        let namespace = format!("n{number}");
+        stage.apply(object("Namespace", "", &namespace)).await?;
+        stage
+            .apply(object("ServiceAccount", &namespace, "a"))
+            .await?;
+    }
+    assert_eq!(stage.open_watches(), 1);
+    assert!(
+        stage
+            .log
+            .watches
+            .take()
+            .iter()
+            .all(|watch| watch.contains("metadata.name%3Dx"))
+    );
+    stage.log.runs.take();
+    stage.apply(object("ConfigMap", "n3", "x")).await?;
+    assert_eq!(stage.log.runs.take(), ["a: dependency configmaps n3/x"]);
     Ok(())
 }

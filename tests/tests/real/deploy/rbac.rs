@@ -476,11 +476,21 @@ spec:
       - {{apiGroups: [""], resources: [services], namespaces: [shop], verbs: [delete]}}
 "#
         ));
-        let objects: Vec<Value> = configurator_yaml::from_multiple(&rbac(&[file.path()], "")).unwrap();
-        let roles = objects.iter().filter(|object| object["metadata"]["namespace"] == "shop");
-        Vec::from_iter(roles.flat_map(summarize).filter(|line| line.contains("watch"))).join("\n")
+        let objects: Vec<Value> =
+            configurator_yaml::from_multiple(&rbac(&[file.path()], "")).unwrap();
+        let roles = objects
+            .iter()
+            .filter(|object| object["metadata"]["namespace"] == "shop");
+        Vec::from_iter(
+            roles
+                .flat_map(summarize)
+                .filter(|line| line.contains("watch")),
+        )
+        .join("\n")
     };
     assert_eq!(watched("{}"), "");
-    expect![""].assert_eq(&watched("{dependencies: true}"));
-    expect![""].assert_eq(&watched("{reads: true}"));
+    expect!["  get,list,watch secrets named login"].assert_eq(&watched("{dependencies: true}"));
+    expect![[r#"
+          create,list,patch,watch configmaps
+          get,list,watch secrets named login"#]].assert_eq(&watched("{reads: true}"));
 }
