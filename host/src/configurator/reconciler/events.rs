@@ -36,7 +36,7 @@ pub(super) enum ReconcilerEvent {
     /// A permission review has ended.
     Reviewed(ReviewOutcome),
     /// The worker has sent a report.
-    Report(WorkerReport),
+    Report(Box<WorkerReport>),
     /// The shards of this host or the state of the claim have changed.
     Shards,
     /// A claim attempt has ended.
@@ -98,7 +98,7 @@ impl Reconciler {
             event = namespaces => event,
             event = admission => event,
             reviewed = permissions => ReconcilerEvent::Reviewed(reviewed),
-            report = report => ReconcilerEvent::Report(report),
+            report = report => ReconcilerEvent::Report(Box::new(report)),
             () = shards => ReconcilerEvent::Shards,
             claimed = self.claim.next() => ReconcilerEvent::Claimed(claimed),
             event = status => match event {
@@ -204,7 +204,7 @@ impl Reconciler {
             }
             ReconcilerEvent::Report(report) => {
                 self.permissions.observe_report(&report);
-                self.observed.report = report;
+                self.observed.report = *report;
                 self.status_reporter.schedule_write();
                 // Until the worker has listed the objects, the count from load time applies.
                 if self.admission.policy().quotas.objects.is_some()
