@@ -571,7 +571,7 @@ async fn cached_and_live_reads_are_recorded_and_replayed() -> Result<()> {
     assert_eq!(world.metric_sum("configurator_read_cache_hits", ""), 2);
     world.stop().await?;
     let guest = runtime();
-    let module = guest.load_blocking(&guests::scripted(), "scripted.wasm")?;
+    let module = guest.load_blocking(guests::scripted(), "scripted.wasm")?;
     let found = Recording::find(folder.path())?;
     assert_eq!(found.len(), 2);
     for path in &found {
