@@ -5,5 +5,6 @@ spec:
   watch: {apiVersion: v1, kind: Namespace}
   module: {file: go_hello.wasm}
   chain: {phases: [{name: root}]}
+  cache: {reads: true, dependencies: true}
   capabilities:
     kubernetes: [{apiGroups: [""], resources: [configmaps], namespaces: ["*"], names: [hello], verbs: [apply]}]

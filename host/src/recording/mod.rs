@@ -107,10 +107,17 @@ pub fn recorded_form(result: Result<HandlerOutput, CallFault>) -> Result<Handler
     for document in [&mut output.data, &mut output.output, &mut output.details] {
         document.take_if(|document| document.as_str() == "null");
     }
-// The recordings of release 0.1.0 do not distinguish `cached: false` from a missing option.
-for request in output.requests.resource_requests.iter_mut().chain(&mut output.reads) {
-if let Operation::Kubernetes(request) = &mut request.operation { request.live = false; }
-}
+    // The recordings of release 0.1.0 do not distinguish `cached: false` from a missing option.
+    for request in output
+        .requests
+        .resource_requests
+        .iter_mut()
+        .chain(&mut output.reads)
+    {
+        if let Operation::Kubernetes(request) = &mut request.operation {
+            request.live = false;
+        }
+    }
     let desired = output.desired.iter_mut();
     let entries = desired.flat_map(|desired| &mut desired.entries);
     let entries = entries.filter_map(|entry| match &mut entry.content {

@@ -8,6 +8,8 @@ spec:
   chain:
     batch: {maxSize: 100, maxDelay: 200ms}
     phases: [{name: root, handler: read-nodes}, {name: label-pods}]
+  # Watches answer the reads. With `dependencies: true`, each change of a Node would run its Pods again.
+  cache: {reads: true}
   capabilities:
     kubernetes:
       - {apiGroups: [""], resources: [nodes], namespaces: ["*"], verbs: [get]}

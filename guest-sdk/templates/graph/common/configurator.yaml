@@ -8,6 +8,8 @@ spec:
   statusConditions: true
   chain: {phases: [{name: root}]}
   sets: {}
+  # Watches answer the reads, and an object runs again when something changes that it read.
+  cache: {reads: true, dependencies: true}
   capabilities:
     # Each kind in the set needs these four verbs.
     kubernetes:

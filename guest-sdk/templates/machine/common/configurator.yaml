@@ -14,5 +14,7 @@ spec:
         onError: Interrupted
       - {name: Released, terminal: true}
       - {name: Interrupted, stable: true}
+  # Watches answer the reads, and an object runs again when something changes that it read.
+  cache: {reads: true, dependencies: true}
   capabilities:
     kubernetes: [{apiGroups: [""], resources: [configmaps], namespaces: ["*"], verbs: [apply]}]
