@@ -41,6 +41,7 @@ settings:
   # These must add up to less than resources.limits.memory. See docs/reference/program.md for the formula.
   guest_memory: 256Mi
   response_memory: 128Mi
+  read_cache_memory: 128Mi
   parallel_compilations: 2
   compile_memory: 640Mi
 

@@ -51,6 +51,7 @@ podAnnotations: {team: shop}
         module_copies = "/cache/copies"
         modules = ["/modules"]
         parallel_compilations = 2
+        read_cache_memory = "128Mi"
         response_memory = "128Mi"
 
         [etcd]
