@@ -167,6 +167,7 @@ fn only_the_listed_files_branch_on_the_kind_of_a_fault() {
             host/src/idempotency.rs
             host/src/preview/runner.rs
             host/src/recording/scenario.rs
+            host/src/reseal.rs
             host/src/sets/abandonment.rs
             host/src/sets/actions.rs
             host/src/sets/permissions.rs
@@ -478,7 +479,7 @@ fn crates_depend_on_each_other_as_the_diagram_shows() {
         host/cli: apiserver background build core etcd files guest host schema simulator store vault yaml
         host/cluster: core network tasks yaml
         host/core:
-        host/etcd: core network sinks store tasks
+        host/etcd: core network sinks store
         host/files:
         host/guest: background core wasmtime
         host/modules: cluster core guest network resource
