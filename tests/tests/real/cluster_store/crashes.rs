@@ -10,7 +10,7 @@ use crate::sink_conformance::fixture::{Stores, on_all_stores};
 async fn keys_are_found_and_removed_as_in_the_embedded_store(stores: Stores) -> Result<()> {
     let records = [
         "effects/c/u/run/cause",
-        "effects/c/u/run/1",
+        "effects/c/u/run/entry",
         "effects/c/v/run/cause",
         "fences/group/0",
         "ledger/c/u",

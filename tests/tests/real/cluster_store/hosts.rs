@@ -235,7 +235,7 @@ async fn each_object_costs_the_published_requests() -> Result<()> {
             with_flow("ConfigStore", &three_steps),
         ),
     ] {
-        println!("{table}{name}");
+        println!("{name}");
         let one = requests_for(&spec, &["a"]).await?;
         let two = requests_for(&spec, &["a", "b"]).await?;
         let cells = one
