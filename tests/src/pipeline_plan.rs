@@ -66,7 +66,7 @@ fn requests() -> Vec<Request> {
     let list = KubernetesRequest {
         field_selector: Some("spec.nodeName=n".into()),
         label_selector: Some("app=web".into()),
-live: true,
+        live: true,
         ..KubernetesRequest::new(KubernetesVerb::List, "", "v1", "pods")
     };
     let config = |is_transaction, operations, partition: Option<&str>| {

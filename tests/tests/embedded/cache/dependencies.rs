@@ -179,9 +179,9 @@ async fn the_reads_of_pipelines_checks_and_upkeeps_are_dependencies() -> Result<
         stage.put("x", "2").await?;
         stage.put("x", "3").await?;
         // A turn also repeats a check that the stored state shows as in progress.
-let mut reads = stage.log.reads.take();
-reads.dedup();
-assert_eq!(reads, ["x=2", "x=3"], "{spec}");
+        let mut reads = stage.log.reads.take();
+        reads.dedup();
+        assert_eq!(reads, ["x=2", "x=3"], "{spec}");
         assert_eq!(
             stage.log.runs.take().last().unwrap(),
             "a: dependency configmaps default/x"

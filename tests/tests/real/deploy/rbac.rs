@@ -492,5 +492,6 @@ spec:
     expect!["  get,list,watch secrets named login"].assert_eq(&watched("{dependencies: true}"));
     expect![[r#"
           create,list,patch,watch configmaps
-          get,list,watch secrets named login"#]].assert_eq(&watched("{reads: true}"));
+          get,list,watch secrets named login"#]]
+    .assert_eq(&watched("{reads: true}"));
 }
