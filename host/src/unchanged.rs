@@ -38,21 +38,33 @@ impl Apply<'_> {
         if !self.subresource.is_empty() && names.any(|(name, _)| name != "status") {
             return false;
         }
+        if self.precedes_another_apply(live) && !contains(live, self.body) {
+            return false;
+        }
         match builtin::Kind::of(live) {
             Some(kind) => kind.is_unchanged(self, content, live, &owned),
             None => custom::is_unchanged(&content, live, &owned),
         }
     }
 
+    /// Returns whether the manager's entry would move if it got a new time. A server sorts the entries by time, and renews the time for a
+    /// body that it has to normalize. It ignores the new time only if the order stays the same.
+    fn precedes_another_apply(self, live: &Value) -> bool {
+        let entries = items(live, "/metadata/managedFields").iter();
+        let mut later = entries.skip_while(|entry| !self.is_own(entry)).skip(1);
+        later.any(|entry| text(entry, "/operation") == "Apply")
+    }
+
+    fn is_own(self, entry: &Value) -> bool {
+        text(entry, "/manager") == self.manager
+            && text(entry, "/operation") == "Apply"
+            && text(entry, "/subresource") == self.subresource
+    }
+
     /// Returns the fields of the manager's last apply, or `None` if they are unreadable or belong to another API version.
     fn owned_fields(self, object: &Value) -> Option<FieldSet> {
         let mut entries = items(object, "/metadata/managedFields").iter();
-        let entry = entries.find(|entry| {
-            text(entry, "/manager") == self.manager
-                && text(entry, "/operation") == "Apply"
-                && text(entry, "/subresource") == self.subresource
-        });
-        match entry {
+        match entries.find(|entry| self.is_own(entry)) {
             None => Some(FieldSet::default()),
             Some(entry) if entry.get("apiVersion") != object.get("apiVersion") => None,
             Some(entry) => FieldSet::from_value(entry.get("fieldsV1")?).ok(),
@@ -97,6 +109,21 @@ pub(crate) fn changes_nothing(call: &KubernetesCall, configurator: &ObjectRef, l
 fn is_decidable(body: &Value, live: &Value) -> bool {
     text(body, "/metadata/resourceVersion").is_empty()
         && text(live, "/metadata/deletionTimestamp").is_empty()
+}
+
+/// Returns whether `live` has every value of `body`, in the same spelling and order.
+fn contains(live: &Value, body: &Value) -> bool {
+    match (live, body) {
+        (Value::Object(live), Value::Object(body)) => body
+            .iter()
+            .all(|(name, field)| live.get(name).is_some_and(|live| contains(live, field))),
+        (Value::Array(live), Value::Array(body)) => {
+            let mut rest = live.iter();
+            body.iter()
+                .all(|item| rest.any(|live| contains(live, item)))
+        }
+        _ => live == body,
+    }
 }
 
 /// Returns a body without the fields that identify its object, which no manager owns. Returns `None` if they identify another object.

@@ -12,7 +12,8 @@ use crate::objects::{items, text};
 
 /// Common fields that Kubernetes omits if they are false, zero or empty, by the name of their parent. The schemas do not tell them from
 /// fields such as `automountServiceAccountToken`, for which false differs from absent.
-const OMITTED_IF_ZERO: [(&str, &[&str]); 7] = [
+const OMITTED_IF_ZERO: [(&str, &[&str]); 8] = [
+    ("conditions", &["message", "reason"]),
     ("env", &["value"]),
     ("livenessProbe", &["initialDelaySeconds"]),
     ("persistentVolumeClaim", &["readOnly"]),
@@ -84,7 +85,8 @@ impl<'a> Kind<'a> {
         let managers = |object: &Value| items(object, "/metadata/managedFields").len();
         applied.is_ok_and(|after| {
             after == *live
-                || managers(&after) == managers(live)
+                || !write.precedes_another_apply(live)
+                    && managers(&after) == managers(live)
                     && write.owned_fields(&after).as_ref() == Some(owned)
                     && self.stored_form(after) == self.stored_form(live.clone())
         })
@@ -96,11 +98,13 @@ impl<'a> Kind<'a> {
             metadata.remove("managedFields");
         }
         builtin_defaults(self.group, self.version, self.name, &mut object);
-        // The spec of a definition holds arbitrary JSON.
-        if self.name != "CustomResourceDefinition"
-            && let Some(spec) = object.get_mut("spec")
-        {
-            omit_zeros("spec", spec);
+        for name in ["spec", "status"] {
+            // A definition holds arbitrary JSON.
+            if self.name != "CustomResourceDefinition"
+                && let Some(part) = object.get_mut(name)
+            {
+                omit_zeros(name, part);
+            }
         }
         object
     }

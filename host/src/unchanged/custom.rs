@@ -18,6 +18,14 @@ pub(super) fn is_unchanged(content: &Value, live: &Value, owned: &FieldSet) -> b
         return false;
     };
     let (own, all) = (owned.to_value(), fields_of(entries, |_| true).to_value());
+    // A server stores an empty map in the metadata without showing it, and drops it with the next write.
+    let mut metadata = all.get("f:metadata").into_iter().flat_map(steps);
+    if metadata.any(|step| {
+        live.pointer(&step.replacen("f:", "/metadata/", 1))
+            .is_none()
+    }) {
+        return false;
+    }
     Ownership {
         own: &own,
         all: &all,

@@ -112,6 +112,10 @@ async fn check_family(client: &Client, name: &str, family: &Value) -> Result<Vec
     let skipped = items(family, "/skipped");
     let variants = [skipped, items(family, "/doubtful")].concat();
     let api = api_of(client, &family["base"]).await?;
+    let unrelated = match text(family, "/subresource") {
+        "" => json!({"metadata": {"annotations": {"other": "yes"}}}),
+        _ => json!({"status": {"observedGeneration": 1}}),
+    };
     let mut cases = Vec::new();
     for (index, first) in variants.iter().enumerate() {
         let mut others = Vec::from_iter(
@@ -122,7 +126,10 @@ async fn check_family(client: &Client, name: &str, family: &Value) -> Result<Vec
         let drawn = mix(configurator_tiers::seed() + index as u64) % others.len() as u64;
         others.rotate_left(usize::try_from(drawn)?);
         others.truncate(configurator_tiers::cases(1, usize::MAX));
-        for other in [None, Some((first, true))].into_iter().chain(others) {
+        for other in [None, Some((first, true)), Some((&unrelated, true))]
+            .into_iter()
+            .chain(others)
+        {
             let target = Target {
                 api: api.clone(),
                 name: format!("{name}-{}", cases.len()),
@@ -141,25 +148,24 @@ async fn check_family(client: &Client, name: &str, family: &Value) -> Result<Vec
                 .send(MANAGER, Patch::Apply(&target.body(family, first)))
                 .await;
             sent.with_context(|| format!("{name}: {first}"))?;
-            if let Some((other, is_apply)) = other {
-                let body = target.body(family, other);
-                match target
-                    .send(
-                        "other",
-                        if is_apply {
-                            Patch::Apply(&body)
-                        } else {
-                            Patch::Merge(&body)
-                        },
-                    )
-                    .await
-                {
-                    // Some variants exclude each other.
-                    Err(kube::Error::Api(status)) if status.code == 422 => {}
-                    sent => sent?,
-                }
-            }
             cases.push((target, first, other));
+        }
+    }
+    next_second().await?;
+    for (target, _, other) in &cases {
+        let Some((other, is_apply)) = *other else {
+            continue;
+        };
+        let body = target.body(family, other);
+        let patch = if is_apply {
+            Patch::Apply(&body)
+        } else {
+            Patch::Merge(&body)
+        };
+        match target.send("other", patch).await {
+            // Some variants exclude each other.
+            Err(kube::Error::Api(status)) if status.code == 422 => {}
+            sent => sent?,
         }
     }
     next_second().await?;
