@@ -129,6 +129,18 @@ fn metrics_count_runs_calls_and_requests() -> Result<()> {
         configurator_objects{configurator_namespace="",configurator="pod-config",state="queued"} 0
         configurator_objects{configurator_namespace="",configurator="pod-config",state="running"} 0
         configurator_objects{configurator_namespace="",configurator="pod-config",state="waiting"} 0
+        # TYPE configurator_read_cache_hits counter
+        configurator_read_cache_hits_total{configurator_namespace="",configurator="pod-config"} 2
+        # TYPE configurator_read_cache_memory_bytes gauge
+        configurator_read_cache_memory_bytes
+        # TYPE configurator_read_cache_memory_limit_bytes gauge
+        configurator_read_cache_memory_limit_bytes
+        # TYPE configurator_read_cache_misses counter
+        configurator_read_cache_misses_total{configurator_namespace="",configurator="pod-config"} 0
+        # TYPE configurator_read_cache_skipped_writes counter
+        configurator_read_cache_skipped_writes_total{configurator_namespace="",configurator="pod-config"} 0
+        # TYPE configurator_read_cache_watches gauge
+        configurator_read_cache_watches{configurator_namespace="",configurator="pod-config"} 1
         # TYPE configurator_recordings_dropped counter
         configurator_recordings_dropped_total 0
         # TYPE configurator_requests counter
