@@ -2,7 +2,9 @@
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Weak};
+use std::time::Duration;
 
+use configurator_core::backoff::doubled;
 use configurator_core::request::ObjectRef;
 use futures::StreamExt as _;
 use kube::Client;
@@ -14,6 +16,12 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 use super::connection::{Progress, observed};
 use super::{Budget, CachedObject, ObjectEvent, Registration, Store, WatchError};
 use crate::tasks::{TaskKind, Tasks};
+
+/// The number of denials after which an informer retries less often. An account may lack the permission for good, because reads work
+/// without it.
+const QUICK_RETRIES: u32 = 6;
+/// The longest pause after a denial.
+const MAX_DENIAL_PAUSE: Duration = Duration::from_secs(300);
 
 /// A watch with a store. It ends with the last reference to it.
 pub(crate) struct Informer {
@@ -121,11 +129,28 @@ impl Informer {
             observed(client.clone(), open.clone(), observer.clone())
                 .take_until(restart.clone().notified_owned())
         });
-        let mut events = watches.flatten().take_until(end.cancelled_owned()).boxed();
+        let mut events = watches
+            .flatten()
+            .take_until(end.clone().cancelled_owned())
+            .boxed();
         tasks.spawn_until_drained(TaskKind::Watch, async move {
+            let mut denials = 0_u32;
             while let Some(event) = events.next().await {
+                let is_denied = event.as_ref().is_err_and(WatchError::is_denial);
                 if let Some(informer) = running.informer() {
+                    if is_denied {
+                        let was_denied = matches!(informer.state(), SyncState::Forbidden(_));
+                        denials = if was_denied {
+                            denials.saturating_add(1)
+                        } else {
+                            0
+                        };
+                    }
                     informer.on_event(event);
+                }
+                if is_denied && let Some(steps) = denials.checked_sub(QUICK_RETRIES) {
+                    let pause = doubled(Duration::from_secs(1), steps, MAX_DENIAL_PAUSE);
+                    end.run_until_cancelled(tokio::time::sleep(pause)).await;
                 }
                 tokio::task::coop::consume_budget().await;
             }

@@ -367,3 +367,22 @@ async fn one_name_in_many_namespaces_needs_one_watch_of_that_name() -> Result<()
     assert_eq!(stage.log.runs.take(), ["a: dependency configmaps n3/x"]);
     Ok(())
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_watch_that_stays_forbidden_is_retried_rarely() -> Result<()> {
+    let stage = Stage::start(spec(true, true, &[get("x")])).await?;
+    stage.set(Api::Refusing(403)).await;
+    stage.run("a").await?;
+    pass(900).await;
+    stage.log.watches.take();
+    pass(900).await;
+    let attempts = stage.log.watches.take();
+    assert!((1..=8).contains(&attempts.len()), "{attempts:?}");
+    stage.set(Api::Healthy).await;
+    pass(320).await;
+    assert_eq!(
+        stage.condition("reader", "Cached").await?,
+        "True AsExpected"
+    );
+    Ok(())
+}
