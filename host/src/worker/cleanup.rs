@@ -13,6 +13,7 @@ use configurator_core::request::ObjectRef;
 use futures::FutureExt as _;
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
+use kube::api::ListParams;
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
 
@@ -198,7 +199,15 @@ async fn remove_stored(
 
 async fn exists(context: &RunContext, key: &ObjectRef, uid: &str) -> Result<bool, Fault> {
     let api = objects::api_for(context.client.clone(), &context.resource, &key.namespace);
-    let object = objects::get_metadata(&api, &key.name).await;
+    let object = match objects::get_metadata(&api, &key.name).await {
+        // The roles of a chain grant only `list` and `watch`.
+        Err(kube::Error::Api(status)) if status.code == 403 => {
+            let params = ListParams::default().fields(&objects::name_selector(&key.name));
+            let listed = api.list_metadata(&params).await;
+            listed.map(|mut list| list.items.pop().map(|object| object.metadata))
+        }
+        object => object,
+    };
     let object = object.map_err(|error| fault_of(&format!("the object {key}"), false, &error))?;
     Ok(object.is_some_and(|object| object.uid.as_deref() == Some(uid)))
 }
