@@ -133,6 +133,7 @@ pub fn start(parts: WorkerParts) -> WorkerHandle {
         watches: Watches::new(&parts),
         listing: Listing::default(),
         lookups: FuturesUnordered::new(),
+        head_start_end: None,
         runs: Runs::default(),
         machines: Machines::default(),
         commands: Commands::new(&parts),
@@ -179,6 +180,8 @@ struct Worker {
     listing: Listing,
     /// The reads in progress that hold up no other event.
     lookups: FuturesUnordered<BoxFuture<'static, Option<WorkerEvent<EndedRun>>>>,
+    /// The time at which the reads in progress lose their head start.
+    head_start_end: Option<Timestamp>,
     runs: Runs,
     machines: Machines,
     commands: Commands,

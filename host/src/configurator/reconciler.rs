@@ -127,8 +127,13 @@ impl Reconciler {
             host.seed,
         );
         let claim = host.shards.as_ref().map(Shards::configurator_claim);
-        let status_reporter =
-            StatusReporter::new(&host, &desired.borrow(), host_statuses, claim.clone());
+        let status_reporter = StatusReporter::new(
+            &host,
+            &tasks,
+            &desired.borrow(),
+            host_statuses,
+            claim.clone(),
+        );
         let namespace = desired.borrow().key().namespace;
         Self {
             inputs: Inputs::new(&host),

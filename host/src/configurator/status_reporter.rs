@@ -15,7 +15,8 @@ use crate::host_context::HostContext;
 use crate::mailbox::take_output;
 use crate::resource::{Configurator, HostStatus};
 use crate::shards::{ConfiguratorClaim, Shards};
-use crate::tasks::in_background;
+use crate::tasks::liveness::Heartbeat;
+use crate::tasks::{Tasks, in_background};
 
 /// The delay before a scheduled status write.
 const INTERVAL: Duration = Duration::from_secs(1);
@@ -35,6 +36,8 @@ pub(crate) enum StatusEvent {
 /// Schedules the writes, and runs one at a time in the background.
 pub(crate) struct StatusReporter {
     writer: Writer,
+    /// Reports a write that hangs to the liveness check.
+    heartbeat: Arc<Heartbeat>,
     /// The write in progress, which returns the next state of the writer.
     writing: Option<BoxFuture<'static, Writer>>,
     due: Option<Timestamp>,
@@ -60,6 +63,7 @@ struct Writer {
 impl StatusReporter {
     pub(crate) fn new(
         host: &HostContext,
+        tasks: &Tasks,
         configurator: &Configurator,
         host_statuses: HostStatuses,
         claim: Option<ConfiguratorClaim>,
@@ -76,7 +80,9 @@ impl StatusReporter {
             host_entry: None,
             retry_at: None,
         };
+        let name = format!("the reconciler of {}", writer.key);
         Self {
+            heartbeat: Arc::new(tasks.liveness().heartbeat(name)),
             writer,
             writing: None,
             due: None,
@@ -117,8 +123,9 @@ impl StatusReporter {
         self.due = self.writing.is_some().then(|| self.writer.clock.now());
         if self.writing.is_none() {
             let (mut writer, state) = (self.writer.clone(), state.clone());
+            let heartbeat = self.heartbeat.clone();
             self.writing = Some(in_background(Box::pin(async move {
-                writer.publish(&configurator, &state).await;
+                heartbeat.step(writer.publish(&configurator, &state)).await;
                 writer
             })));
         }

@@ -86,6 +86,10 @@ impl Commands {
         self.pending.next_deadline()
     }
 
+    pub(super) fn is_verifying(&self) -> bool {
+        self.verification.is_some()
+    }
+
     pub(super) fn cancel_verification(&mut self) {
         self.verification = None;
     }

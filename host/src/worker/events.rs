@@ -7,10 +7,12 @@ use std::future::poll_fn;
 use std::pin::pin;
 use std::sync::Arc;
 use std::task::Poll;
+use std::time::Duration;
 
 use configurator_core::machine::state::ObservedVersion;
 use configurator_core::parking::{Server, UnavailableReason};
 use configurator_core::request::ObjectRef;
+use configurator_core::time::Timestamp;
 use futures::stream::SelectAll;
 use futures::{Stream, StreamExt};
 use tokio::sync::{Notify, watch};
@@ -36,6 +38,10 @@ use crate::sets::{MemberEvent, MemberWatches, Sets};
 use crate::shards::{ConfiguratorClaim, changed};
 use crate::tasks::if_some;
 use crate::worker::leftovers::Leftover;
+
+/// The time for which runs and watches let the result of a read go first. In virtual time, reads always end sooner, so the order of runs in
+/// a golden file does not depend on how often a read yields.
+const HEAD_START: Duration = Duration::from_millis(5);
 
 /// The next event for the worker.
 pub(super) enum WorkerEvent<E> {
@@ -179,7 +185,9 @@ impl Watches {
 impl Worker {
     /// Waits for the next event. Returns `None` when a deadline is reached.
     pub(super) async fn next(&mut self, is_draining: bool) -> Option<WorkerEvent<EndedRun>> {
+        let head_start = self.head_start();
         let next = [
+            head_start,
             self.queue.next_deadline(),
             self.commands.next_deadline(),
             self.listing.next_deadline(),
@@ -224,7 +232,7 @@ impl Worker {
             }),
             () = retry => Some(WorkerEvent::Retry),
             module_changes = module_changes => Some(WorkerEvent::ModuleChanges(module_changes)),
-            events = slots => Some(WorkerEvent::Slots(events)),
+            events = slots, if head_start.is_none() => Some(WorkerEvent::Slots(events)),
             () = kinds, if !is_draining => Some(WorkerEvent::MemberKinds),
             Some(owner) = if_some(self.drifts.as_mut().map(StreamExt::next)), if !is_draining => {
                 Some(WorkerEvent::Drift(owner))
@@ -232,7 +240,7 @@ impl Worker {
             () = cache, if !is_draining => Some(WorkerEvent::Cache),
             event = commands, if !is_draining => Some(event),
             leftovers = leftovers, if !is_draining || is_full => Some(WorkerEvent::Leftovers(leftovers)),
-            event = event, if !is_full => Some(event),
+            event = event, if !is_full && head_start.is_none() => Some(event),
             () = retrying => Some(WorkerEvent::Retrying),
             () = deadline => None,
         };
@@ -243,6 +251,15 @@ impl Worker {
             tokio::task::yield_now().await;
         }
         event
+    }
+
+    /// Returns the end of the [`HEAD_START`], unless it has passed or no read is in progress.
+    fn head_start(&mut self) -> Option<Timestamp> {
+        let is_reading =
+            self.listing.is_reading() || self.commands.is_verifying() || !self.lookups.is_empty();
+        self.head_start_end =
+            is_reading.then(|| self.head_start_end.unwrap_or(self.now().after(HEAD_START)));
+        self.head_start_end.filter(|end| *end > self.now())
     }
 
     pub(super) fn handle(&mut self, worker_event: WorkerEvent<EndedRun>) {

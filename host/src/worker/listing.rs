@@ -283,6 +283,8 @@ impl Worker {
     /// Starts to read the previously handled objects, which may since have been deleted or deselected. The worker retries until the read
     /// succeeds, because it cannot detect missing objects without this list.
     fn read_recorded(&mut self, scope: Option<String>, failures: u64) {
+        let name = format!("the worker of {}", self.parts.configurator.key);
+        let heartbeat = self.parts.tasks.liveness().heartbeat(name);
         let (context, seed) = (self.parts.context.clone(), self.parts.seed);
         self.listing.read = Some(Box::pin(async move {
             if failures > 0 {
@@ -290,8 +292,8 @@ impl Worker {
                 context.clock.sleep(wait).await;
             }
             let result = match (&context.ledger, &context.finalizer) {
-                (Some(ledger), _) => ledger.read().await,
-                (None, Some(finalizer)) => finalizer.list_holders().await,
+                (Some(ledger), _) => heartbeat.step(ledger.read()).await,
+                (None, Some(finalizer)) => heartbeat.step(finalizer.list_holders()).await,
                 (None, None) => Ok(Vec::new()),
             };
             Read::Recorded {
