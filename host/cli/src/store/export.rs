@@ -67,8 +67,9 @@ pub async fn export(args: &ExportArgs) -> Result<()> {
     let source = Installation::open(&settings).await?;
     source.check_durable().unwrap_or_else(warn);
     let (contents, without_value) = Contents::read(&source, "reading").await?;
+    // Hosts that run only plain chains store nothing but their fences.
     ensure!(
-        contents != Contents::default(),
+        contents != Contents::default() || !source.config.scan("fences/").await?.is_empty(),
         "the stores are empty; pass the settings that the hosts use"
     );
     if !without_value.is_empty() {
