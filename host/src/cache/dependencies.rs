@@ -285,6 +285,12 @@ impl Dependencies {
         self.queries.contains_key(query)
     }
 
+    /// Returns whether this version of a query's target comes from the last write. It then needs no comparison.
+    pub(super) fn is_last_write(&self, query: &Query, target: &CachedObject) -> bool {
+        let written = self.queries.get(query).and_then(|readers| readers.last_written);
+        written.is_some_and(|(version, _)| target.version == Some(version))
+    }
+
     /// Returns whether a query is worth a request while no store can answer it. The target of a write that was sent is not.
     pub(super) fn needs_poll(&self, query: &Query) -> bool {
         let was_skipped =
@@ -326,6 +332,9 @@ impl Dependencies {
         {
             self.marked.insert(query.clone());
             // Versions decrease when the server is restored from a backup.
+            if let Some((version, _)) = &mut readers.last_written {
+                *version = 0;
+            }
             for result in readers
                 .seen
                 .values_mut()
