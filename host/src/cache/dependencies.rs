@@ -287,7 +287,10 @@ impl Dependencies {
 
     /// Returns whether this version of a query's target comes from the last write. It then needs no comparison.
     pub(super) fn is_last_write(&self, query: &Query, target: &CachedObject) -> bool {
-        let written = self.queries.get(query).and_then(|readers| readers.last_written);
+        let written = self
+            .queries
+            .get(query)
+            .and_then(|readers| readers.last_written);
         written.is_some_and(|(version, _)| target.version == Some(version))
     }
 

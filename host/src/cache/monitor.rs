@@ -136,7 +136,9 @@ impl Cache {
             let Some(answer) = state.watches.answer(query) else {
                 return !state.dependencies.needs_poll(query);
             };
-            if let [object] = answer.objects.as_slice() && state.dependencies.is_last_write(query, object) {
+            if let [object] = answer.objects.as_slice()
+                && state.dependencies.is_last_write(query, object)
+            {
                 return true;
             }
             let current = Fingerprint::of_cached(&query.part, &answer.objects);
