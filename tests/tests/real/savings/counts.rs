@@ -86,7 +86,7 @@ async fn requests_at_rest(
     count: usize,
 ) -> Result<[Vec<String>; 3]> {
     patch["watch"] = json!({"resyncPeriod": "3s"});
-    let stage = Stage::new(
+    let mut stage = Stage::new(
         cluster,
         &format!("{workload:?}").to_lowercase(),
         workload,
@@ -104,12 +104,15 @@ async fn requests_at_rest(
     stage.until_runs(&first, &names, 3).await?;
     resync.extend(requests_except(&stage, &["watch"]));
 
+    // A host that stops ends its watches first, so its last runs use the server.
+    stage.renew_tap();
     let second = stage.start(Some("second")).await?;
     second.world.settled(&[]).await?;
     first.world.stop().await?;
     stage.until_runs(&second, &names, 1).await?;
+    let hand_over = requests_except(&stage, &["list", "watch"]);
     second.world.stop().await?;
-    Ok([restart, resync, requests_except(&stage, &["list", "watch"])])
+    Ok([restart, resync, hand_over])
 }
 
 async fn check_at_rest(cluster: Option<&Cluster>, count: usize) -> Result<()> {

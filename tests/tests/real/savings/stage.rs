@@ -83,6 +83,13 @@ impl Stage {
         })
     }
 
+    /// Leaves the requests of the running hosts out of [`tap`](Self::tap) from now on.
+    pub fn renew_tap(&mut self) {
+        self.tap = Tap::default();
+        let client = self.servers.cluster.client.clone();
+        self.servers.cluster = self.tap.in_front_of(client).into();
+    }
+
     /// Starts a host. Hosts with an identity share the objects.
     pub async fn start(&self, identity: Option<&str>) -> Result<Host> {
         let runs = RunRecorder::new();
