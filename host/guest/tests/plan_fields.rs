@@ -36,7 +36,14 @@ fn every_plan_field_round_trips_through_the_guest() {
         requests: output.requests,
         desired: output.desired,
     };
-    assert_eq!(Some(returned), input.plan);
+    // A guest receives a missing `cached` as `false`, so the read that it returns goes to the server.
+    let mut expected = input.plan.clone().unwrap();
+    for request in &mut expected.requests.resource_requests {
+        if let req::Operation::Kubernetes(request) = &mut request.operation {
+            request.live = !request.cached && !request.verb.is_mutating();
+        }
+    }
+    assert_eq!(returned, expected);
     assert_eq!(output.pass_through_args, input.pass_through_args);
 }
 

@@ -121,9 +121,7 @@ fn kubernetes(request: &req::KubernetesRequest) -> wit_requests::KubernetesResou
         }),
         precheck_exist: Some(request.precheck_exist),
         force: Some(request.force),
-        // A read without the option keeps following the Configurator's default when a step returns it again.
-        cached: (request.cached || request.live || request.verb.is_mutating())
-            .then_some(request.cached),
+        cached: Some(request.cached),
         propagation_policy: Some(match request.propagation_policy {
             req::PropagationPolicy::Background => wit_requests::PropagationPolicy::Background,
             req::PropagationPolicy::Foreground => wit_requests::PropagationPolicy::Foreground,
