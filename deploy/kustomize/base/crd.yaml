@@ -54,6 +54,25 @@ spec:
               Declares which objects to watch, which module handles them, in which phases,
               and with which capabilities.
             properties:
+              cache:
+                description: >-
+                  Answers the reads of handlers from watches, and runs an object again when
+                  something changes that it read.
+                nullable: true
+                properties:
+                  dependencies:
+                    default: false
+                    description: >-
+                      Runs an object again when a Kubernetes object or list changes that its last run
+                      read. Reads of stores and HTTP are not tracked.
+                    type: boolean
+                  reads:
+                    default: false
+                    description: >-
+                      Makes `cached` the default of every `get` and `list`, and skips applies and
+                      status writes that would change nothing.
+                    type: boolean
+                type: object
               capabilities:
                 default: {}
                 description: |-
@@ -1898,6 +1917,52 @@ spec:
                           description: The kind, such as `Pod`.
                           minLength: 1
                           type: string
+                        labelSelector:
+                          description: >-
+                            Selects the related objects by their labels. An object that starts or stops
+                            matching counts as changed.
+                          nullable: true
+                          properties:
+                            matchExpressions:
+                              description: >-
+                                matchExpressions is a list of label selector requirements. The requirements are
+                                ANDed.
+                              items:
+                                description: >-
+                                  A label selector requirement is a selector that contains values, a key, and an
+                                  operator that relates the key and values.
+                                properties:
+                                  key:
+                                    description: key is the label key that the selector applies to.
+                                    type: string
+                                  operator:
+                                    description: >-
+                                      operator represents a key's relationship to a set of values. Valid operators
+                                      are In, NotIn, Exists and DoesNotExist.
+                                    type: string
+                                  values:
+                                    description: >-
+                                      values is an array of string values. If the operator is In or NotIn, the values
+                                      array must be non-empty. If the operator is Exists or DoesNotExist, the values
+                                      array must be empty. This array is replaced during a strategic merge patch.
+                                    items:
+                                      type: string
+                                    type: array
+                                required:
+                                - key
+                                - operator
+                                type: object
+                              type: array
+                            matchLabels:
+                              additionalProperties:
+                                type: string
+                              description: >-
+                                matchLabels is a map of {key,value} pairs. A single {key,value} in the
+                                matchLabels map is equivalent to an element of matchExpressions, whose key field is
+                                "key", the operator is "In", and the values array contains only "value". The
+                                requirements are ANDed.
+                              type: object
+                          type: object
                         relation:
                           default: Owned
                           description: Selects the watched objects that a change affects.
@@ -2411,6 +2476,22 @@ spec:
                       maximum: 65535.0
                       minimum: 0.0
                       type: integer
+                    uncached:
+                      description: >-
+                        The reason why cached reads of this host go to the server. Absent if its cache
+                        works.
+                      nullable: true
+                      properties:
+                        message:
+                          description: A human-readable explanation.
+                          type: string
+                        reason:
+                          description: The reason, in CamelCase.
+                          type: string
+                      required:
+                      - message
+                      - reason
+                      type: object
                   required:
                   - counts
                   - isBootstrapped
@@ -2574,6 +2655,25 @@ spec:
               Declares which objects of the cluster to watch, which module handles them, in
               which phases, and with which capabilities.
             properties:
+              cache:
+                description: >-
+                  Answers the reads of handlers from watches, and runs an object again when
+                  something changes that it read.
+                nullable: true
+                properties:
+                  dependencies:
+                    default: false
+                    description: >-
+                      Runs an object again when a Kubernetes object or list changes that its last run
+                      read. Reads of stores and HTTP are not tracked.
+                    type: boolean
+                  reads:
+                    default: false
+                    description: >-
+                      Makes `cached` the default of every `get` and `list`, and skips applies and
+                      status writes that would change nothing.
+                    type: boolean
+                type: object
               capabilities:
                 default: {}
                 description: |-
@@ -4418,6 +4518,52 @@ spec:
                           description: The kind, such as `Pod`.
                           minLength: 1
                           type: string
+                        labelSelector:
+                          description: >-
+                            Selects the related objects by their labels. An object that starts or stops
+                            matching counts as changed.
+                          nullable: true
+                          properties:
+                            matchExpressions:
+                              description: >-
+                                matchExpressions is a list of label selector requirements. The requirements are
+                                ANDed.
+                              items:
+                                description: >-
+                                  A label selector requirement is a selector that contains values, a key, and an
+                                  operator that relates the key and values.
+                                properties:
+                                  key:
+                                    description: key is the label key that the selector applies to.
+                                    type: string
+                                  operator:
+                                    description: >-
+                                      operator represents a key's relationship to a set of values. Valid operators
+                                      are In, NotIn, Exists and DoesNotExist.
+                                    type: string
+                                  values:
+                                    description: >-
+                                      values is an array of string values. If the operator is In or NotIn, the values
+                                      array must be non-empty. If the operator is Exists or DoesNotExist, the values
+                                      array must be empty. This array is replaced during a strategic merge patch.
+                                    items:
+                                      type: string
+                                    type: array
+                                required:
+                                - key
+                                - operator
+                                type: object
+                              type: array
+                            matchLabels:
+                              additionalProperties:
+                                type: string
+                              description: >-
+                                matchLabels is a map of {key,value} pairs. A single {key,value} in the
+                                matchLabels map is equivalent to an element of matchExpressions, whose key field is
+                                "key", the operator is "In", and the values array contains only "value". The
+                                requirements are ANDed.
+                              type: object
+                          type: object
                         relation:
                           default: Owned
                           description: Selects the watched objects that a change affects.
@@ -4931,6 +5077,22 @@ spec:
                       maximum: 65535.0
                       minimum: 0.0
                       type: integer
+                    uncached:
+                      description: >-
+                        The reason why cached reads of this host go to the server. Absent if its cache
+                        works.
+                      nullable: true
+                      properties:
+                        message:
+                          description: A human-readable explanation.
+                          type: string
+                        reason:
+                          description: The reason, in CamelCase.
+                          type: string
+                      required:
+                      - message
+                      - reason
+                      type: object
                   required:
                   - counts
                   - isBootstrapped

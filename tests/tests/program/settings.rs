@@ -248,7 +248,7 @@ fn help_starts_with_a_sentence() -> Result<()> {
     expect![[r#"
         error: unrecognized subcommand 'start'
 
-          tip: a similar subcommand exists: 'status'
+          tip: some similar subcommands exist: 'store', 'status'
 
         Usage: configurator <COMMAND>
 
