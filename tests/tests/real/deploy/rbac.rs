@@ -484,12 +484,13 @@ spec:
         Vec::from_iter(
             roles
                 .flat_map(summarize)
-                .filter(|line| line.contains("watch")),
+                .filter(|line| line.contains("watch"))
+                .map(|line| line.trim().to_owned()),
         )
         .join("\n")
     };
     assert_eq!(watched("{}"), "");
-    expect!["  get,list,watch secrets named login"].assert_eq(&watched("{dependencies: true}"));
+    expect!["get,list,watch secrets named login"].assert_eq(&watched("{dependencies: true}"));
     expect![[r#"
           create,list,patch,watch configmaps
           get,list,watch secrets named login"#]]
