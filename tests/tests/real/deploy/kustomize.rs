@@ -69,7 +69,7 @@ async fn the_manifests_are_accepted_by_a_real_cluster() {
         clusterrole.rbac.authorization.k8s.io/configurator serverside-applied
         rolebinding.rbac.authorization.k8s.io/configurator serverside-applied
         clusterrolebinding.rbac.authorization.k8s.io/configurator serverside-applied
-        configmap/configurator-52hd2hg57d serverside-applied
+        configmap/configurator-6bhc5k7927 serverside-applied
         service/configurator serverside-applied
         deployment.apps/configurator serverside-applied
         poddisruptionbudget.policy/configurator serverside-applied
