@@ -26,8 +26,15 @@ records in {{ $records }} and secrets in {{ contains "\n[vault]" . | ternary "Va
 {{- /* Refuses to switch running hosts to or from the cluster store, because the new hosts would start with an empty store. */ -}}
 {{- define "configurator.checkLayout" -}}
 {{- $name := include "configurator.name" . }}
-{{- $old := lookup "v1" "ConfigMap" .Release.Namespace $name | dig "data" "config.toml" "" | include "configurator.layout" }}
-{{- $new := include "configurator.settings" . | include "configurator.layout" }}
+{{- $installed := lookup "v1" "ConfigMap" .Release.Namespace $name | dig "data" "config.toml" "" }}
+{{- $rendered := include "configurator.settings" . }}
+{{- $old := include "configurator.layout" $installed }}
+{{- $new := include "configurator.layout" $rendered }}
+{{- if and (eq $old $new) (ne (contains "\n[etcd]" $installed) (contains "\n[etcd]" $rendered)) }}
+{{- if lookup "apps/v1" "Deployment" .Release.Namespace $name | dig "spec" "replicas" 0 }}
+{{- fail "adding or removing etcd moves the fences, so the new hosts could not stop late writes of the running ones; first stop the hosts with replicas: 0" }}
+{{- end }}
+{{- end }}
 {{- if and (ne $old $new) (ne $old (include "configurator.layout" "")) (contains "namespace" (print $old $new)) }}
 {{- if lookup "apps/v1" "Deployment" .Release.Namespace $name | dig "spec" "replicas" 0 }}
 {{- fail (printf "the running hosts keep %s, but these values keep %s; pass the values of the release, or first stop the hosts with replicas: 0 and move the data with `configurator store export` and `import`" $old $new) }}

@@ -216,12 +216,14 @@ async fn adding_etcd_for_handlers_keeps_the_state() {
         etcd.cert, etcd.key
     );
     scene.shell(&format!("kubectl create secret generic etcd --namespace configurator --from-file {files}; kubectl delete thing a-visitor-0"));
-    scene
-        .install(&format!(
-            "clusterStore: {{enabled: true}}\netcd: {{endpoints: {:?}, tlsSecret: etcd}}",
-            etcd.endpoints
-        ))
-        .await;
+    let values = format!(
+        "clusterStore: {{enabled: true}}\netcd: {{endpoints: {:?}, tlsSecret: etcd}}",
+        etcd.endpoints
+    );
+    let refusal = cluster.helm_fails(&Scene::helm_arguments(), &values);
+    assert!(refusal.contains("moves the fences"), "{refusal}");
+    scene.install("replicas: 0").await;
+    scene.install(&values).await;
     scene.create("a", &["note"], 1);
     scene
         .until_fields(THINGS, "/status/note", "written", 1)
