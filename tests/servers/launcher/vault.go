@@ -88,6 +88,10 @@ func (p *plane) initVault() error {
 			return err
 		}
 	}
+	// AppRole creates its salt on first use. Create it here, so that concurrent tests cannot race for it.
+	if _, err := p.callVault("POST", v.URL+"/v1/auth/approle/role/first", map[string]any{"token_ttl": "1s"}); err != nil {
+		return err
+	}
 	// A new KV engine of version 2 refuses requests until it has prepared its storage.
 	if err := p.processes["vault"].await(startupTimeout, p.probe(p.client, v.URL+"/v1/secret/config", v.Token)); err != nil {
 		return err
