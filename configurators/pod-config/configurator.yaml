@@ -24,9 +24,10 @@ spec:
       - {name: delete, handler: delete-config}
   capabilities:
     kubernetes:
-      - {apiGroups: [""], resources: [nodes, namespaces], namespaces: ["*"], verbs: [get]}
-      - {apiGroups: [apps], resources: [deployments, replicasets, statefulsets, daemonsets], namespaces: ["*"], verbs: [get]}
-      - {apiGroups: [batch], resources: [jobs], namespaces: ["*"], verbs: [get]}
+      # With `watch`, `configurator rbac` grants the watches that answer the cached reads.
+      - {apiGroups: [""], resources: [nodes, namespaces], namespaces: ["*"], verbs: [get, watch]}
+      - {apiGroups: [apps], resources: [deployments, replicasets, statefulsets, daemonsets], namespaces: ["*"], verbs: [get, watch]}
+      - {apiGroups: [batch], resources: [jobs], namespaces: ["*"], verbs: [get, watch]}
       - {apiGroups: [""], resources: [configmaps], namespaces: ["*"], names: ["*-config"], verbs: [apply]}
     configstore:
       - {prefixes: ["resources/pod/"], verbs: [get, update, delete]}

@@ -157,8 +157,6 @@ async fn the_program_needs_only_the_printed_permissions() {
         "create leases coordination.k8s.io",
         "delete leases coordination.k8s.io",
         "get customresourcedefinitions apiextensions.k8s.io",
-        "get deployments apps",
-        "get namespaces",
         "list clusterconfigurators configurator.dev",
         "list configurators configurator.dev",
         "list leases coordination.k8s.io",
@@ -167,7 +165,9 @@ async fn the_program_needs_only_the_printed_permissions() {
         "patch leases coordination.k8s.io",
         "watch clusterconfigurators configurator.dev",
         "watch configurators configurator.dev",
+        "watch deployments apps",
         "watch leases coordination.k8s.io",
+        "watch namespaces",
         "watch pods",
     ];
     cluster
