@@ -122,8 +122,10 @@ impl Scene {
     fn check(&self, activity: &Activity, baseline: &Baseline, lost: usize) {
         let name = &self.name;
         let expected = &baseline.activity;
+        // Without a fault, the cache answers each run's read of its Namespace. While the watch is broken, the server does.
+        let cached_reads = PODS + CHANGED.len() + DELETED.len();
         assert!(
-            activity.kubernetes <= 2 * expected.kubernetes,
+            activity.kubernetes <= 2 * (expected.kubernetes + cached_reads),
             "{name}: too many requests: {activity}; without a fault: {expected}"
         );
         assert!(
