@@ -48,7 +48,7 @@
 // If an output uses an unsupported feature, the host executes none of it, and the run fails with UnsupportedResourceOperation. In a chain,
 // the host refuses [Again], [Wait] and Output.NextPhase. In a machine, it refuses Output.Desired from a node with once, and from all but
 // one of several parallel nodes. Outside a pipeline, it refuses [Stop], [Output.Read] and [Output.RemoveFromPlan]. It refuses Request.Once
-// outside a node with once. A step of a pipeline may return [Again] in a chain too. In a chain without a pipeline, the host validates and
+// outside a node with once. With a delay, [Again] is valid in a chain too. In a chain without a pipeline, the host validates and
 // then ignores Data, Progress, Output and Details of an output, and Last and Outputs of the input are empty. Request.DependsOn and
 // Request.ReadyWhen require the strategy [Graph], and make any other output invalid.
 package configurator

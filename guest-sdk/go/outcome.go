@@ -8,7 +8,8 @@ type Outcome interface{ isOutcome() }
 // Done means that the handler's work is complete.
 type Done struct{}
 
-// Again enters the handler again with the results of the requests, after this delay or immediately if it is zero.
+// Again enters the handler again with the results of the requests, after this delay or immediately if it is zero. In a chain, it
+// requeues the object after the delay.
 type Again struct{ After time.Duration }
 
 // Wait waits without occupying memory in the host. The host enters the handler again at the first of these events.

@@ -4,14 +4,17 @@
 
 mod capabilities;
 mod chain;
+mod endpoints;
 mod flows;
 mod handler;
 mod machine;
 mod modules;
 mod namespace;
 pub mod policy;
+pub(crate) mod schedule;
 mod size;
 mod watch;
+mod webhooks;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -167,6 +170,7 @@ pub fn check(
         (None, None) => Duration::ZERO,
     };
     let mut rules = capabilities(&spec.capabilities)?;
+    rules.endpoints = endpoints::check(&spec.endpoints, &key)?;
     let mut partition = Partition::default();
     if key.namespace.is_empty() {
         namespace::check_partitions(&mut rules)?;
@@ -251,6 +255,12 @@ pub fn check(
         capabilities: rules,
         limits,
         max_requests: check_count("spec.limits.requests", spec.limits.requests)?,
+        max_rounds: check_count(
+            "spec.limits.rounds",
+            spec.limits
+                .rounds
+                .unwrap_or(configurator_core::rounds::DEFAULT_MAX_ROUNDS),
+        )?,
         concurrency: check_count("spec.concurrency", spec.concurrency)?,
         retry: RetryPolicy {
             max_attempts: spec.retry.max_attempts.max(1),
@@ -267,6 +277,7 @@ pub fn check(
         status_conditions: spec.status_conditions,
     };
     modules::check_uses(spec, &configurator)?;
+    webhooks::check(spec, &configurator)?;
     Ok(configurator)
 }
 

@@ -370,6 +370,7 @@ pub(crate) fn scope_for(run: &Run, object: Option<&RunMember>, request_name: &st
         companion: Companion::default(),
         warnings: crate::sinks::warnings::WarningHandler::default(),
         cache: None,
+        credentials: None,
         reservation: ResponseReservation::default(),
     }
 }

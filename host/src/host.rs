@@ -26,6 +26,7 @@ use crate::tenancy::namespaces;
 use crate::tenancy::policies;
 pub use crate::tenancy::policies::DefaultPolicy;
 use crate::tenancy::rbac_changes;
+use crate::webhooks::Webhooks;
 
 /// A host that has not started yet.
 pub struct Host {
@@ -86,6 +87,12 @@ impl Host {
         }
     }
 
+    /// Returns the host's webhooks, if it serves any.
+    #[must_use]
+    pub fn webhooks(&self) -> Option<Webhooks> {
+        self.context.webhooks.clone()
+    }
+
     /// Returns the host's metrics.
     #[must_use]
     pub fn metrics(&self) -> Arc<Metrics> {
@@ -102,6 +109,9 @@ impl Host {
     /// period, the host drops the remaining tasks. The next start repairs any unfinished work.
     pub async fn run(self, shutdown: impl Future<Output = ()>) {
         let (tasks, clock, grace) = (self.tasks(), self.context.clock.clone(), self.grace);
+        let webhook_server = self.webhooks().and_then(|webhooks| {
+            webhooks.start(&tasks, self.context.shards.clone(), self.context.seed)
+        });
         self.start();
         shutdown.await;
         tasks.drain();
@@ -113,6 +123,9 @@ impl Host {
             tracing::warn!(?grace, "runs are still in progress; the host cancels them");
             tasks.abort();
             tasks.wait().await;
+        }
+        if let Some(server) = webhook_server {
+            server.stop().await;
         }
     }
 

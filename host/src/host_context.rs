@@ -50,6 +50,8 @@ pub(crate) struct HostContext {
     /// True if the keys of handlers are lost with this host.
     pub(crate) has_volatile_config_store: bool,
     pub(crate) seed: u64,
+    /// `None` if the host serves no webhooks.
+    pub(crate) webhooks: Option<crate::webhooks::Webhooks>,
     /// The shards that this host holds, if sharding is enabled.
     pub(crate) shards: Option<Arc<Shards>>,
     /// Claims Configurators for this host's group. `None` if sharding is disabled.

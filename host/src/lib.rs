@@ -15,10 +15,12 @@ pub mod scope;
 
 mod cache;
 pub mod call_mode;
+mod call_report;
 pub mod configurator;
 pub mod declarative;
 pub mod deletion;
 mod dry_run;
+mod endpoints;
 pub mod executor;
 mod host_context;
 mod idempotency;
@@ -43,6 +45,7 @@ pub mod shards;
 pub mod tenancy;
 #[doc(hidden)]
 pub mod unchanged;
+pub mod webhooks;
 pub mod worker;
 
 pub mod events;

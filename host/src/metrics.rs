@@ -2,6 +2,7 @@
 
 mod budgets;
 mod cache;
+mod handlers;
 mod sets;
 #[cfg(test)]
 mod tests;
@@ -24,6 +25,8 @@ use prometheus_client::registry::Registry;
 use self::budgets::Budgets;
 pub(crate) use self::cache::CacheMetrics;
 use self::cache::{CacheFamilies, CacheMemory};
+use self::handlers::HandlerCollector;
+pub(crate) use self::handlers::HandlerMetrics;
 use self::sets::SetFamilies;
 pub(crate) use self::sets::{IdleGuard, MemberCounts, SetCounts, SetMetrics};
 use crate::sinks::response_budget::ResponseBudget;
@@ -43,6 +46,7 @@ pub struct Metrics {
     steps: Family<RunLabels, Counter>,
     sets: SetFamilies,
     cache: CacheFamilies,
+    handlers: HandlerCollector,
     events_dropped: Counter,
     recordings_dropped: Counter,
     declarative_failed: Counter,
@@ -139,6 +143,7 @@ impl Metrics {
             steps: Family::default(),
             sets: SetFamilies::default(),
             cache: CacheFamilies::default(),
+            handlers: HandlerCollector::default(),
             events_dropped: Counter::default(),
             recordings_dropped: Counter::default(),
             declarative_failed: Counter::default(),
@@ -238,6 +243,7 @@ impl Metrics {
         );
         metrics.sets.register(&mut registry);
         metrics.cache.register(&mut registry);
+        registry.register_collector(Box::new(metrics.handlers.clone()));
         registry.register_collector(Box::new(Budgets {
             guest,
             response_budget,
@@ -387,6 +393,11 @@ impl Metrics {
     /// Returns the metrics for the read cache of a Configurator.
     pub(crate) fn cache_of(&self, configurator: &ObjectRef) -> CacheMetrics {
         self.cache.of(configurator)
+    }
+
+    /// Returns an empty store for the metrics that the handlers of a Configurator report.
+    pub(crate) fn handlers_of(&self, configurator: &ObjectRef) -> HandlerMetrics {
+        self.handlers.register(configurator)
     }
 
     /// Returns the metrics for the desired sets of a Configurator.

@@ -92,7 +92,7 @@ impl Availability {
     ) {
         let now = self.clock.now();
         let operation = authorized.operation();
-        let server = Server::of(operation);
+        let server = authorized.server();
         let refused = match response {
             Err(fault) if fault.kind.reaction() == Reaction::Park => fault,
             // A server that rejects a request permanently is available.

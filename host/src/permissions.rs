@@ -231,6 +231,42 @@ impl Permissions {
         );
     }
 
+    /// Grants the permissions for the webhook configurations with this name, and for the Secret with the host's own certificate.
+    pub fn grant_webhooks(&mut self, namespace: &str, name: &str) {
+        let verbs = ["get", "list", "update", "watch"];
+        for resource in [
+            "mutatingwebhookconfigurations",
+            "validatingwebhookconfigurations",
+        ] {
+            self.grant(
+                &Scope::Everywhere,
+                "admissionregistration.k8s.io",
+                resource,
+                &[name],
+                &verbs,
+            );
+        }
+        self.grant(
+            &Scope::Namespace(namespace.to_owned()),
+            "",
+            "secrets",
+            &[&format!("{name}-webhooks")],
+            &verbs,
+        );
+    }
+
+    /// Grants the permissions to register a conversion webhook for the watched kind.
+    pub fn grant_conversion(&mut self, configurator: &Configurator, watched: &WatchedResource) {
+        let definition = format!("{}.{}", watched.plural, configurator.watch.group);
+        self.grant(
+            &Scope::Everywhere,
+            "apiextensions.k8s.io",
+            "customresourcedefinitions",
+            &[&definition],
+            &["get", "patch"],
+        );
+    }
+
     fn grant_events(&mut self, scope: &Scope) {
         self.grant(scope, "events.k8s.io", "events", &[], &["create", "patch"]);
     }
@@ -364,6 +400,19 @@ impl Permissions {
         {
             let scope = Scope::Namespace(namespace);
             self.grant(&scope, "", plural, &[&name], &["get"]);
+        }
+    }
+
+    /// Grants read access to the Secrets of a Configurator's endpoints.
+    pub fn grant_endpoints(&mut self, configurator: &Configurator) {
+        for secret in configurator
+            .capabilities
+            .endpoints
+            .iter()
+            .flat_map(|endpoint| endpoint.secrets())
+        {
+            let scope = Scope::Namespace(secret.namespace.clone());
+            self.grant(&scope, "", "secrets", &[&secret.name], &["get"]);
         }
     }
 

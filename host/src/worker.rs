@@ -44,6 +44,7 @@ use self::listing::Listing;
 use self::machines::Machines;
 use self::report::Reporting;
 use self::runs::Runs;
+use crate::declaration::schedule::CronCalendar;
 use crate::declarative::DeclarativeRequests;
 use crate::informers::{Informers, ObjectEvent};
 use crate::machine::commands::CommandEvent;
@@ -247,6 +248,12 @@ impl Worker {
     }
 
     fn initialize(&mut self) {
+        // The declaration is valid, so its schedule parses.
+        let schedule = self.parts.configurator.watch.schedule.as_ref();
+        if let Some(Ok(calendar)) = schedule.map(CronCalendar::parse) {
+            let now = self.now();
+            self.queue.follow_calendar(Arc::new(calendar), now);
+        }
         self.on_availability();
         match self.parts.claim.clone() {
             None => self.list(),

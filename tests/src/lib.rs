@@ -24,5 +24,6 @@ pub mod run_recorder;
 pub mod shell;
 pub mod tutorial;
 pub mod unlimited;
+pub mod webhooks;
 pub mod workloads;
 pub mod world;

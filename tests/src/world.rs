@@ -184,6 +184,10 @@ impl World {
             .modules(ModuleDirectory::new(crate::guests::folder()?))
             .guest(guest()?)
             .seed(7);
+        let builder = match &server {
+            Some(server) => builder.embedded_webhooks(server.clone()),
+            None => builder,
+        };
         let host = change(builder).build()?;
         define_resources(&client).await?;
         let report = host.report();

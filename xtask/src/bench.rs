@@ -10,7 +10,7 @@ use crate::go::{Optimize, Program};
 use crate::{cargo, chainsaw, controlplane, guests, kopf, languages};
 
 const GRAPH_PARTS: [&str; 5] = ["plan", "embedded", "real", "operator", "memory"];
-const PEER_PARTS: [&str; 3] = ["template", "reloader", "allocations"];
+const PEER_PARTS: [&str; 4] = ["template", "reloader", "webhook", "allocations"];
 const PEERS: [&str; 4] = ["configurator", "controller-runtime", "kube-rs", "kopf"];
 
 /// Runs a benchmark. Each one prints a table, followed by a line `name: value` for each figure.
@@ -76,13 +76,13 @@ enum Benchmark {
 
 #[derive(clap::Args)]
 struct Peers {
-    /// Parts to measure: the two workloads, and the allocations of a run.
+    /// Parts to measure: the two workloads, a webhook, and the allocations of a run.
     #[arg(value_parser = PEER_PARTS, default_values = PEER_PARTS)]
     parts: Vec<String>,
     /// Frameworks to measure, separated by commas.
     #[arg(long, value_delimiter = ',', value_parser = PEERS, default_values = PEERS)]
     peers: Vec<String>,
-    /// Numbers of objects, separated by commas.
+    /// Numbers of objects, separated by commas. The largest is also the number of reviews for the webhook.
     #[arg(long, value_delimiter = ',', default_values = ["1000", "10000"])]
     sizes: Vec<NonZeroUsize>,
     /// The number of rounds, whose medians are the result.
@@ -99,7 +99,7 @@ struct Peers {
 impl Peers {
     /// Builds or installs the selected frameworks, and returns the arguments of the benchmark.
     fn prepare(self, profile: &str) -> Result<Vec<String>> {
-        guests::build_optimized(&["peers"])?;
+        guests::build_optimized(&["peers", "webhooks"])?;
         if self.parts != ["allocations"] {
             build_program(profile)?;
             if self.peers.iter().any(|peer| peer == "controller-runtime") {

@@ -94,6 +94,15 @@ serviceMonitor:
   interval: 30s
   labels: {}
 
+# Lets Configurators validate, default and convert their kinds. See docs/how-to/webhooks.md.
+webhooks:
+  enabled: false
+  port: 9443
+  # A cert-manager issuer with a CA, such as {kind: ClusterIssuer, name: ca}. If empty, the hosts issue and rotate their own certificate.
+  issuerRef: {}
+  # The peers that the NetworkPolicy lets reach the port. Narrow this to the addresses of the API servers. null admits all, and [] nobody.
+  from: null
+
 podDisruptionBudget:
   enabled: true
   maxUnavailable: 1

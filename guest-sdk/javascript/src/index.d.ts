@@ -4,6 +4,7 @@
  * A handler is a plain function. It reads an `Input` and returns an `Output`, which contains requests for the host to execute and arguments
  * for the next phase. It calls no server, reads no clock and keeps no state.
  */
+export { Cluster, desired, member, reconciler } from './cluster.js';
 export * as configstore from './configstore.js';
 export { type Cause, Context, Signal } from './context.js';
 export {
@@ -29,12 +30,14 @@ export {
 export { Json } from './document.js';
 export { HandlerError, type HandlerErrorOptions } from './error.js';
 export * as extension from './extension.js';
+export { FakeCluster, type FakeContent } from './fake-cluster.js';
 export { type HandlerDeclaration, Handlers, handlers, type Run } from './handlers.js';
 export * as http from './http.js';
 export { Input, type InputFacts, type Plan, WatchedObject, type WatchEvent } from './input.js';
 export * as kubernetes from './kubernetes.js';
 export type { ObjectKey, ObjectRef } from './kubernetes.js';
 export { type Fields, type Level, log } from './log.js';
+export * as metrics from './metrics.js';
 export { type BatchErrorStrategy, type EventType, Output } from './output.js';
 export {
   type OnError,

@@ -1,14 +1,17 @@
+export { Cluster, desired, member, reconciler } from './cluster.js';
 export * as configstore from './configstore.js';
 export { Context, Signal } from './context.js';
 export { desiredEntry, desiredSet } from './desired.js';
 export { Json } from './document.js';
 export { HandlerError } from './error.js';
 export * as extension from './extension.js';
+export { FakeCluster } from './fake-cluster.js';
 export { Handlers, handlers } from './handlers.js';
 export * as http from './http.js';
 export { Input, WatchedObject } from './input.js';
 export * as kubernetes from './kubernetes.js';
 export { log } from './log.js';
+export * as metrics from './metrics.js';
 export { Output } from './output.js';
 export { request } from './request.js';
 export { HttpResponse, Result } from './result.js';

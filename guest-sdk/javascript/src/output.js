@@ -4,9 +4,9 @@ import { milliseconds } from './error.js';
 /**
  * The output of a handler: requests and related data. Each method returns the output itself, so you can chain calls.
  *
- * If an output uses an unsupported feature, the host executes none of it, and the run fails. In a chain, the host refuses `again`, `wait`
+ * If an output uses an unsupported feature, the host executes none of it, and the run fails. In a chain, the host refuses `again()`, `wait`
  * and `nextPhase`. In a machine, it refuses `desired` from a node with `once`, and from all but one of several parallel nodes. Outside a
- * pipeline, it refuses `stop`, `removeFromPlan` and `read`. A step of a pipeline may return `again` in a chain too. In a chain, the host
+ * pipeline, it refuses `stop`, `removeFromPlan` and `read`. With a delay, `again` requeues the object of a chain. In a chain, the host
  * ignores `data`, `output`, `details` and `progress`.
  */
 export class Output {
@@ -112,7 +112,7 @@ export class Output {
     return this;
   }
 
-  /** In a machine: enters this handler again with the results of the requests, immediately or after this many milliseconds. */
+  /** Requeues the object after this many milliseconds. In a machine: enters this handler again, with the results of the requests. */
   again(after) {
     this.#wire.outcome = { tag: 'again', val: milliseconds(after) };
     return this;

@@ -26,7 +26,7 @@ A handler receives `Input` and `Result`. It produces `Output`, `request` and `Ha
 `configstore`, `secretstore`, `http` and `extension`, and sets with `desired_set`. `handler` adds it to a module.
 """
 
-from . import configstore, document, extension, http, kubernetes, log, secretstore, wire
+from . import configstore, document, extension, http, kubernetes, log, metrics, secretstore, wire
 from .context import Cause, Context, ObjectKey, Signal
 from .desired import (
     OnConflict,
@@ -88,6 +88,7 @@ __all__ = [
     "http",
     "kubernetes",
     "log",
+    "metrics",
     "request",
     "secretstore",
     "wire",

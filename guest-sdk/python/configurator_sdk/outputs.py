@@ -14,9 +14,9 @@ __all__ = ["BatchErrorStrategy", "EventType", "Output"]
 class Output:
     """The output of a handler: requests and related data. Each method returns the output itself, so you can chain calls.
 
-    If an output uses an unsupported feature, the host executes none of it, and the run fails. In a chain, the host refuses `again`, `wait`
+    If an output uses an unsupported feature, the host executes none of it, and the run fails. In a chain, the host refuses `again()`, `wait`
     and `next_phase`. In a machine, it refuses `desired` from a node with `once`, and from all but one of several parallel nodes. Outside a
-    pipeline, it refuses `stop`, `remove_from_plan` and `read`. A step of a pipeline may return `again` in a chain too. In a chain, the host
+    pipeline, it refuses `stop`, `remove_from_plan` and `read`. With a delay, `again` requeues the object of a chain. In a chain, the host
     ignores `data`, `output`, `details` and `progress`.
     """
 
@@ -109,7 +109,7 @@ class Output:
         return self
 
     def again(self, after: timedelta | None = None) -> "Output":
-        """In a machine: enters this handler again with the results of the requests, immediately or after this delay."""
+        """Requeues the object after this delay. In a machine: enters this handler again, with the results of the requests."""
         self._wire.outcome = wire.Outcome_Again(milliseconds(after))
         return self
 

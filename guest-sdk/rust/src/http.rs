@@ -64,9 +64,28 @@ impl Http {
         self.request.body = Some(body.into());
         self
     }
+
+    /// Sets a JSON body, and the header `content-type`.
+    pub fn json(self, body: impl Into<crate::Json>) -> Http {
+        self.header("content-type", "application/json")
+            .body(body.into().into_string())
+    }
 }
 
 impl HttpResponse {
+    /// Returns the response if its status is 2xx.
+    ///
+    /// # Errors
+    /// Fails with a retryable error for any other status. The message omits the body, which may be confidential.
+    pub fn error_for_status(&self) -> Result<&HttpResponse, HandlerError> {
+        match self.status {
+            200..=299 => Ok(self),
+            status => Err(HandlerError::retry(format!(
+                "the endpoint responded with the status {status}"
+            ))),
+        }
+    }
+
     /// Returns the value of a header. `name` must be in lower case.
     pub fn header(&self, name: &str) -> Option<&str> {
         let found = self.headers.iter().find(|(known, _)| known == name);

@@ -37,6 +37,7 @@
 //!
 //! This is a complete module once you build it as a `cdylib` for `wasm32-unknown-unknown` and encode it as a component.
 //!
+//! - Straight-line handlers, which read as they go: [`Cluster`], [`reconciler!`], [`FakeCluster`].
 //! - Input: [`Input`], [`RequestResult`].
 //! - Output: [`Output`], [`Request`], [`HandlerError`].
 //! - Requests: [`kubernetes`], [`configstore`], [`secretstore`], [`http`], [`extension`], and a [`DesiredSet`].
@@ -75,7 +76,7 @@
 //!
 //! If an output uses any of the following, the host executes none of it, and the run fails with `UnsupportedResourceOperation`:
 //!
-//! - in a chain: [`Output::wait`], [`Output::next_phase`], and, except in a pipeline, [`Output::again`] and [`Output::again_after`];
+//! - in a chain: [`Output::wait`], [`Output::next_phase`], and, except in a pipeline, [`Output::again`];
 //! - in a machine: [`Output::desired`] in a node with `once`, or in more than one of several parallel nodes;
 //! - outside a pipeline: [`Output::stop`], [`Output::read`], [`Output::remove_from_plan`];
 //! - outside a node with `once`: [`Request::once`].
@@ -105,6 +106,7 @@ pub mod bindings;
 
 mod module;
 
+mod cluster;
 mod handler;
 mod input;
 mod input_builder;
@@ -121,11 +123,13 @@ mod desired_line;
 pub mod extension;
 pub mod http;
 pub mod kubernetes;
+pub mod metrics;
 pub mod secretstore;
 
 mod json;
 pub mod log;
 mod text;
+pub mod webhook;
 
 #[cfg(target_arch = "wasm32")]
 mod panic_hook;
@@ -133,6 +137,7 @@ mod panic_hook;
 #[cfg(any(test, all(target_arch = "wasm32", feature = "bump-allocator")))]
 mod bump;
 
+pub use self::cluster::{Cluster, FakeCluster, desired, member};
 pub use self::handler::{Handler, Registry};
 pub use self::input_builder::InputBuilder;
 pub use self::json::Json;

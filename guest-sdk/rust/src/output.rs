@@ -204,8 +204,7 @@ impl Output {
     }
 
     /// Asks the host to enter this handler again after a delay, with the results of the requests. In a pipeline, the remaining steps still
-    /// run, and the host then requeues the object. The host refuses this outcome in a chain phase without a pipeline. There, use
-    /// [`HandlerError::retry`] with [`after`](HandlerError::after) to restart the run instead.
+    /// run, and the host then requeues the object. The same holds for the remaining phases of a chain.
     #[must_use]
     pub fn again_after(mut self, delay: Duration) -> Output {
         self.outcome = Outcome::Again(Some(milliseconds(delay)));

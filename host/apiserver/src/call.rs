@@ -32,6 +32,7 @@ pub(crate) struct Call {
     pub(crate) is_patch: bool,
     pub(crate) body: Bytes,
     pub(crate) max_depth: usize,
+    pub(crate) webhook_warnings: parking_lot::Mutex<std::collections::BTreeSet<String>>,
 }
 
 impl Call {

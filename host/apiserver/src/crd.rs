@@ -178,7 +178,7 @@ pub(crate) fn validate(
         return Vec::new();
     }
     let mut errors = Vec::new();
-    // Conversion webhooks are valid but unsupported, because this server calls no webhooks.
+    // A `clientConfig` is valid but unsupported, because this server calls only webhooks in its own process.
     if definition
         .pointer("/spec/conversion/webhook/clientConfig")
         .is_some()

@@ -13,7 +13,7 @@ use crate::resource::{EVENTS_GROUP, Resource};
 use crate::state::Inner;
 use crate::status::{Result, Status};
 use crate::write::WriteAction;
-use crate::{admission, conversion, crd, event, json_body, object, quota, strict};
+use crate::{admission, conversion, crd, event, json_body, object, quota, strict, webhooks};
 
 /// The number of generated names to try.
 const MAX_NAME_ATTEMPTS: usize = 8;
@@ -143,6 +143,7 @@ pub(crate) fn prepare(
         }
         None => {}
     }
+    webhooks::mutate(server, call, &mut object, None)?;
     admission::prepare_create(server, resource, &mut object)?;
     if &*resource.storage == crd::STORAGE {
         crd::prepare_create(server, &mut object, call.now());
@@ -161,6 +162,7 @@ pub(crate) fn prepare(
         let name = object::name(&object).to_owned();
         return Err(Status::invalid(resource, &name, &errors));
     }
+    webhooks::validate(server, call, Some(&mut object), None, call.query.dry_run)?;
     warnings.extend(admission::drop_duplicate_owners(&mut object));
     warnings.dedup();
     Ok(object)

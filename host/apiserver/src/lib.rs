@@ -78,6 +78,7 @@ mod strict;
 mod target;
 mod update;
 mod watch;
+mod webhooks;
 mod wire;
 mod write;
 
@@ -88,3 +89,4 @@ pub use options::{ApiServerOptions, Clock};
 pub use request::ResourcePath;
 pub use serve::{Endpoint, Servable, ServeOptions, serve_proxy};
 pub use server::ApiServer;
+pub use webhooks::{Admission, WebhookError, Webhooks};

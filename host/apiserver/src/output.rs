@@ -14,6 +14,7 @@ use crate::media::Form;
 use crate::object::{self, SelectableFields};
 use crate::resource::Resource;
 use crate::status::Result;
+use crate::webhooks::SharedWebhooks;
 
 /// The output format that a request asks for.
 #[derive(Debug, Clone)]
@@ -22,6 +23,7 @@ pub(crate) struct Output {
     /// The part of its object that each table row includes.
     pub(crate) include: Include,
     pub(crate) now: Timestamp,
+    pub(crate) webhooks: SharedWebhooks,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -42,7 +44,7 @@ impl Output {
     /// Encodes one object.
     pub(crate) fn object(&self, resource: &Resource, stored: &Bytes) -> Result<Bytes> {
         match self.form {
-            Form::Object => served(resource, stored),
+            Form::Object => served(&self.webhooks, resource, stored),
             Form::Metadata => encode_metadata(stored),
             Form::Table => encode(&self.table(resource, std::slice::from_ref(stored), true)?),
         }
@@ -59,7 +61,7 @@ impl Output {
         let mut rows = Vec::with_capacity(stored.len());
         let mut revision = String::new();
         for bytes in stored {
-            let value: Value = object::parse_stored(&served(resource, bytes)?)?;
+            let value: Value = object::parse_stored(&served(&self.webhooks, resource, bytes)?)?;
             let mut row = json!({"cells": table.cells(&value, self.now)});
             if stored.len() == 1 {
                 revision = object::meta(&value, "resourceVersion").to_owned();
@@ -157,12 +159,18 @@ impl ListMeta {
 }
 
 /// Converts a stored object to the version of the resource.
-fn served(resource: &Resource, stored: &Bytes) -> Result<Bytes> {
+fn served(webhooks: &SharedWebhooks, resource: &Resource, stored: &Bytes) -> Result<Bytes> {
     if conversion::is_converted(resource) {
         let value = conversion::to_served(resource, object::parse_stored(stored)?);
         return encode(&value);
     }
     let served = object::with_api_version(stored, &resource.api_version());
+    if resource.custom.is_some()
+        && served.as_ptr() != stored.as_ptr()
+        && let Some(converted) = webhooks.to_served(resource, &object::parse_stored(stored)?)?
+    {
+        return encode(&converted);
+    }
     match &resource.custom {
         Some(custom) if custom.defaults_on_read => {
             let mut value = object::parse_stored(&served)?;

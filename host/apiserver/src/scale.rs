@@ -26,7 +26,10 @@ pub(crate) async fn handle(
     if *method == Method::GET {
         let target = call.target(name);
         let stored = read::get(server, resource, &target.namespace, name)?;
-        return VerbResponse::value(&scale_of(paths, &object::parse_stored(&stored)?));
+        return VerbResponse::value(&scale_of(
+            paths,
+            &server.webhooks.parse_served(resource, &stored)?,
+        ));
     }
     if *method != Method::PUT && *method != Method::PATCH {
         return Err(Status::method_not_allowed());
@@ -49,7 +52,10 @@ pub(crate) async fn handle(
             update::change(server, call, live, desired, Part::Scale, WriteKind::Update)
         })
         .await?;
-    let body = scale_of(paths, &object::parse_stored(&outcome.object)?);
+    let body = scale_of(
+        paths,
+        &server.webhooks.parse_served(resource, &outcome.object)?,
+    );
     Ok(VerbResponse {
         code: StatusCode::OK,
         ..VerbResponse::value(&body)?

@@ -97,6 +97,11 @@ impl ApiServer {
         })
     }
 
+    /// Replaces the webhooks that the server calls. A [fork](Self::fork) starts without any.
+    pub fn set_webhooks(&self, webhooks: Arc<dyn crate::Webhooks>) {
+        self.inner.webhooks.set(webhooks);
+    }
+
     /// Ends all current and future watches. The server still handles other requests.
     pub fn stop_watches(&self) {
         self.inner.stopping.send_replace(true);
@@ -203,8 +208,10 @@ async fn handle(
             _ => Include::Metadata,
         },
         now: server.now(),
+        webhooks: server.webhooks.clone(),
     };
     let call = Call {
+        webhook_warnings: parking_lot::Mutex::default(),
         manager: manager(&query, headers),
         media_type: document::media_type(headers).to_owned(),
         max_depth: server.options.document_depth,
@@ -296,6 +303,9 @@ async fn dispatch(server: &Arc<Inner>, method: &Method, call: &Call) -> Result<V
         }
         _ => return Err(Status::method_not_allowed()),
     };
+    response
+        .warnings
+        .extend(std::mem::take(&mut *call.webhook_warnings.lock()));
     if let Some(deprecation) = call
         .resource
         .custom

@@ -12,6 +12,7 @@ use crate::event::EventLimit;
 use crate::history::History;
 use crate::options::ApiServerOptions;
 use crate::registry::Registry;
+use crate::webhooks::SharedWebhooks;
 
 /// The state of one server.
 pub(crate) struct Inner {
@@ -19,6 +20,7 @@ pub(crate) struct Inner {
     pub(crate) options: ApiServerOptions,
     registry: RwLock<Arc<Registry>>,
     pub(crate) history: History,
+    pub(crate) webhooks: SharedWebhooks,
     pub(crate) watches: Arc<Semaphore>,
     pub(crate) events: EventLimit,
     /// The signal that wakes the garbage collector.
@@ -52,6 +54,7 @@ impl Inner {
             watches: Arc::new(Semaphore::new(options.watches)),
             registry: RwLock::new(registry),
             events,
+            webhooks: SharedWebhooks::default(),
             collector: Arc::new(Notify::new()),
             stopping: watch::Sender::new(false),
             // An in-memory store runs everything on the caller's thread.

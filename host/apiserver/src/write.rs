@@ -17,7 +17,7 @@ use crate::resource::Resource;
 use crate::state::Inner;
 use crate::status::{Result, Status};
 use crate::target::{self, Target};
-use crate::{admission, cleanup, keys, stored_metadata};
+use crate::{admission, cleanup, keys, stored_metadata, webhooks};
 
 /// The write to perform on an object.
 #[derive(Debug)]
@@ -63,7 +63,18 @@ impl Inner {
         for _ in 0..MAX_ATTEMPTS {
             let live = self.live(target)?;
             let mut response_object = None;
-            let (value, remove) = match compute(live.as_ref())? {
+            let converted = match &live {
+                Some(live) => {
+                    self.webhooks
+                        .to_served(&target.resource, &live.value)?
+                        .map(|value| LiveObject {
+                            bytes: live.bytes.clone(),
+                            value,
+                        })
+                }
+                None => None,
+            };
+            let (value, remove) = match compute(converted.as_ref().or(live.as_ref()))? {
                 WriteAction::Keep => {
                     let live =
                         live.ok_or_else(|| Status::not_found(&target.resource, &target.name))?;
@@ -82,6 +93,7 @@ impl Inner {
                     let revision = object::stored_revision(&live.bytes)
                         .and_then(|revision| revision.parse().ok())
                         .unwrap_or_default();
+                    let value = webhooks::to_stored(self, &target.resource, value)?;
                     response_object = Some(
                         EncodedObject::new(&value, &target.resource.stored_api_version)?
                             .with_revision(revision),
@@ -89,6 +101,7 @@ impl Inner {
                     (live.value.clone(), true)
                 }
             };
+            let value = webhooks::to_stored(self, &target.resource, value)?;
             let created = live.is_none();
             let plan = self.plan(target, live, &value, remove)?;
             if dry_run {

@@ -52,6 +52,7 @@ pub mod terminal;
 mod test;
 mod user_cache;
 mod validate;
+mod webhooks;
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;

@@ -11,6 +11,8 @@ use axum::routing::get;
 use configurator_host::host::Host;
 use configurator_host::metrics::Metrics;
 use configurator_host::report::HostReport;
+use configurator_host::webhooks::Webhooks;
+use futures::FutureExt as _;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
@@ -24,6 +26,7 @@ pub struct Probes {
 }
 
 struct ProbedHost {
+    webhooks: Option<Webhooks>,
     metrics: Arc<Metrics>,
     report: watch::Receiver<HostReport>,
     stalled_loops: Box<dyn Fn() -> Vec<String> + Send + Sync>,
@@ -55,6 +58,10 @@ pub async fn serve(
         .route("/metrics", get(metrics))
         .route("/livez", get(liveness))
         .route("/readyz", get(readiness))
+        .route(
+            "/readyz/webhooks",
+            get(|State(probes): State<Arc<Probes>>| ready(probes.webhook_readiness())),
+        )
         .with_state(probes);
     tokio::spawn(async move {
         if let Err(error) = axum::serve(listener, router)
@@ -71,6 +78,7 @@ impl Probes {
     /// Reports on this host from now on.
     pub fn observe(&self, host: &Host) {
         self.host.get_or_init(|| ProbedHost {
+            webhooks: host.webhooks(),
             metrics: host.metrics(),
             report: host.report(),
             stalled_loops: Box::new(host.liveness_check()),
@@ -95,6 +103,17 @@ impl Probes {
             Some(names) => (
                 StatusCode::SERVICE_UNAVAILABLE,
                 format!("no progress in {}; restart the host\n", names.join(", ")),
+            ),
+        }
+    }
+
+    fn webhook_readiness(&self) -> (StatusCode, &'static str) {
+        let webhooks = self.host.get().and_then(|host| host.webhooks.as_ref());
+        match webhooks.and_then(|webhooks| webhooks.ready().now_or_never()) {
+            Some(()) => (StatusCode::OK, "ok\n"),
+            None => (
+                StatusCode::SERVICE_UNAVAILABLE,
+                "not ready: webhooks are off, or wait for their certificate or modules\n",
             ),
         }
     }

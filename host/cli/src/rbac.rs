@@ -36,7 +36,7 @@ pub struct RbacArgs {
         short = 'f',
         long = "filename",
         value_name = "FILE",
-        required_unless_present = "cluster_store"
+        required_unless_present_any = ["cluster_store", "webhooks"]
     )]
     files: Vec<PathBuf>,
     /// Name of the host's ServiceAccount and of the roles and bindings for it. Roles and bindings for other ServiceAccounts are named
@@ -56,6 +56,9 @@ pub struct RbacArgs {
     /// Add the permissions for the cluster store, which keeps the host's state in Secrets of its namespace. The Helm chart grants them itself.
     #[arg(long)]
     cluster_store: bool,
+    /// Add the permissions for the webhook configurations NAME and the Secret NAME-webhooks. The Helm chart grants them itself.
+    #[arg(long)]
+    webhooks: bool,
     #[command(flatten)]
     connection: ConnectionArgs,
     /// Output format.
@@ -105,6 +108,9 @@ async fn permissions(args: &RbacArgs) -> anyhow::Result<AllPermissions> {
     if args.cluster_store {
         all.host.grant_cluster_store(&args.namespace);
     }
+    if args.webhooks {
+        all.host.grant_webhooks(&args.namespace, &args.name);
+    }
     for manifest in configurators {
         let description = format!("{} {}", manifest.file.display(), manifest.name());
         let read = manifest
@@ -118,6 +124,14 @@ async fn permissions(args: &RbacArgs) -> anyhow::Result<AllPermissions> {
         all.host.grant_configurator(&configurator, &watched);
         all.host.grant_modules(&read.spec);
         all.host.grant_storage_classes(&configurator);
+        if read
+            .spec
+            .webhooks
+            .as_ref()
+            .is_some_and(|webhooks| webhooks.convert.is_some())
+        {
+            all.host.grant_conversion(&configurator, &watched);
+        }
         if !args.no_finalizers {
             all.finalizers.grant_finalizers(&configurator, &watched);
         }
@@ -127,6 +141,7 @@ async fn permissions(args: &RbacArgs) -> anyhow::Result<AllPermissions> {
         };
         permissions.grant_modules(&read.spec);
         permissions.grant_parameters(&read.spec.parameters_from);
+        permissions.grant_endpoints(&configurator);
         permissions.grant_cache(&configurator);
         permissions.grant_watch(&configurator, &watched, !args.no_statuses);
         for (index, rule) in configurator.capabilities.kubernetes.iter().enumerate() {

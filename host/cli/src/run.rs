@@ -31,7 +31,7 @@ use crate::stores::Stores;
 use crate::style::{FAINT, GOOD, NAME};
 use crate::{
     admin, builtin_modules, cluster_store, embedded, load_spinner, manifests, policy, probes,
-    servers, telemetry,
+    servers, telemetry, webhooks,
 };
 
 /// The time without activity after which the host counts as settled. A settled host has no run that is in progress, queued or waiting for a
@@ -70,6 +70,7 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
     crate::validate::check(&objects)?;
     let stores = Stores::outside_cluster(settings).await?;
     let mut awaited_url = None;
+    let mut embedded_api = None;
     let background = embedded::background(settings);
     let (cluster, listener) = if is_cluster {
         let source = servers::cluster_source(settings)?;
@@ -79,6 +80,7 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
     } else {
         let server = embedded::open_api(settings, background.clone()).await?;
         let cluster = Cluster::from(embedded::client(&server));
+        embedded_api = Some(server.clone());
         let listener = match settings.listen {
             Some(addr) => {
                 let options = ServeOptions { addr, token: None };
@@ -143,6 +145,11 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
         None => host,
     };
     let host = host.scope(servers::scope(settings)?);
+    let host = match embedded_api {
+        Some(server) => host.embedded_webhooks(server),
+        None if settings.webhooks.enabled => host.webhooks(webhooks::options(settings, &client)?),
+        None => host,
+    };
     let probes = Arc::<Probes>::default();
     let mut signals = StopSignals::listen()?;
     if let Some(address) = settings.metrics_listen {
@@ -190,14 +197,31 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
     let mut serving = None;
     if let Some((served, accepting)) = listener {
         announce(&served, settings, is_interactive)?;
-        serving = Some(tokio::spawn(accepting));
+        let (webhooks, stop) = (host.webhooks(), stop.clone());
+        serving = Some(tokio::spawn(async move {
+            // After a restart, the first write must not bypass the webhooks.
+            if let Some(webhooks) = webhooks {
+                stop.run_until_cancelled(webhooks.ready()).await;
+            }
+            accepting.await;
+        }));
     }
     let _admin_socket = admin::serve(settings, host.previewer()).await;
     let tasks = host.tasks();
+    let host_webhooks = host.webhooks();
     let running = tokio::spawn(host.run(stop.clone().cancelled_owned()));
     if !objects.is_empty() {
         let number = objects.len();
-        if let Err(error) = manifests::apply(&cluster::with_retries(&client), objects).await {
+        let retrying = cluster::with_retries(&client);
+        let applied = tokio::select! {
+            applied = webhooks::apply(&retrying, settings, host_webhooks, objects) => applied,
+            () = signals.next() => {
+                stop.cancel();
+                running.await.context("the host stopped unexpectedly")?;
+                return Ok(ExitCode::SUCCESS);
+            }
+        };
+        if let Err(error) = applied {
             stop.cancel();
             running.await.context("the host stopped unexpectedly")?;
             return Err(error);

@@ -31,6 +31,7 @@ use serde::{Deserialize, Serialize};
 use self::errors::{Toml, explain};
 use crate::cluster_store::ClusterStoreSettings;
 use crate::servers::{EtcdSettings, RegistrySettings, ShardingSettings};
+use crate::webhooks::WebhookSettings;
 
 /// All settings of the host. A setting such as `data_dir = "…"` in the file is `CONFIGURATOR_DATA_DIR` in the environment. A setting in a
 /// table, such as `prefix` in `[etcd]`, is `CONFIGURATOR_ETCD__PREFIX`.
@@ -71,6 +72,8 @@ pub struct Settings {
     pub etcd: EtcdSettings,
     /// The settings for [sharing objects](../explanation/scale.md) with other hosts.
     pub sharding: ShardingSettings,
+    /// The settings for serving [webhooks](../how-to/webhooks.md) to a cluster.
+    pub webhooks: WebhookSettings,
     /// The namespaces whose Configurators this host runs. Default: all. If set, the host runs no ClusterConfigurators. Requires
     /// `sharding.shards` and `sharding.name`. See [groups of hosts](../explanation/scale.md#groups-of-hosts).
     #[serde(deserialize_with = "list")]
@@ -243,6 +246,7 @@ impl Default for Settings {
             cluster_store: ClusterStoreSettings::default(),
             etcd: EtcdSettings::default(),
             sharding: ShardingSettings::default(),
+            webhooks: WebhookSettings::default(),
             namespaces: Vec::new(),
             selector: None,
             vault: None,

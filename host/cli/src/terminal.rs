@@ -59,6 +59,12 @@ impl Terminal {
 
 impl RunObserver for Terminal {
     fn after_call(&self, run: &Run, call: &Call, result: &Result<HandlerOutput, CallFault>) {
+        if result
+            .as_ref()
+            .is_ok_and(configurator_core::rounds::is_suspension)
+        {
+            return self.record(run, None);
+        }
         if let Some(step) = run.pipeline_step() {
             let reads = matches!(result, Ok(output) if !output.reads.is_empty());
             return self.record(run, (!reads).then(|| step.name.clone()));
@@ -72,7 +78,7 @@ impl RunObserver for Terminal {
     }
 
     fn after_requests(&self, run: &Run, phase: &str, plan: &Plan, results: &[RequestResult]) {
-        if run.pipeline_step().is_some() {
+        if run.is_reading() {
             return;
         }
         let failed: Vec<String> = results

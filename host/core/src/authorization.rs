@@ -12,8 +12,10 @@ use serde_json::{Value, json};
 use crate::capability::Capabilities;
 use crate::ceiling::{self, Ceiling};
 use crate::document::Document;
+use crate::endpoint::EndpointCall;
 use crate::fault::{Fault, FaultKind};
 use crate::kubernetes_call::KubernetesCall;
+use crate::parking::Server;
 use crate::request::{
     ConfigVerb, KubernetesRequest, KubernetesVerb, Operation, PatchType, SecretVerb, SinkName,
 };
@@ -36,6 +38,7 @@ pub struct Caller<'a> {
 pub struct AuthorizedOperation {
     operation: Operation,
     kubernetes: Option<Box<KubernetesCall>>,
+    endpoint: Option<Box<EndpointCall>>,
     /// The verb that a Kubernetes request needs, if it differs from the verb that the host sends.
     required_verb: Option<KubernetesVerb>,
     namespace: String,
@@ -131,6 +134,7 @@ fn authorize_as(
         check_all_rules(capabilities, ceiling, check)
     };
     let mut kubernetes = None;
+    let mut endpoint = None;
     let mut operation = operation.clone();
     let readable = match &mut operation {
         Operation::Kubernetes(request) => {
@@ -177,7 +181,13 @@ fn authorize_as(
             all_or_identity(check_rules(&get).is_ok())
         }
         Operation::Http(request) => {
-            check_rules(&|rules| rules.check_http(request))?;
+            let call = EndpointCall::prepare(request, &capabilities.endpoints)
+                .map_err(AuthorizationError::Invalid)?;
+            check_rules(&|rules| rules.check_http(request, call.as_ref()))?;
+            if let Some(call) = call {
+                ceiling.check(|rules| call.endpoint.check_secrets(rules))?;
+                endpoint = Some(Box::new(call));
+            }
             ReadAccess::All
         }
         Operation::Extension(request) => {
@@ -188,6 +198,7 @@ fn authorize_as(
     Ok(AuthorizedOperation {
         operation,
         kubernetes,
+        endpoint,
         required_verb: verb,
         namespace: caller.namespace.to_owned(),
         readable,
@@ -242,6 +253,24 @@ impl AuthorizedOperation {
     #[must_use]
     pub fn kubernetes(&self) -> Option<&KubernetesCall> {
         self.kubernetes.as_deref()
+    }
+
+    /// Returns the target of an HTTP request to a named endpoint. Its URL replaces that of the [`operation`](Self::operation).
+    #[must_use]
+    pub fn endpoint(&self) -> Option<&EndpointCall> {
+        self.endpoint.as_deref()
+    }
+
+    /// Returns the server that executes the operation. Each named endpoint counts as a server, because its credentials can fail too.
+    #[must_use]
+    pub fn server(&self) -> Server {
+        match self.endpoint() {
+            Some(EndpointCall { endpoint, .. }) => Server {
+                sink: SinkName::Http,
+                host: format!("endpoint {} of {}", endpoint.name, endpoint.configurator),
+            },
+            None => Server::of(&self.operation),
+        }
     }
 
     /// Returns the default namespace for config store keys.
@@ -306,7 +335,12 @@ impl AuthorizedOperation {
                     ceiling.check(|rules| rules.check_secret(request, SecretVerb::Get))?;
                 }
             }
-            Operation::Http(request) => ceiling.check(|rules| rules.check_http(request))?,
+            Operation::Http(request) => {
+                ceiling.check(|rules| rules.check_http(request, self.endpoint()))?;
+                if let Some(call) = self.endpoint() {
+                    ceiling.check(|rules| call.endpoint.check_secrets(rules))?;
+                }
+            }
             Operation::Extension(request) => {
                 ceiling.check(|rules| rules.check_extension(request))?
             }

@@ -5,6 +5,9 @@
 mod missing;
 pub mod protected;
 
+use std::sync::Arc;
+
+use crate::endpoint::{Endpoint, EndpointCall};
 use crate::fault::{Fault, FaultKind};
 use crate::glob;
 use crate::kubernetes_call::KubernetesCall;
@@ -33,6 +36,8 @@ pub struct Capabilities {
     pub http: Vec<HttpRule>,
     /// The rules for extensions of the host.
     pub extension: Vec<ExtensionRule>,
+    /// The named endpoints of a Configurator. A request to one also needs a rule in `http`.
+    pub endpoints: Vec<Arc<Endpoint>>,
 }
 
 /// Allows verbs on Kubernetes resources. In each list, `*` matches any number of characters, and an empty list matches nothing. Wildcards
@@ -215,6 +220,7 @@ impl Capabilities {
                 hosts: wildcard(),
                 methods: wildcard(),
             }],
+            endpoints: Vec::new(),
             extension: vec![ExtensionRule {
                 extensions: wildcard(),
                 targets: wildcard(),
@@ -435,12 +441,16 @@ impl Capabilities {
         !self.http.is_empty()
     }
 
-    /// Checks that a rule allows the request's method on the host of its URL.
+    /// Checks that a rule allows the request's method on the host of its URL, or of its endpoint.
     ///
     /// # Errors
     /// Fails like [`check_kubernetes`](Self::check_kubernetes), and also if the URL has no host.
-    pub(crate) fn check_http(&self, request: &HttpRequest) -> Result<(), Fault> {
-        let host = host_of(&request.url).ok_or_else(|| {
+    pub(crate) fn check_http(
+        &self,
+        request: &HttpRequest,
+        call: Option<&EndpointCall>,
+    ) -> Result<(), Fault> {
+        let host = host_of(call.map_or(&request.url, |call| &call.url)).ok_or_else(|| {
             Fault::new(
                 FaultKind::ResourceGeneric,
                 "the URL must use http or https, have a valid host, and contain no credentials",

@@ -63,6 +63,8 @@ pub struct Configurator {
     pub limits: CallLimits,
     /// The maximum number of requests in one output.
     pub max_requests: usize,
+    /// The maximum number of [rounds](crate::rounds) of a straight-line handler.
+    pub max_rounds: usize,
     /// The maximum number of concurrent runs, and of concurrent requests within one run.
     pub concurrency: usize,
     /// The policy for retrying failures.
@@ -96,6 +98,8 @@ pub struct Watch {
     pub events: Vec<WatchEvent>,
     /// The resync interval. `None` disables resyncs.
     pub resync_period: Option<Duration>,
+    /// The times at which every object runs.
+    pub schedule: Option<Schedule>,
     /// The parts of each object to keep.
     pub fields: Projection,
     /// Other kinds whose changes start runs.
@@ -116,6 +120,15 @@ impl Watch {
     pub fn starts_run(&self, event: WatchEvent) -> bool {
         event == WatchEvent::Resync || self.events.contains(&event)
     }
+}
+
+/// A cron expression with its time zone.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Schedule {
+    /// The cron expression.
+    pub cron: String,
+    /// The IANA name of the time zone.
+    pub time_zone: String,
 }
 
 /// The options of the read cache.

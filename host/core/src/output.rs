@@ -114,18 +114,23 @@ pub fn check(output: &HandlerOutput, rules: OutputRules<'_>) -> Result<(), Fault
     Ok(())
 }
 
-/// Checks the reads of a pipeline's step.
+/// Checks the reads of a pipeline's step or of a suspended handler.
 ///
 /// # Errors
 /// Fails like [`check`], and also if a read is a mutating request.
 pub(crate) fn check_reads(reads: &[Request], rules: OutputRules<'_>) -> Result<(), Fault> {
-    if let Some(read) = reads.iter().find(|read| read.operation.is_mutating()) {
+    if let Some(read) = reads.iter().find(|read| !crate::rounds::is_read(read)) {
         return Err(invalid(format!(
             "the read {} may change something; return it in `requests`",
             quoted(&read.name)
         )));
     }
-    check_requests(reads, ExecuteStrategy::Parallel, rules)
+    check_parallel(reads, rules)
+}
+
+/// Checks requests that the host executes concurrently.
+pub(crate) fn check_parallel(requests: &[Request], rules: OutputRules<'_>) -> Result<(), Fault> {
+    check_requests(requests, ExecuteStrategy::Parallel, rules)
 }
 
 fn check_requests(
@@ -177,7 +182,10 @@ fn check_outcome(output: &HandlerOutput, is_leaf: bool) -> Result<(), Fault> {
             "an output with the outcome `failed` must not have requests".to_owned(),
         )),
         Outcome::Again(_) | Outcome::Wait(_) if is_leaf => Ok(()),
-        Outcome::Again(_) => Err(unsupported(
+        Outcome::Again(None) => Err(unsupported(
+            "the outcome `again` is valid only in the nodes of a machine, or with a delay in a chain".to_owned(),
+        )),
+        Outcome::Again(Some(_)) => Err(unsupported(
             "the outcome `again` is valid only in the nodes of a machine".to_owned(),
         )),
         Outcome::Wait(_) => Err(unsupported(
@@ -395,6 +403,8 @@ pub(crate) fn check_operation(request: &Request, default_namespace: &str) -> Res
             }
             match crate::capability::host_of(&http.url) {
                 Some(_) => Ok(()),
+                // The authorization checks the URL of an endpoint.
+                None if http.url.starts_with(crate::endpoint::SCHEME) => Ok(()),
                 None if http.url.contains('@') => Err(invalid(
                     "the URL contains credentials or has no host; send credentials in a header"
                         .to_owned(),

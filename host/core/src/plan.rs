@@ -448,7 +448,10 @@ pub fn conclude(
         }
         let mut found = Failure::of_request(&result.request_name, fault.clone());
         if let Some(server) = &mut found.server {
-            **server = Server::of(&step.request.operation);
+            **server = match &step.action {
+                PlannedAction::Send(authorized) => authorized.server(),
+                _ => Server::of(&step.request.operation),
+            };
         }
         match &step.request.of {
             Some(of) if is_batch => {

@@ -42,6 +42,7 @@ pub mod rate_limiter;
 mod recovery;
 mod requeue;
 mod reruns;
+pub mod schedule;
 mod servers;
 mod starts;
 mod timers;

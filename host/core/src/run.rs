@@ -21,6 +21,7 @@ use crate::handler::{
 };
 use crate::machine::action::Role;
 use crate::machine::event::LeafOutput;
+use crate::metric::{self, Sample};
 use crate::module::RunModule;
 use crate::output::{self, AppliedObjects, OutputRules};
 use crate::pipeline::HandlerRef;
@@ -44,6 +45,7 @@ mod leaf;
 mod outcome;
 mod pipeline;
 mod results;
+mod rounds;
 mod set;
 mod unready;
 mod writes;
@@ -126,11 +128,12 @@ pub struct Call {
     pub input: Arc<HandlerInput>,
 }
 
-/// The statuses and Events that handlers returned for the objects.
+/// The statuses, Events and samples that handlers returned for the objects.
 #[derive(Debug, Clone, Default)]
 struct Effects {
     statuses: Vec<StatusUpdate>,
     events: Vec<Event>,
+    samples: Vec<Sample>,
 }
 
 /// One pass of one object, or of a batch, through the phases.
@@ -152,6 +155,8 @@ pub struct Run {
     waiting: Option<unready::Waiting>,
     successes: EarlierSuccesses,
     applied: AppliedObjects,
+    /// The samples of the calls whose output is not complete yet, such as the earlier steps of a pipeline.
+    samples: Vec<Sample>,
     pending: Effects,
     effects: Effects,
     /// The number of statuses at the last call of [`take_statuses`](Self::take_statuses).
@@ -164,6 +169,8 @@ pub struct Run {
     set: SetProgress,
     /// `Some` from the first call of a pipeline until it has produced its plan.
     pipeline: Option<Box<PipelineRun>>,
+    /// `Some` from the first suspension of a handler until its output.
+    rounds: Option<Box<rounds::Rounds>>,
     requeue_at: Option<Timestamp>,
     writes: BTreeSet<String>,
     cause: RunCause,
@@ -208,6 +215,7 @@ impl Run {
             waiting: None,
             successes: EarlierSuccesses::new(),
             applied: AppliedObjects::new(),
+            samples: Vec::new(),
             pending: Effects::default(),
             effects: Effects::default(),
             taken_statuses: 0,
@@ -218,6 +226,7 @@ impl Run {
             attached: None,
             set: SetProgress::default(),
             pipeline: None,
+            rounds: None,
             requeue_at: None,
             writes: BTreeSet::new(),
             cause: RunCause::default(),
@@ -313,6 +322,11 @@ impl Run {
         std::mem::take(&mut self.effects.events)
     }
 
+    /// Takes the samples of metrics that have become ready to publish since the last call.
+    pub fn take_samples(&mut self) -> Vec<Sample> {
+        std::mem::take(&mut self.effects.samples)
+    }
+
     /// Takes the statuses that are ready to publish. If there is a new one, the result repeats those taken earlier, because an apply
     /// removes the fields that it omits.
     pub fn take_statuses(&mut self) -> Vec<StatusUpdate> {
@@ -393,10 +407,35 @@ impl Run {
     }
 
     /// Continues with the result of a handler call.
-    pub fn on_call(&mut self, result: Result<HandlerOutput, CallFault>, now: Timestamp) -> Step {
+    pub fn on_call(
+        &mut self,
+        mut result: Result<HandlerOutput, CallFault>,
+        now: Timestamp,
+    ) -> Step {
+        let is_suspended = result.as_ref().is_ok_and(crate::rounds::is_suspension);
+        self.rounds.take_if(|_| !is_suspended);
+        if let Ok(HandlerOutput {
+            outcome: Outcome::Failed(_),
+            ..
+        }) = &result
+        {
+            // A failed step discards the plan of its pipeline.
+            self.samples.clear();
+        }
+        if !is_suspended
+            && let Ok(output) = &mut result
+            && let Err(fault) =
+                metric::extract(output, &mut self.samples, self.configurator.max_requests)
+        {
+            return self.refuse_output(fault);
+        }
         match result {
             Err(fault) => self.on_call_fault(&fault),
+            Ok(output) if is_suspended => self.on_suspension(output, now),
             Ok(output) if self.pipeline.is_some() => self.on_step(output, now),
+            Ok(output) if matches!(output.outcome, Outcome::Again(Some(_))) => {
+                self.on_requeue(output, false, now)
+            }
             Ok(output) => self.on_output(output, false, now),
         }
     }
@@ -429,6 +468,7 @@ impl Run {
         self.pending = Effects {
             statuses: output.statuses,
             events: output.events,
+            samples: std::mem::take(&mut self.samples),
         };
         if let Some(leaf) = &mut self.leaf {
             leaf.output = Some(LeafOutput {
@@ -503,9 +543,14 @@ impl Run {
     }
 
     fn commit_pending_effects(&mut self) {
-        let Effects { statuses, events } = std::mem::take(&mut self.pending);
+        let Effects {
+            statuses,
+            events,
+            samples,
+        } = std::mem::take(&mut self.pending);
         self.effects.statuses.extend(statuses);
         self.effects.events.extend(events);
+        self.effects.samples.extend(samples);
     }
 }
 

@@ -16,6 +16,7 @@ use rustls::pki_types::CertificateDer;
 use tokio::time::Instant;
 
 use super::address::AddressClass;
+use super::custom_tls::CustomTls;
 use super::names::{NameResolver, SystemResolver};
 use super::trust::Trust;
 use super::{
@@ -98,9 +99,9 @@ struct Pools {
     swept_at: Instant,
 }
 
-/// The clients of one trust domain. The most recently used client is last.
+/// The clients of one trust domain, by origin and TLS settings. The most recently used client is last.
 struct Domain {
-    clients: Vec<(String, Client)>,
+    clients: Vec<((String, u64), Client)>,
     used_at: Instant,
 }
 
@@ -194,6 +195,19 @@ impl Clients {
     /// Fails if the URL contains a forbidden address, or the TLS setup fails. The client checks a host name later, when it connects. If
     /// that check fails, the request fails, and [`NetworkError::find_in`] returns the reason.
     pub fn client(&self, domain: &str, url: &Url) -> Result<Client, NetworkError> {
+        self.client_with(domain, url, CustomTls::default())
+    }
+
+    /// Works like [`client`](Self::client), with other TLS settings. Clients with different settings share no connection.
+    ///
+    /// # Errors
+    /// Fails like [`client`](Self::client), and if a certificate or the key is unusable.
+    pub fn client_with(
+        &self,
+        domain: &str,
+        url: &Url,
+        tls: CustomTls<'_>,
+    ) -> Result<Client, NetworkError> {
         let guard = Guard {
             options: self.options.clone(),
             domain: domain.to_owned(),
@@ -205,7 +219,7 @@ impl Clients {
         if let Ok(address) = host.parse() {
             guard.check(address)?;
         }
-        let server = url.origin().ascii_serialization();
+        let server = (url.origin().ascii_serialization(), tls.fingerprint());
         let mut pools = self.pools.lock().unwrap_or_else(PoisonError::into_inner);
         pools.sweep(self.options.idle_timeout);
         let domain_pool = pools.domains.entry(domain.to_owned());
@@ -220,7 +234,7 @@ impl Clients {
             .position(|(name, _)| *name == server);
         let entry = match found {
             Some(position) => domain_pool.clients.remove(position),
-            None => (server, self.build(guard, url)?),
+            None => (server, self.build(guard, url, tls)?),
         };
         let client = entry.1.clone();
         domain_pool.clients.push(entry);
@@ -253,9 +267,9 @@ impl Clients {
         None
     }
 
-    fn build(&self, guard: Guard, url: &Url) -> Result<Client, NetworkError> {
+    fn build(&self, guard: Guard, url: &Url, tls: CustomTls<'_>) -> Result<Client, NetworkError> {
         let builder = Client::builder()
-            .tls_backend_preconfigured(self.tls()?)
+            .tls_backend_preconfigured(tls.apply(self.tls()?).map_err(NetworkError::Tls)?)
             .redirect(reqwest::redirect::Policy::none())
             .referer(false)
             .user_agent(USER_AGENT)
@@ -385,7 +399,7 @@ mod tests {
                 .domains
                 .iter()
                 .map(|(name, domain)| {
-                    let servers = domain.clients.iter().map(|(server, _)| server.clone());
+                    let servers = domain.clients.iter().map(|((server, _), _)| server.clone());
                     (name.clone(), servers.collect())
                 })
                 .collect();

@@ -8,6 +8,7 @@ pub mod tls;
 
 mod address;
 mod clients;
+mod custom_tls;
 mod internal_host;
 mod names;
 pub mod proxy;
@@ -17,6 +18,7 @@ use std::time::Duration;
 
 pub use self::address::AddressClass;
 pub use self::clients::{ClientOptions, Clients, NetworkError, authority, describe_client_error};
+pub use self::custom_tls::CustomTls;
 pub use self::internal_host::{InternalHost, InternalHostError};
 pub use self::names::{NameResolver, SystemResolver};
 pub use self::trust::Trust;

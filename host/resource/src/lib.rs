@@ -11,6 +11,7 @@ mod counterpart;
 mod definitions;
 mod deletion;
 pub mod duration;
+mod endpoint;
 pub mod flow;
 mod limits;
 pub mod machine;
@@ -26,6 +27,7 @@ pub mod size;
 mod status;
 mod stored;
 mod watch;
+pub mod webhooks;
 
 use std::collections::BTreeMap;
 
@@ -41,6 +43,7 @@ pub use self::chain::{BatchSpec, ChainPhaseSpec, ChainSpec};
 pub use self::cluster::{ClusterConfigurator, ClusterConfiguratorSpec};
 pub use self::definitions::definitions;
 pub use self::deletion::{DeletionBySpec, DeletionSpec, SetsDeletionSpec};
+pub use self::endpoint::{EndpointCaSpec, EndpointHeaderSpec, EndpointSecretSpec, EndpointSpec};
 pub use self::limits::{LimitsSpec, RetrySpec};
 use self::machine::{MachineSpec, any_object};
 pub use self::module::{
@@ -57,7 +60,7 @@ pub use self::status::{
     HostCanaryStatus, HostStatus, ModeStatus, RolledBackStatus,
 };
 pub use self::stored::{Stored, spec_error};
-pub use self::watch::{EventSpec, RelatedSpec, RelationSpec, WatchSpec};
+pub use self::watch::{EventSpec, RelatedSpec, RelationSpec, ScheduleSpec, WatchSpec};
 
 /// Declares which objects to watch, which module handles them, in which phases, and with which capabilities.
 #[derive(CustomResource, KubeSchema, Serialize, Deserialize, Clone, Debug, PartialEq)]
@@ -142,6 +145,10 @@ pub struct ConfiguratorSpec {
     /// rule allows.
     #[serde(default)]
     pub capabilities: CapabilitiesSpec,
+    /// HTTP servers that handlers address by name. The host adds their credentials, which handlers never see.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 64))]
+    pub endpoints: Vec<EndpointSpec>,
     /// The ServiceAccount that the host impersonates to read and write objects. It must be in the Configurator's namespace. Defaults to the
     /// ServiceAccount that a ConfiguratorPolicy names, or else to `default`. You cannot set this field in a ClusterConfigurator, which acts
     /// as the host.
@@ -162,6 +169,9 @@ pub struct ConfiguratorSpec {
     /// the `status` subresource, and a schema that allows these fields.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub status_conditions: bool,
+    /// Handlers that validate, default or convert objects of the watched kind for the API server.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub webhooks: Option<Box<webhooks::WebhooksSpec>>,
 }
 
 impl ConfiguratorSpec {

@@ -36,6 +36,10 @@ pub struct LimitsSpec {
     #[serde(default = "default_requests")]
     #[schemars(range(min = 1, max = 100_000))]
     pub requests: u32,
+    /// The maximum number of times that a straight-line handler may wait for answers in one attempt. Defaults to 100.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 1, max = 1000))]
+    pub rounds: Option<u32>,
 }
 
 /// Settings for retrying failed runs.
@@ -109,6 +113,7 @@ impl Default for LimitsSpec {
             output_size: default_output_size(),
             instance_calls: default_instance_calls(),
             requests: default_requests(),
+            rounds: None,
         }
     }
 }

@@ -289,6 +289,30 @@ pub struct FlowSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "steps_schema")]
     pub steps: Option<Vec<Value>>,
+    /// Handlers that run around the flow and its steps. They receive the parameter `hook`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub hooks: Option<Box<HooksSpec>>,
+}
+
+/// The hooks of a flow.
+#[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq, Default)]
+#[serde(rename_all = "camelCase")]
+pub struct HooksSpec {
+    /// The handler that runs before the first step.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub on_start: Option<String>,
+    /// The handler that runs before each step.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub before_step: Option<String>,
+    /// The handler that runs after each step that is done.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub after_step: Option<String>,
+    /// The handler that runs after the last step is done.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub on_end: Option<String>,
+    /// The handler that runs when the flow fails permanently or is canceled.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub on_failure: Option<String>,
 }
 
 /// The step at which an interrupted flow resumes.

@@ -53,6 +53,9 @@ pub struct ConfiguratorPolicySpec {
     /// Limits on the combined usage of all Configurators in a namespace.
     #[serde(default)]
     pub quotas: QuotasSpec,
+    /// Lets Configurators have webhooks, which can deny any user's writes of the watched kind in their namespace.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub webhooks: bool,
 }
 
 /// Upper bounds for a Configurator's limits. They also apply to limits that the Configurator leaves at their defaults.

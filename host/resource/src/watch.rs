@@ -39,6 +39,9 @@ pub struct WatchSpec {
     #[serde(deserialize_with = "crate::duration::required")]
     #[schemars(regex(pattern = crate::duration::PATTERN))]
     pub resync_period: Duration,
+    /// Runs every object at fixed times, with the event `resync`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub schedule: Option<ScheduleSpec>,
     /// JSONPaths of the fields that the host keeps for each object. If the list is empty, the host keeps all fields except managedFields.
     /// Handlers do not receive other fields, and changes to other fields do not start runs.
     #[serde(default)]
@@ -48,6 +51,18 @@ pub struct WatchSpec {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 16))]
     pub related: Vec<RelatedSpec>,
+}
+
+/// The times at which every watched object runs.
+#[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq)]
+#[serde(rename_all = "camelCase")]
+pub struct ScheduleSpec {
+    /// A cron expression with five fields, such as `30 2 * * MON-FRI`, or a macro such as `@daily`.
+    #[schemars(length(min = 1, max = 512))]
+    pub cron: String,
+    /// The IANA name of the time zone, such as `Europe/Berlin`. Defaults to `UTC`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub time_zone: Option<String>,
 }
 
 /// A kind whose changes start runs of the watched objects.

@@ -414,9 +414,12 @@ fn deletes(steps: &[Step]) -> bool {
     steps.iter().any(|step| match step {
         Step::Delete(_) => true,
         Step::Restart { while_stopped } => deletes(while_stopped),
-        Step::Apply(_) | Step::Status(_) | Step::Config(_) | Step::Secrets(_) | Step::Wait(_) => {
-            false
-        }
+        Step::Apply(_)
+        | Step::Status(_)
+        | Step::Denied { .. }
+        | Step::Config(_)
+        | Step::Secrets(_)
+        | Step::Wait(_) => false,
     })
 }
 

@@ -293,6 +293,10 @@ impl ScriptedHttp {
 
 #[async_trait]
 impl Sink for ScriptedHttp {
+    fn needs_credentials(&self) -> bool {
+        false
+    }
+
     async fn execute(
         &self,
         operation: &AuthorizedOperation,

@@ -134,6 +134,7 @@ struct World<'a> {
     guest: &'a GuestRuntime,
     clock: VirtualClock,
     client: Client,
+    server: configurator_apiserver::ApiServer,
     config: EmbeddedConfigStore,
     secrets: EmbeddedSecretStore,
     recorder: Arc<Recorder>,
@@ -210,7 +211,8 @@ impl<'a> World<'a> {
             .parse()
             .map_err(|error| format!("start: {:?} is not a valid time: {error}", scenario.start))?;
         let clock = VirtualClock::starting_at(start);
-        let client = Client::new(template.fork(clock).await?, "default");
+        let server = template.fork(clock).await?;
+        let client = Client::new(server.clone(), "default");
         let (file, configurator) = match &scenario.configurator {
             ConfiguratorSource::Manifest(manifest) => (scenario.file.clone(), manifest.clone()),
             ConfiguratorSource::File(file) => {
@@ -228,6 +230,7 @@ impl<'a> World<'a> {
             faults: FaultScript::new(&scenario.faults, injected, client.clone()),
             has_injected_faults: !injected.is_empty(),
             client,
+            server,
             config: EmbeddedConfigStore::memory(),
             secrets: EmbeddedSecretStore::memory(&SealingKey::random()?),
             observer: Arc::new(ScenarioObserver::new(
@@ -256,6 +259,7 @@ impl<'a> World<'a> {
         }
         let host = builder
             .client(self.client.clone())
+            .embedded_webhooks(self.server.clone())
             .config_store(self.config.clone())
             .secret_store(self.secrets.clone())
             .secret_generator(NamedSecrets)

@@ -207,6 +207,17 @@ pub enum Step {
     Status(Value),
     /// Deletes the object.
     Delete(ObjectName),
+    /// Attempts a write that the API must refuse. Set either `apply` or `delete`.
+    Denied {
+        /// A part of the API's message.
+        message: String,
+        /// The object to apply.
+        #[serde(default)]
+        apply: Option<Value>,
+        /// The object to delete.
+        #[serde(default)]
+        delete: Option<ObjectName>,
+    },
     /// Writes config store keys as an external writer. Deletes keys without a value.
     Config(BTreeMap<String, Option<String>>),
     /// Writes secrets as an external writer. Deletes secrets with the value `null`.

@@ -9,15 +9,18 @@ use std::time::Duration;
 use async_trait::async_trait;
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::capability::host_of;
+use configurator_core::endpoint::EndpointCall;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::request::{HttpRequest, Operation, SinkName};
 use configurator_core::result::{HttpResponse, SinkResponse};
 use configurator_network::{
-    ClientOptions, Clients, DEFAULT_IDLE_CONNECTIONS, DEFAULT_IDLE_TIMEOUT, DEFAULT_SERVERS,
-    EgressPolicy, InternalHost, NameResolver, NetworkError, SystemResolver, authority,
-    describe_client_error,
+    ClientOptions, Clients, CustomTls, DEFAULT_IDLE_CONNECTIONS, DEFAULT_IDLE_TIMEOUT,
+    DEFAULT_SERVERS, EgressPolicy, InternalHost, NameResolver, NetworkError, SystemResolver,
+    authority, describe_client_error,
 };
-use reqwest::header::{CONTENT_LENGTH, HOST, HeaderName, HeaderValue, TRANSFER_ENCODING};
+use reqwest::header::{
+    ACCEPT_ENCODING, CONTENT_LENGTH, HOST, HeaderName, HeaderValue, TRANSFER_ENCODING,
+};
 
 use super::{Scope, Sink, is_safe, misrouted};
 
@@ -83,14 +86,58 @@ impl HttpSink {
         }
     }
 
-    async fn run(&self, request: &HttpRequest, scope: &Scope) -> Result<SinkResponse, Fault> {
+    /// Starts a request, with the credentials of its endpoint if it has one.
+    fn start(
+        &self,
+        method: reqwest::Method,
+        url: reqwest::Url,
+        call: Option<&EndpointCall>,
+        scope: &Scope,
+    ) -> Result<reqwest::RequestBuilder, Fault> {
+        let client = |domain: String, tls: CustomTls<'_>| {
+            self.clients
+                .client_with(&domain, &url, tls)
+                .map_err(|error| unreachable(&authority(&url), &error))
+        };
+        let Some(call) = call else {
+            return Ok(
+                client(scope.configurator.to_string(), CustomTls::default())?.request(method, url),
+            );
+        };
+        let credentials = scope.credentials.as_ref().ok_or_else(|| {
+            generic_fault("the sink received no credentials; pass on the scope of the host".into())
+        })?;
+        let tls = CustomTls {
+            ca: credentials.ca.as_deref(),
+            identity: credentials
+                .identity
+                .as_ref()
+                .map(|(certificate, key)| (certificate.as_str(), key.as_str())),
+        };
+        // Other requests of the Configurator must not use a connection that has logged in.
+        let domain = format!("{} endpoint {}", scope.configurator, call.endpoint.name);
+        let outgoing = client(domain, tls)?
+            .request(method, url)
+            .header(ACCEPT_ENCODING, "identity");
+        Ok(match &credentials.header {
+            Some((name, value)) => outgoing.header(name.clone(), value.clone()),
+            None => outgoing,
+        })
+    }
+
+    async fn run(
+        &self,
+        request: &HttpRequest,
+        call: Option<&EndpointCall>,
+        scope: &Scope,
+    ) -> Result<SinkResponse, Fault> {
+        let target = call.map_or(&request.url, |call| &call.url);
         // Messages show only the host of a URL, because the rest may hold credentials.
-        let url: reqwest::Url = request
-            .url
+        let url: reqwest::Url = target
             .parse()
             .map_err(|error| generic_fault(format!("the URL cannot be read: {error}")))?;
         // The connection must go to the same host that passed the capability check.
-        let checked = host_of(&request.url).ok_or_else(|| {
+        let checked = host_of(target).ok_or_else(|| {
             generic_fault(
                 "the URL must be http or https, with a host and without credentials".into(),
             )
@@ -101,11 +148,9 @@ impl HttpSink {
                 "the host of the URL is ambiguous: {checked:?} is parsed as {target_host:?}"
             )));
         }
-        let client = self.clients.client(&scope.configurator.to_string(), &url);
-        let client = client.map_err(|error| unreachable(&target_host, &error))?;
         let method = reqwest::Method::from_bytes(request.method.as_bytes())
             .map_err(|_| generic_fault(format!("{:?} is not an HTTP method", request.method)))?;
-        let mut outgoing = client.request(method, url);
+        let mut outgoing = self.start(method, url, call, scope)?;
         for (name, value) in &request.headers {
             let (name, value) = header(request, name, value)?;
             outgoing = outgoing.header(name, value);
@@ -238,7 +283,7 @@ impl Sink for HttpSink {
             return Err(misrouted(operation, SinkName::Http));
         };
         let timeout = scope.timeout.unwrap_or(DEFAULT_TIMEOUT);
-        tokio::time::timeout(timeout, self.run(request, scope))
+        tokio::time::timeout(timeout, self.run(request, operation.endpoint(), scope))
             .await
             .unwrap_or_else(|_| {
                 Err(Fault::new(

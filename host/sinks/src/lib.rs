@@ -2,6 +2,7 @@
 
 pub mod cipher;
 pub mod configstore;
+pub mod credentials;
 pub mod extensions;
 #[cfg(feature = "http")]
 pub mod http;
@@ -45,6 +46,11 @@ pub trait Sink: Send + Sync + 'static {
         scope: &Scope,
     ) -> Result<SinkResponse, Fault>;
 
+    /// Returns whether the host must read [`Scope::credentials`] for this HTTP sink. A sink with scripted responses needs none.
+    fn needs_credentials(&self) -> bool {
+        true
+    }
+
     /// Checks that the server is reachable.
     async fn probe(&self) -> Result<(), Fault>;
 }
@@ -80,6 +86,8 @@ pub struct Scope {
     pub warnings: warnings::WarningHandler,
     /// Tells the host's read cache on whose behalf the request is sent. A sink that wraps another passes it on unchanged.
     pub cache: Option<configurator_core::run::Attachment>,
+    /// The credentials for a request to a [named endpoint](AuthorizedOperation::endpoint). Only the HTTP sink itself receives them.
+    pub credentials: Option<Arc<credentials::Credentials>>,
 }
 
 /// The sinks of a host.

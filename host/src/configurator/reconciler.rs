@@ -24,6 +24,7 @@ mod replace;
 mod rollout;
 mod source;
 mod terminating;
+mod webhooks;
 
 use std::sync::Arc;
 
@@ -54,6 +55,7 @@ use crate::tasks::{TaskKind, Tasks};
 use crate::tenancy::permissions::{
     PermissionReview, PermissionVerdict, ReviewOutcome, may_wait_for_permissions,
 };
+use crate::webhooks::handlers::WebhookHandlers;
 use crate::worker::WorkerHandle;
 
 /// The annotation that requests a retry. When its value changes, the host immediately retries every object that has failed permanently.
@@ -98,6 +100,7 @@ pub(crate) struct Reconciler {
     claim: Claim,
     finalizers: Finalizers,
     terminating: Terminating,
+    webhooks: Option<Arc<WebhookHandlers>>,
 }
 
 /// The reason why a reconciler ends.
@@ -146,6 +149,7 @@ impl Reconciler {
             leaving,
             reporter,
             worker: None,
+            webhooks: None,
             permissions,
             observed,
             status_reporter,
@@ -167,6 +171,7 @@ impl Reconciler {
         let shards = self.host.shards.as_ref();
         let mut changes = shards.map(|shards| shards.changes());
         let reason = loop {
+            self.update_webhooks();
             let event = match self.next(&mut changes).await {
                 Ok(event) => event.or_else(|| self.due()),
                 Err(reason) => break reason,
@@ -175,6 +180,9 @@ impl Reconciler {
                 heartbeat.step(self.handle(event)).await;
             }
         };
+        if !matches!(reason, StopReason::Drained) {
+            self.remove_webhooks();
+        }
         match reason {
             StopReason::Deleted => Box::pin(self.end()).await,
             StopReason::OutOfScope => Box::pin(self.leave()).await,
@@ -264,6 +272,7 @@ impl Reconciler {
             self.observed.generation = generation;
             self.loads.cancel();
             self.source.cancel();
+            Box::pin(self.load_conversion(resource)).await;
             self.release(resource).await;
             return;
         }
@@ -342,6 +351,8 @@ pub(crate) fn start(
         reporter,
         leaving,
     ));
+    // The registry must have the entry before the supervisor reports the end of its listing.
+    reconciler.publish_webhooks(true);
     tasks.spawn(TaskKind::Worker, async move {
         if let Some(predecessor) = predecessor {
             predecessor.join().await;

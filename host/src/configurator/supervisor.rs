@@ -206,6 +206,9 @@ impl Supervisor {
             return;
         }
         self.host.tenancy.quota_usage.set_listed();
+        if let Some(webhooks) = &self.host.webhooks {
+            webhooks.registry.set_listed();
+        }
         let is_first = self
             .reports
             .send_if_modified(|report| !std::mem::replace(&mut report.is_listed, true));

@@ -70,6 +70,7 @@ pub fn capabilities(spec: &CapabilitiesSpec) -> Result<Capabilities, Declaration
                 methods: rule.methods.clone(),
             })
             .collect(),
+        endpoints: Vec::new(),
         extension: spec
             .extension
             .iter()

@@ -1,5 +1,6 @@
 //! Validates `spec.machine` and converts it to a [`Machine`].
 
+mod hooks;
 mod tree;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -160,7 +160,8 @@ pub(super) fn check_parameters(
     Ok(())
 }
 
-fn check<'a>(
+/// Checks that each declared namespace is the Configurator's own.
+pub(super) fn check<'a>(
     path: &str,
     declared: impl IntoIterator<Item = &'a String>,
     namespace: &str,

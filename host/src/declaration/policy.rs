@@ -34,6 +34,8 @@ pub struct Policy {
     pub weight: Option<u32>,
     /// The limits on the combined usage of all Configurators in a namespace.
     pub quotas: Quotas,
+    /// True if Configurators may have webhooks.
+    pub webhooks: bool,
 }
 
 /// The limits on the combined usage of all Configurators in a namespace. `None` means unlimited.
@@ -172,6 +174,7 @@ impl Policy {
             limits,
             modules: Arc::new(modules),
             weight: spec.weight,
+            webhooks: spec.webhooks,
             quotas: Quotas {
                 configurators: spec
                     .quotas

@@ -55,6 +55,11 @@ pub(super) fn watch(spec: &WatchSpec) -> Result<Watch, DeclarationError> {
             })
             .collect(),
         resync_period: (!resync.is_zero()).then_some(resync),
+        schedule: spec
+            .schedule
+            .as_ref()
+            .map(super::schedule::check)
+            .transpose()?,
         fields: Projection::parse(&spec.fields)
             .map_err(|error| invalid_field("spec.watch.fields", &error.to_string()))?,
         related: spec

@@ -58,6 +58,17 @@ impl SecretStore for SecretOverlay {
         Ok(found)
     }
 
+    fn is_granted(&self, name: &str) -> bool {
+        self.store.is_granted(name)
+    }
+
+    async fn get_granted(&self, name: &str) -> Result<Option<Secret>, Fault> {
+        let found = self.store.get_granted(name).await?;
+        self.journal
+            .learn(|redactor| redactor.learn_values(found.iter().map(|secret| &secret.value)));
+        Ok(found)
+    }
+
     async fn create(&self, name: &str, value: Document) -> Result<(Secret, bool), Fault> {
         match self.get(name).await? {
             Some(secret) => Ok((secret, false)),

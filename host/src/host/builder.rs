@@ -62,6 +62,7 @@ use crate::tenancy::policies::{DefaultPolicy, Policies};
 use crate::tenancy::quota_usage::QuotaUsage;
 use crate::tenancy::requesters::Requesters;
 use crate::tenancy::run_rates::RunRates;
+use crate::webhooks::{Caller, WebhookOptions, Webhooks};
 
 /// The reason why building a host failed.
 #[derive(Debug, thiserror::Error)]
@@ -130,6 +131,7 @@ pub struct HostBuilder {
     state_key: Option<StateKey>,
     has_predictable_random: bool,
     lacks_recovery: bool,
+    webhooks: Option<Caller>,
     has_volatile_config_store: bool,
 }
 
@@ -415,6 +417,21 @@ impl HostBuilder {
         self
     }
 
+    /// Serves the webhooks of Configurators to the cluster. Default: the host refuses a Configurator with `spec.webhooks`.
+    #[must_use]
+    pub fn webhooks(mut self, options: WebhookOptions) -> Self {
+        self.webhooks = Some(Caller::Cluster(Box::new(options)));
+        self
+    }
+
+    /// Lets an embedded API call the webhooks of this host's Configurators, instead of those of any earlier host.
+    #[cfg(feature = "test-support")]
+    #[must_use]
+    pub fn embedded_webhooks(mut self, server: configurator_apiserver::ApiServer) -> Self {
+        self.webhooks = Some(Caller::Embedded(server));
+        self
+    }
+
     /// Builds the host without starting it or contacting any server.
     ///
     /// # Errors
@@ -484,7 +501,11 @@ impl HostBuilder {
             kubernetes: Arc::new(CachingSink(kubernetes)),
             configstore: Arc::new(configstore),
             secretstore: Arc::new(secretstore),
-            http: self.http_sink.unwrap_or(default_http),
+            http: crate::endpoints::with_credentials(
+                self.http_sink.unwrap_or(default_http),
+                cluster.client.clone(),
+                background.clone(),
+            ),
             extension: Arc::new(self.extensions),
         };
         let sinks = match self.sink_decorator {
@@ -552,6 +573,9 @@ impl HostBuilder {
         let requesters = Arc::new(Requesters::new(retrying_client.clone(), clock.clone()));
         let run_rates = RunRates::new(shards.clone());
         let context = Arc::new(HostContext {
+            webhooks: self
+                .webhooks
+                .map(|caller| Webhooks::new(caller, retrying_client.clone(), clock.clone())),
             tenancy: Arc::new(Tenancy {
                 policies,
                 requesters,

@@ -292,6 +292,10 @@ impl<'a> Runner<'a> {
                 Step::Call(call) => run.on_call(self.call(run, &call).await?, clock.now()),
                 Step::Execute(plan) => {
                     ReadyConditions::of(&plan).map_err(StopReason::failed)?;
+                    let plan = match set_run.read_members(&plan).await {
+                        Ok(answered) => answered.map_or(plan, Arc::new),
+                        Err(failure) => break Some(failure),
+                    };
                     let sending = SendContext {
                         run,
                         keys: &IdempotencyKeys::new(),

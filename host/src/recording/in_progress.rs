@@ -308,6 +308,9 @@ impl<M: Send + 'static> EndedRecording<M> {
         if let Some(call) = self.recording.calls.get_mut(index) {
             call.result = recorded_form(result);
         }
+        super::read_names::follow_repeated_call(
+            self.recording.calls.get_mut(index..).unwrap_or_default(),
+        );
     }
 
     /// Writes the recording.

@@ -6,6 +6,7 @@ mod index;
 mod parts;
 mod placeholder;
 mod random_values;
+mod read_names;
 mod recorder;
 mod replay;
 mod ring;

@@ -280,6 +280,8 @@ impl World {
                     }));
                 }
             }
+            // The scenario's own set creates the member.
+            Operation::Extension(_) if configurator_core::rounds::member_of(request).is_some() => {}
             Operation::Extension(sent) => {
                 let objects: Vec<Value> = responses.collect();
                 self.extensions.push(json!({

@@ -5,6 +5,7 @@
 
 mod calls;
 mod context;
+mod held_log;
 mod publishing;
 
 use std::pin::pin;
@@ -109,6 +110,7 @@ pub(crate) async fn drive(
         own_writes: Vec::new(),
         has_written: false,
         has_reported: false,
+        suspended_log: None,
         holds_readiness: false,
         permit,
         machine,
@@ -136,6 +138,8 @@ struct Driver {
     has_written: bool,
     /// True once the statuses and conditions of this attempt are written.
     has_reported: bool,
+    /// The log of a suspended call. The host writes it only if no further call follows.
+    suspended_log: Option<held_log::HeldLog>,
     holds_readiness: bool,
     permit: Option<Arc<Permit>>,
     machine: Option<LeafContext>,
@@ -148,6 +152,9 @@ impl Driver {
         loop {
             step = match step {
                 Step::Call(call) => self.call(&call).await,
+                Step::Execute(plan) if self.context.sets.is_some() && self.run.is_reading() => {
+                    Box::pin(self.execute_reads(&plan)).await
+                }
                 Step::Execute(plan) => self.execute(&plan).await,
                 Step::Reconcile(request) => Box::pin(self.reconcile(&request)).await,
                 Step::DeleteMembers => Box::pin(self.delete_members()).await,
@@ -179,6 +186,18 @@ impl Driver {
                     return self.end(RunEnd::Finished(finish)).await;
                 }
             }
+        }
+    }
+
+    /// Executes reads, some of which may ask for members of the object's set.
+    async fn execute_reads(&mut self, plan: &Plan) -> Step {
+        let answered = match self.set_run() {
+            Some(set_run) => set_run.read_members(plan).await,
+            None => Ok(None),
+        };
+        match answered {
+            Ok(answered) => self.execute(answered.as_ref().unwrap_or(plan)).await,
+            Err(failure) => self.run.on_host_failure(failure),
         }
     }
 
@@ -472,6 +491,7 @@ impl Driver {
     }
 
     async fn end(mut self, end: RunEnd) -> RunOutcome<Run> {
+        self.suspended_log = None;
         let departed = self.run.take_departed();
         if self.machine.is_none() {
             self.publish_progress(&end, &departed).await;

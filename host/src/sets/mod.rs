@@ -21,6 +21,7 @@ mod jobs;
 mod kinds;
 mod live;
 mod member_cache;
+mod member_reads;
 mod outcome;
 mod permissions;
 mod policy;

@@ -7,6 +7,7 @@ use std::collections::hash_map::RandomState;
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::hash::BuildHasher as _;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use configurator_core::fault::Fault;
@@ -41,7 +42,7 @@ pub(crate) struct Sets {
     pub(super) stores: Stores,
     pub(super) cache: Option<MemberCache>,
     /// True if every event of a member object needs a run, even if no plan depends on it.
-    reports_every_change: bool,
+    reports_every_change: AtomicBool,
     state: Mutex<RegistryState>,
     /// Hashes the member keys of idle sets.
     hasher: RandomState,
@@ -225,11 +226,20 @@ impl Sets {
             stores,
             metrics,
             cache: None,
-            reports_every_change,
+            reports_every_change: AtomicBool::new(reports_every_change),
             state: Mutex::default(),
             hasher: RandomState::new(),
             kinds_changed: Notify::new(),
         }
+    }
+
+    /// Makes every later event of a member object start a run, because a handler reads members.
+    pub(super) fn report_every_change(&self) {
+        self.reports_every_change.store(true, Ordering::SeqCst);
+    }
+
+    pub(crate) fn reports_every_change(&self) -> bool {
+        self.reports_every_change.load(Ordering::SeqCst)
     }
 
     /// Caches members and inventories, if there is a budget for them.
@@ -463,7 +473,8 @@ impl Sets {
         let mut state = self.state();
         let uid = state.owners.get(id)?.clone();
         let slot = state.sets.get_mut(&uid)?;
-        let is_reported = self.reports_every_change && matches!(key, MemberKey::Kubernetes { .. });
+        let is_reported =
+            self.reports_every_change() && matches!(key, MemberKey::Kubernetes { .. });
         let has_changed = match &mut slot.set {
             SetLocation::InRun(inbox) => {
                 inbox.put(key, observation);

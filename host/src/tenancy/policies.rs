@@ -110,6 +110,12 @@ impl NamespacePolicy {
         forbids.map(|(policy, _)| policy.as_str())
     }
 
+    /// Returns the first policy that does not allow webhooks.
+    pub(crate) fn forbids_webhooks(&self) -> Option<&str> {
+        let forbids = self.policies.iter().find(|(_, policy)| !policy.webhooks);
+        forbids.map(|(name, _)| name.as_str())
+    }
+
     /// Returns whether older Configurators use up the namespace's Configurator quota.
     pub(crate) fn exceeds_configurators(
         &self,

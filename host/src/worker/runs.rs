@@ -163,7 +163,10 @@ impl Worker {
             return;
         }
         let now = self.now();
-        let actions = self.queue.on_members(&key, now);
+        let actions = match &self.parts.context.sets {
+            Some(sets) if sets.reports_every_change() => self.queue.on_read_members(&key, now),
+            _ => self.queue.on_members(&key, now),
+        };
         self.execute(actions);
     }
 

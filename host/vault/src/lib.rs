@@ -4,6 +4,7 @@
 
 mod client;
 mod failure;
+mod grant;
 mod metadata;
 mod name;
 mod options;
@@ -31,6 +32,7 @@ use tokio::sync::OnceCell;
 pub use self::client::VaultError;
 use self::client::{Client, Request, VaultResponse};
 use self::failure::{ErrorHint, Step, VaultFailure};
+pub use self::grant::VaultGrant;
 use self::metadata::Metadata;
 use self::name::{encode_path, is_path, name_of, path_of};
 pub use self::options::{SecretText, VaultAuth, VaultOptions};
@@ -51,6 +53,10 @@ pub struct VaultSecretStore {
     /// A marker that the store sets once it has confirmed that the mount is version 2.
     is_mount_checked: OnceCell<()>,
     expiry_warning: Once,
+    /// The grants, each with a store that reads its mount.
+    grants: Vec<(VaultGrant, Self)>,
+    /// True if this store reads the mount of a grant.
+    is_grant: bool,
 }
 
 /// The result of looking up a name.
@@ -165,14 +171,31 @@ impl VaultSecretStore {
             VaultAuth::Kubernetes { mount, .. } => check_path("auth.mount", mount)?,
         }
         let seed = u64::from_le_bytes(random::<8>().map_err(VaultError::Random)?);
-        Ok(Self {
-            sessions: Sessions::new(client.clone(), options.auth, Arc::new(clock), seed),
-            client,
-            mount,
-            prefix,
+        let sessions = Sessions::new(client.clone(), options.auth, Arc::new(clock), seed);
+        let store_at = |mount: &str, prefix: &str, is_grant: bool| Self {
+            sessions: sessions.clone(),
+            client: client.clone(),
+            mount: mount.trim_matches('/').to_owned(),
+            prefix: prefix.to_owned(),
             is_mount_checked: OnceCell::new(),
             expiry_warning: Once::new(),
-        })
+            grants: Vec::new(),
+            is_grant,
+        };
+        let mut store = store_at(&mount, &prefix, false);
+        for grant in options.grants {
+            grant.check()?;
+            let reader = store_at(grant.mount.as_ref().unwrap_or(&mount), "", true);
+            store.grants.push((grant, reader));
+        }
+        Ok(store)
+    }
+
+    /// Returns the store and the path that a granted name stands for.
+    fn granted(&self, name: &str) -> Option<(&Self, String)> {
+        self.grants
+            .iter()
+            .find_map(|(grant, reader)| Some((reader, grant.resolve(name)?)))
     }
 
     /// Looks up the secret with this name.
@@ -214,7 +237,7 @@ impl VaultSecretStore {
     }
 
     fn warn_of_expiry(&self, name: &str, metadata: &Metadata) {
-        if metadata.expires() {
+        if metadata.expires() && !self.is_grant {
             self.expiry_warning.call_once(|| {
                 tracing::warn!(
                     "Vault will expire the secret {name:?}, and possibly others; {}",
@@ -317,22 +340,30 @@ impl VaultSecretStore {
         match (mount.engine.as_str(), version.as_deref()) {
             ("kv", Some("2")) => Ok(()),
             ("kv" | "generic", _) => Err(self.unversioned_mount(subject)),
-            (engine, _) => Err(unavailable(format!(
+            (engine, _) => Err(self.wrong_mount(format!(
                 "{subject}: the engine that Vault has mounted at {}/ is {engine:?}; set `mount` to the path of a KV version 2 engine",
                 self.mount
             ))),
         }
     }
 
+    /// Returns the fault for an unusable mount. The mount of a grant must not park the runs that need only the store.
+    fn wrong_mount(&self, message: String) -> Fault {
+        match self.is_grant {
+            true => Fault::new(FaultKind::ResourceGeneric, message + " in `vault.grants`"),
+            false => unavailable(message),
+        }
+    }
+
     fn no_mount(&self, subject: &str) -> Fault {
-        unavailable(format!(
+        self.wrong_mount(format!(
             "{subject}: Vault has nothing mounted at {mount}/: mount a KV engine of version 2 there with `vault secrets enable -path={mount} kv-v2`, or correct the setting `mount`",
             mount = self.mount
         ))
     }
 
     fn unversioned_mount(&self, subject: &str) -> Fault {
-        unavailable(format!(
+        self.wrong_mount(format!(
             "{subject}: the KV engine that Vault has mounted at {mount}/ is version 1, which lacks check-and-set: upgrade it with `vault kv enable-versioning {mount}`, or correct the setting `mount`",
             mount = self.mount
         ))
@@ -444,6 +475,23 @@ impl SecretStore for VaultSecretStore {
             Lookup::Secret(secret, _) => Ok(Some(secret)),
             Lookup::None(_) => Ok(None),
         }
+    }
+
+    fn is_granted(&self, name: &str) -> bool {
+        self.granted(name).is_some()
+    }
+
+    async fn get_granted(&self, name: &str) -> Result<Option<Secret>, Fault> {
+        let Some((reader, path)) = self.granted(name) else {
+            return Ok(None);
+        };
+        if reader.mount == self.mount && grant::is_in_store(&path, &self.prefix) {
+            let message = format!(
+                "a grant cannot reach {path:?}, which belongs to the host's store; correct `vault.grants`"
+            );
+            return Err(Fault::new(FaultKind::ResourcePermission, message));
+        }
+        reader.get(&path).await
     }
 
     async fn create(&self, name: &str, value: Document) -> Result<(Secret, bool), Fault> {

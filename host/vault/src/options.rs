@@ -8,6 +8,8 @@ use configurator_core::backoff::DEFAULT_MAX_RETRY_AFTER;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer};
 
+use crate::grant::VaultGrant;
+
 /// The connection and authentication options for Vault.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -34,6 +36,9 @@ pub struct VaultOptions {
     /// The longest `Retry-After` that the host honors. Default: 1 h.
     #[serde(skip, default = "default_max_retry_after")]
     pub max_retry_after: Duration,
+    /// Existing folders that namespaces may read. The first grant that covers a name applies. Default: none.
+    #[serde(default)]
+    pub grants: Vec<VaultGrant>,
     /// The login method and its credentials.
     pub auth: VaultAuth,
 }
@@ -94,6 +99,7 @@ impl VaultOptions {
             ca: None,
             timeout_seconds: default_timeout_seconds(),
             max_retry_after: DEFAULT_MAX_RETRY_AFTER,
+            grants: Vec::new(),
             auth,
         }
     }
@@ -239,6 +245,7 @@ mod tests {
                     ca: None,
                     timeout_seconds: 10,
                     max_retry_after: 3600s,
+                    grants: [],
                     auth: Token {
                         token: Some(
                             …,
@@ -265,6 +272,7 @@ mod tests {
                     ),
                     timeout_seconds: 3,
                     max_retry_after: 3600s,
+                    grants: [],
                     auth: AppRole {
                         mount: "approle",
                         role_id: "r",
@@ -288,6 +296,7 @@ mod tests {
                     ca: None,
                     timeout_seconds: 10,
                     max_retry_after: 3600s,
+                    grants: [],
                     auth: Kubernetes {
                         mount: "kubernetes",
                         role: "r",

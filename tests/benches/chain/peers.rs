@@ -6,6 +6,7 @@ mod objects;
 mod process;
 mod requests;
 mod table;
+mod webhook;
 
 use std::str::FromStr;
 use std::time::{Duration, Instant};
@@ -31,6 +32,10 @@ pub async fn measure(arguments: &[String]) -> Result<()> {
     let parts: Vec<String> = list(arguments, "parts")?;
     let mut table = Table::default();
     for part in parts.iter().filter(|part| *part != "allocations") {
+        if part == "webhook" {
+            webhook::measure(&peers, sizes.iter().copied().max().unwrap_or(1), rounds).await?;
+            continue;
+        }
         let workload: Workload = part.parse()?;
         for &size in &sizes {
             let options = ControlPlaneOptions {

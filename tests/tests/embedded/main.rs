@@ -19,6 +19,7 @@ mod declarations;
 mod explore;
 mod extensions;
 mod fairness;
+mod handler_metrics;
 mod idempotency;
 mod machine;
 mod power_loss;

@@ -30,7 +30,11 @@ fn read(file: &Path) -> Result<Scenario> {
 fn every_scenario_matches_its_golden_file() -> Result<()> {
     let simulator = simulator()?;
     let mut failures = Vec::new();
-    for (folder, min_count) in [("configurators", 16), ("tests/scenarios", 18)] {
+    for (folder, min_count) in [
+        ("configurators", 16),
+        ("examples/accounts", 1),
+        ("tests/scenarios", 18),
+    ] {
         let files = Scenario::files(&guests::workspace().join(folder))?;
         assert!(files.len() >= min_count, "{folder} has lost scenarios");
         for file in files {

@@ -11,7 +11,7 @@ use configurator_tests::guests;
 use configurator_tests::world::{StoreLocation, World, read};
 use serde_json::Value;
 
-/// Runs the scenarios of `workload-config` and of the language's example with the modules in this folder.
+/// Runs the scenarios of `workload-config`, of straight-line handlers and of the language's example with the modules in this folder.
 pub fn check(language: &str, modules: PathBuf) {
     let simulator = Simulator::with_options(GuestOptions {
         parallel_calls: 1,
@@ -21,7 +21,11 @@ pub fn check(language: &str, modules: PathBuf) {
     .unwrap();
     let example = format!("examples/{language}-hello");
     let mut problems = Vec::new();
-    for (folder, min_files) in [("configurators/workload-config", 3), (&*example, 1)] {
+    let straight = (language != "c").then_some(("tests/modules/conformance/straight", 3));
+    for (folder, min_files) in [("configurators/workload-config", 3), (&*example, 1)]
+        .into_iter()
+        .chain(straight)
+    {
         let files = Scenario::files(&guests::workspace().join(folder)).unwrap();
         assert!(files.len() >= min_files, "{folder} has too few scenarios");
         for file in files {

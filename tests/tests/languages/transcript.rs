@@ -18,7 +18,12 @@ use crate::case::Case;
 /// Renders the handlers, in order.
 pub fn render_description(description: &ModuleDescription) -> String {
     let mut text = String::from("handlers\n");
-    for handler in &description.handlers {
+    // C has no straight-line handlers. Scenarios compare those of the other languages.
+    for handler in description
+        .handlers
+        .iter()
+        .filter(|handler| !handler.name.starts_with("straight-"))
+    {
         let canonical_text = |document: &Option<Document>| {
             document.as_ref().map(|json| canonical::text(json.as_str()))
         };

@@ -38,8 +38,11 @@ impl Walkthrough {
     fn start(setup: &LanguageSetup) -> Result<Self> {
         let tutorial = format!("first-handler-{}", setup.language);
         let folder = tutorial::check(&tutorial)?.join("greeter");
-        // Remove the tutorial's own scenario, which requires the old greeting.
-        shell::run(&folder, "git clean --force scenarios")?;
+        // Return to the first commit, and remove the tutorial's own scenario, which requires the old greeting.
+        shell::run(
+            &folder,
+            "git reset --hard $(git rev-list --max-parents=0 HEAD); git clean --force scenarios",
+        )?;
         let handler = folder.join(setup.handler);
         let text = fs::read_to_string(&handler)?;
         ensure!(text.contains("hello, "), "{text}");

@@ -39,6 +39,7 @@ mod settings;
 mod simulating;
 mod spinners;
 mod stopping;
+mod straight_line;
 mod traces;
 mod verdicts;
 mod web;

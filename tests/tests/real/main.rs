@@ -29,3 +29,4 @@ mod sink_conformance;
 mod store_access;
 mod store_commands;
 mod tenancy;
+mod webhooks;

@@ -10,6 +10,11 @@
 {{- regexReplaceAll "^[0-9]" $name "metrics-${0}" | trunc 63 | trimAll "-" }}
 {{- end }}
 
+{{- /* The name of the webhook configurations. With the suffix -webhooks, it names a Service. */ -}}
+{{- define "configurator.webhooks" -}}
+{{- include "configurator.service" . | trunc 54 | trimAll "-" }}
+{{- end }}
+
 {{- define "configurator.serviceAccount" -}}
 {{- .Values.serviceAccount.name | default (include "configurator.name" .) }}
 {{- end }}
@@ -44,6 +49,14 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- $_ := set $settings "module_cache" "/cache/modules" }}
 {{- $_ := set $settings "module_copies" "/cache/copies" }}
 {{- $_ := set $settings "admin_socket" "/cache/admin.sock" }}
+{{- if (.Values.webhooks).enabled }}
+{{- $listen := printf "0.0.0.0:%d" (int (.Values.webhooks.port | default 9443)) }}
+{{- $webhooks := dict "enabled" true "listen" $listen "name" (include "configurator.webhooks" .) "namespace" .Release.Namespace }}
+{{- if .Values.webhooks.issuerRef }}
+{{- $_ := set $webhooks "certificate_secret" (printf "%s-webhooks-tls" $webhooks.name) }}
+{{- end }}
+{{- $_ := set $settings "webhooks" (merge $webhooks ($settings.webhooks | default dict)) }}
+{{- end }}
 {{- if .Values.policy }}
 {{- $_ := set $settings "policy" "/config/policy.yaml" }}
 {{- end }}

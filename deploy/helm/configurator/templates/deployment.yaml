@@ -49,7 +49,7 @@ spec:
         {{- toYaml . | nindent 8 }}
       {{- end }}
       # Statuses are written after the runs have ended.
-      terminationGracePeriodSeconds: {{ add (.Values.settings.grace_seconds | default 30) 10 }}
+      terminationGracePeriodSeconds: {{ add (.Values.settings.grace_seconds | default 30) (empty (.Values.webhooks).enabled | ternary 10 20) }}
       securityContext:
         {{- /* OnRootMismatch keeps the host's private files private on a persistent volume. */}}
         {{- $context := dict "runAsNonRoot" true "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
@@ -99,6 +99,15 @@ spec:
           ports:
             - name: metrics
               containerPort: {{ .Values.metrics.port }}
+            {{- if (.Values.webhooks).enabled }}
+            - name: webhooks
+              containerPort: {{ .Values.webhooks.port | default 9443 }}
+          # The API server calls this Pod until it has left the Service.
+          lifecycle:
+            preStop:
+              sleep:
+                seconds: 5
+            {{- end }}
           # Modules are compiled at the first start.
           startupProbe:
             httpGet:
@@ -113,7 +122,8 @@ spec:
             periodSeconds: 10
           readinessProbe:
             httpGet:
-              path: /readyz
+              {{- /* /readyz waits for runs, which may need the Service of the webhooks. */}}
+              path: /readyz{{ if (.Values.webhooks).enabled }}/webhooks{{ end }}
               port: metrics
             periodSeconds: 5
           {{- with .Values.resources }}

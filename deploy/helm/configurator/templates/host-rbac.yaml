@@ -31,8 +31,34 @@
     - {apiGroups: [events.k8s.io], resources: [events], verbs: [create, patch]}
 {{- end }}
 
-{{- if and .Values.rbac.create (include "configurator.clusterStore" .) }}
-{{- range include "configurator.hostRoles" . | fromYamlArray }}
+{{- /* The additions of `configurator rbac --webhooks`. */}}
+{{- define "configurator.webhookRoles" }}
+{{- $name := include "configurator.webhooks" . }}
+{{- $issued := empty .Values.webhooks.issuerRef | ternary (.Values.settings.webhooks).certificate_secret (printf "%s-webhooks-tls" $name) }}
+- name: webhooks
+  rules:
+    - apiGroups: [admissionregistration.k8s.io]
+      resources: [mutatingwebhookconfigurations, validatingwebhookconfigurations]
+      resourceNames: [{{ $name | quote }}]
+      verbs: [get, list, update, watch]
+- name: certificate
+  namespace: {{ .Release.Namespace | quote }}
+  rules:
+    - apiGroups: [""]
+      resources: [secrets]
+      resourceNames: [{{ $issued | default (printf "%s-webhooks" $name) | quote }}]
+      verbs: [get, list, {{ if not $issued }}update, {{ end }}watch]
+{{- end }}
+
+{{- if .Values.rbac.create }}
+{{- $roles := list }}
+{{- if include "configurator.clusterStore" . }}
+{{- $roles = include "configurator.hostRoles" . | fromYamlArray }}
+{{- end }}
+{{- if (.Values.webhooks).enabled }}
+{{- $roles = concat $roles (include "configurator.webhookRoles" . | fromYamlArray) }}
+{{- end }}
+{{- range $roles }}
 {{- $kind := empty .namespace | ternary "ClusterRole" "Role" }}
 {{- /* No name of a ServiceAccount has a colon, so these names differ from those in rbac.yaml. */}}
 {{- $name := printf "%s:%s" (include "configurator.name" $) .name }}

@@ -13,8 +13,19 @@ spec:
   policyTypes:
     - Ingress
     - Egress
-  {{- with .Values.networkPolicy.metricsFrom }}
+  {{- $webhooks := and (.Values.webhooks).enabled (or .Values.webhooks.from (kindIs "invalid" .Values.webhooks.from)) }}
+  {{- if or $webhooks .Values.networkPolicy.metricsFrom }}
   ingress:
+  {{- end }}
+  {{- if $webhooks }}
+    - ports:
+        - port: webhooks
+      {{- with .Values.webhooks.from }}
+      from:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+  {{- end }}
+  {{- with .Values.networkPolicy.metricsFrom }}
     - from:
         {{- toYaml . | nindent 8 }}
       ports:

@@ -3,7 +3,7 @@
  *
  * If an output uses any of the following, the host executes none of it, and the run fails with `UnsupportedResourceOperation`:
  *
- * - in a chain: cfgr_output_wait, the field `next_phase`, and, except in a pipeline, cfgr_output_again and cfgr_output_again_after;
+ * - in a chain: cfgr_output_wait, the field `next_phase`, and, except in a pipeline, cfgr_output_again;
  * - in a machine: cfgr_output_desired, cfgr_output_desired_entry and cfgr_output_pre_terminate from a node with `once`, and from all but
  *   one of several parallel nodes;
  * - outside a pipeline: cfgr_output_stop, cfgr_output_read, cfgr_output_remove_from_plan;
@@ -158,8 +158,7 @@ void cfgr_output_pass(cfgr_output *output, const char *key, cfgr_json value);
 void cfgr_output_again(cfgr_output *output);
 
 /*
- * Enters this handler again after this delay, or immediately if it is 0. Refused in a chain phase without a pipeline: use cfgr_retry with
- * `retry_after_ms` to restart the run instead.
+ * Enters this handler again after this delay, or immediately if it is 0. In a chain, a delay requeues the object.
  */
 void cfgr_output_again_after(cfgr_output *output, uint64_t milliseconds);
 

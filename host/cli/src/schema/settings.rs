@@ -34,7 +34,25 @@ pub fn vault(generator: &mut SchemaGenerator) -> Schema {
                 "type": "integer",
                 "minimum": 0,
             },
+            "grants": grants(),
             "auth": {"description": "The login settings. `method` is `token`, `approle` or `kubernetes`.", "oneOf": login_methods()},
+        },
+    })
+}
+
+fn grants() -> Value {
+    json!({
+        "description": "Existing folders that namespaces may read. The first grant that covers a name applies.",
+        "type": "array",
+        "items": {
+            "type": "object",
+            "required": ["name", "path", "namespaces"],
+            "properties": {
+                "name": string("The name of the folder for handlers. They read `PATH/db` as the secret `NAME/db`."),
+                "mount": string("The mount path of a KV version 2 engine. Default: `vault.mount`."),
+                "path": string("The folder below the mount. `{namespace}` stands for the name of the namespace."),
+                "namespaces": {"description": "The namespaces that get the folder. `*` matches any number of characters.", "type": "array", "items": {"type": "string"}},
+            },
         },
     })
 }

@@ -208,6 +208,12 @@ mod tests {
             sharding.namespace
             sharding.host
             sharding.lease_seconds
+            webhooks.enabled
+            webhooks.listen
+            webhooks.name
+            webhooks.namespace
+            webhooks.url
+            webhooks.certificate_secret
             namespaces
             selector
             vault.address
@@ -217,6 +223,7 @@ mod tests {
             vault.prefix
             vault.ca
             vault.timeout_seconds
+            vault.grants
             vault.auth
             secret_key_file
             secret_key

@@ -267,6 +267,7 @@ mod tests {
                 hosts: texts(&["*.example.com"]),
                 methods: texts(&["POST"]),
             }],
+            endpoints: Vec::new(),
             extension: vec![ExtensionRule {
                 extensions: texts(&["dns"]),
                 targets: texts(&["example.org/*"]),

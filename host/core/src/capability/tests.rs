@@ -13,6 +13,7 @@ use crate::request::{
 
 fn rules() -> Capabilities {
     Capabilities {
+        endpoints: Vec::new(),
         kubernetes: vec![
             KubernetesRule {
                 api_groups: vec![String::new()],

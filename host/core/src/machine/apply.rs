@@ -2,6 +2,7 @@
 
 mod commands;
 mod flows;
+mod hooks;
 mod leaves;
 mod phases;
 mod results;
@@ -46,21 +47,28 @@ pub fn apply(
 /// Returns the time at which the next [`Event::Tick`] is due, or `None` if only another event can advance the machine.
 #[must_use]
 pub fn deadline(machine: &Machine, state: &State) -> Option<Timestamp> {
-    if state.is_halted {
-        return None;
+    let (tree, root) = active_tree(machine, state)?;
+    root.deadline(tree)
+}
+
+/// Returns the tree that can make progress, with its state: a failure hook in progress, or else the tree of the phase.
+fn active_tree<'m, 's>(
+    machine: &'m Machine,
+    state: &'s State,
+) -> Option<(&'m Node, &'s NodeState)> {
+    let root = state.root().filter(|_| !state.is_halted)?;
+    let tree = machine.tree_of(&state.phase, Some(root))?;
+    match hooks::in_progress(state, tree, root) {
+        Some(hook) => Some((hook.node, state.node(&hook.position.path)?)),
+        None => Some((tree, root)),
     }
-    let root = state.root()?;
-    root.deadline(machine.tree_of(&state.phase, Some(root))?)
 }
 
 /// Returns the objects that leaves wait for, each with the version that the leaf last saw. Reporting a different version wakes the leaf.
 #[must_use]
 pub fn awaited<'s>(machine: &Machine, state: &'s State) -> Vec<(&'s ObjectKey, Option<&'s str>)> {
     let mut objects = Vec::new();
-    if !state.is_halted
-        && let Some(root) = state.root()
-        && let Some(tree) = machine.tree_of(&state.phase, Some(root))
-    {
+    if let Some((tree, root)) = active_tree(machine, state) {
         root.awaited(tree, &mut objects);
     }
     objects

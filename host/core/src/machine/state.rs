@@ -40,7 +40,7 @@ pub struct State {
     /// True if the phase has ended and no phase follows.
     #[serde(skip_serializing_if = "is_default")]
     pub is_halted: bool,
-    /// The reason for interrupting the phase. It is set while requests that the host cannot cancel are still in flight.
+    /// The reason for interrupting the phase. It is set while requests that the host cannot cancel are in flight, or failure hooks run.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub interrupt: Option<String>,
     /// The next phase that a handler named. It is set while requests that the host cannot cancel are still in flight.

@@ -2,6 +2,7 @@
 
 mod control;
 mod flows;
+mod hooks;
 mod model;
 mod phase_machine;
 mod trees;

@@ -30,6 +30,18 @@ pub struct Node {
     pub timeout: Option<Duration>,
     /// The kind and content of the node.
     pub kind: NodeKind,
+    /// Set if the node is a hook of the enclosing flow.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub hook: Option<Hook>,
+}
+
+/// The kind of a hook. A hook is a leaf among the steps of a flow. The arguments and results of the steps bypass it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Hook {
+    /// The hook runs at its position, like a step.
+    Inline,
+    /// The hook runs only after the flow is interrupted, and its result does not affect the flow's.
+    Failure,
 }
 
 /// The kind and content of a node.
@@ -123,6 +135,7 @@ impl Node {
             retry: NodeRetry::default(),
             timeout: None,
             kind,
+            hook: None,
         }
     }
 
@@ -166,6 +179,17 @@ impl Node {
         }
     }
 
+    /// Returns the children that must be done for this node to be done: all except a failure hook.
+    pub(super) fn required_children(&self) -> impl Iterator<Item = &Self> {
+        self.children()
+            .iter()
+            .filter(|child| !child.is_failure_hook())
+    }
+
+    pub(super) fn is_failure_hook(&self) -> bool {
+        self.hook == Some(Hook::Failure)
+    }
+
     /// Returns whether the children run concurrently.
     #[must_use]
     pub fn is_parallel(&self) -> bool {
@@ -207,7 +231,7 @@ impl Node {
             if is_within(path, &child_path) {
                 return child.predecessors_in(&child_path, path, predecessors);
             }
-            if !self.is_parallel() {
+            if !self.is_parallel() && child.hook.is_none() {
                 predecessors = child.last_leaves_in(&child_path);
             }
         }
@@ -256,7 +280,8 @@ impl Node {
             NodeKind::Parallel(children) => children.iter().flat_map(last_of_child).collect(),
             NodeKind::Serial(_) | NodeKind::Flow(_) => self
                 .children()
-                .last()
+                .iter()
+                .rfind(|child| child.hook.is_none())
                 .map(last_of_child)
                 .unwrap_or_default(),
         }

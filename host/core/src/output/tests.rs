@@ -249,7 +249,7 @@ fn a_chain_handler_may_only_end_with_done_or_with_failed_and_no_requests() {
             done: ok
             failed: ok
             failed with requests: ResourceGeneric: the output is invalid: an output with the outcome `failed` must not have requests
-            again: UnsupportedResourceOperation: unsupported output: the outcome `again` is valid only in the nodes of a machine
+            again: UnsupportedResourceOperation: unsupported output: the outcome `again` is valid only in the nodes of a machine, or with a delay in a chain
             again later: UnsupportedResourceOperation: unsupported output: the outcome `again` is valid only in the nodes of a machine
             wait: UnsupportedResourceOperation: unsupported output: the outcome `wait` is valid only in the nodes of a machine
             stop: UnsupportedResourceOperation: unsupported output: the outcome `stop` is not valid outside a pipeline

@@ -37,6 +37,8 @@ pub enum RunCause {
     Wake,
     /// Something has changed that the last run read or applied. The text describes it.
     Dependency(Arc<str>),
+    /// A time of `watch.schedule` has arrived.
+    Schedule,
 }
 
 impl RunCause {
@@ -65,6 +67,7 @@ impl fmt::Display for RunCause {
             Self::Drift => "drift",
             Self::Module => "module",
             Self::Wake => "wake",
+            Self::Schedule => "schedule",
             Self::Dependency(read) => return write!(f, "dependency {read}"),
         })
     }

@@ -36,6 +36,14 @@ impl<R> Queue<R> {
         self.finish_call(now)
     }
 
+    /// Works like [`on_members`](Self::on_members) for handlers that read members. In a chain, a new run replaces the one that waits.
+    pub fn on_read_members(&mut self, key: &ObjectRef, now: Timestamp) -> Vec<Action<R>> {
+        if self.configurator.machine.is_none() && !self.configurator.reruns_on_member_change() {
+            self.supersede_paused_run(key, now);
+        }
+        self.on_members(key, now)
+    }
+
     /// Returns the earliest start of a run that only member changes trigger, or `None` if it may start at once.
     fn members_due(&self, key: &ObjectRef, now: Timestamp) -> Option<Timestamp> {
         let state = self.objects.get(key)?;

@@ -62,6 +62,8 @@ pub(super) struct LiveObject {
     pub(super) requeue: Option<TimerKey>,
     /// See [`RunMember::scheduled_at`](crate::run::RunMember::scheduled_at).
     pub(super) scheduled_at: Option<Timestamp>,
+    /// The latest time of the schedule that found the object busy. Its run follows the current one, whose retries keep their keys.
+    pub(super) deferred_tick: Option<Timestamp>,
     pub(super) deletion_done: bool,
 }
 
@@ -109,6 +111,10 @@ impl LiveObject {
     /// Records that a run has ended without a retry. If `needs_rerun` requests another run, schedules that run. Otherwise the ended run
     /// used the object's current module, so it counts as the canary run.
     pub(super) fn end_run(&mut self) {
+        if let Some(due) = self.deferred_tick.take() {
+            self.scheduled_at = Some(due);
+            self.request_run();
+        }
         if std::mem::take(&mut self.needs_rerun) {
             self.request_run();
         } else {

@@ -289,6 +289,7 @@ impl<R> Queue<R> {
                     resync: None,
                     requeue: None,
                     scheduled_at: observed.appeared_at,
+                    deferred_tick: None,
                     deletion_done: false,
                     needs_rerun: false,
                 });

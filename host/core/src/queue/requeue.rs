@@ -99,7 +99,7 @@ impl<R> Queue<R> {
     }
 
     /// Drops the object's run if it waits for other objects. A deletion continues.
-    fn cancel_wait(&mut self, key: &ObjectRef, now: Timestamp) {
+    pub(super) fn cancel_wait(&mut self, key: &ObjectRef, now: Timestamp) {
         if let Some(paused) = self.paused_run(key)
             && paused.awaits != AwaitedObjects::None
         {

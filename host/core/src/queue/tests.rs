@@ -9,6 +9,7 @@ mod refusals;
 mod requeue;
 mod rollouts;
 mod runs;
+mod schedules;
 mod slots;
 
 use std::collections::BTreeMap;

@@ -1,7 +1,10 @@
 //! The timers of the queue.
 
+use std::sync::Arc;
+
 use super::batches::Lane;
 use super::object_state::{RetryState, Work};
+use super::schedule::Calendar;
 use super::{Action, AwaitedObjects, Queue, Ticket};
 use crate::request::ObjectRef;
 use crate::time::Timestamp;
@@ -25,6 +28,8 @@ pub(super) enum Timer {
     Close(Lane),
     /// The reserved start time has arrived, so a waiting run may start.
     ReservedStart,
+    /// Runs every object, and sets the next timer of this calendar.
+    Schedule(Arc<dyn Calendar>),
 }
 
 impl<R> Queue<R> {
@@ -80,6 +85,7 @@ impl<R> Queue<R> {
                 }
             }
             Timer::Requeue(key) => self.requeue(&key, Some(timer_key.0), now),
+            Timer::Schedule(calendar) => self.on_schedule(calendar, timer_key.0, now),
             Timer::Recovery(key) => self.recover(&key, timer_key, now),
             Timer::OwnWrite(key, version) => {
                 if let Some(live) = self.live_mut(&key) {

@@ -144,6 +144,7 @@ impl Run {
 
     pub(super) fn handle_failure(&mut self, mut failure: Failure) -> Step {
         self.abort_pipeline(&mut failure);
+        self.abort_rounds();
         let is_parked = failure.reaction == Reaction::Park;
         if let Some(leaf) = &mut self.leaf
             && (leaf.is_sent || !is_parked)

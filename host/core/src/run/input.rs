@@ -14,6 +14,7 @@ use crate::handler::{Cause, Context, HandlerInput, ResourceObject, WatchedObject
 impl Run {
     /// Starts the current phase from its beginning.
     pub(super) fn enter(&mut self) -> Step {
+        self.samples.clear();
         let is_pipeline = self.position < self.phases().len() && !self.steps().is_empty();
         self.pipeline = is_pipeline.then(Box::default);
         self.call()
@@ -59,6 +60,7 @@ impl Run {
             context,
         };
         self.adapt_to_step(&mut input);
+        self.add_answers(&mut input);
         let step = self.pipeline_step().map(|step| step.handler.as_str());
         let handler = step
             .or(phase.handler.names().next().map(|handler| handler.name))

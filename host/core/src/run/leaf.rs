@@ -110,6 +110,7 @@ impl Run {
         self.leaf
             .as_ref()
             .is_some_and(|leaf| leaf.entry.once && !leaf.is_sent)
+            && !self.is_reading()
             && plan.steps.iter().any(PlannedStep::is_effect)
     }
 

@@ -10,13 +10,15 @@ use super::{Chain, Run, Step};
 use crate::fault::Fault;
 use crate::handler::{Cause, HandlerInput, HandlerOutput, HandlerState, Outcome};
 use crate::module::RunModule;
-use crate::output::{self, invalid, unsupported};
+use crate::output::{invalid, unsupported};
 use crate::pipeline::draft::Draft;
 use crate::pipeline::{HandlerRef, MAX_READ_ROUNDS, MIN_REQUEUE, PipelineStep};
-use crate::plan::{self, EarlierSuccesses, Plan};
-use crate::request::{Request, Requests};
+use crate::plan::{self, Plan};
+use crate::request::Request;
 use crate::result::RequestResult;
 use crate::time::Timestamp;
+
+const NO_REQUEUE: &str = "the phases of a deletion cannot be requeued; return an error to retry";
 
 /// The progress of a pipeline. A failure discards it, so every attempt starts at the first step and reads again.
 #[derive(Debug, Clone, Default)]
@@ -52,7 +54,7 @@ impl Run {
         self.step_module().unwrap_or(&self.module)
     }
 
-    /// Returns the time at which a pipeline wants the objects to run again. Always `None` in a machine, which schedules its leaves itself.
+    /// Returns the time at which a handler wants the objects to run again. Always `None` in a machine, which schedules its leaves itself.
     #[must_use]
     pub fn requeue_at(&self) -> Option<Timestamp> {
         self.requeue_at
@@ -100,9 +102,7 @@ impl Run {
                 return Ok(self.on_output(output, false, now));
             }
             Outcome::Again(_) if self.chain == Chain::Deletion => {
-                let message =
-                    "the phases of a deletion cannot be requeued; return an error to retry";
-                return Err(unsupported(message.to_owned()));
+                return Err(unsupported(NO_REQUEUE.to_owned()));
             }
             Outcome::Done | Outcome::Again(_) | Outcome::Wait(_) | Outcome::Stop => {}
         }
@@ -147,8 +147,7 @@ impl Run {
                 "`reads` need the outcome `again`, without a delay".to_owned(),
             ));
         }
-        let keys = self.keys();
-        output::check_reads(&reads, self.output_rules(&keys))?;
+        let plan = self.plan_reads(reads, now)?;
         let data = rest.data.take();
         let pipeline = self.merge(rest)?;
         pipeline.rounds += 1;
@@ -159,12 +158,7 @@ impl Run {
         }
         let last = pipeline.last.get_or_insert_default();
         last.data = data.or(last.data.take());
-        let requests = Requests {
-            resource_requests: reads,
-            ..Requests::default()
-        };
-        let plan = Plan::of(requests, &EarlierSuccesses::new(), self.plan_rules());
-        Ok(self.execute(Arc::new(plan.map_err(output::invalid_request)?), now))
+        Ok(self.execute(Arc::new(plan), now))
     }
 
     /// Calls the current step again, with the results of its reads.
@@ -186,7 +180,20 @@ impl Run {
             // A partial set deletes nothing, so it may be empty.
             set.allow_empty |= is_partial;
         }
+        self.on_requeue(output, is_partial, now)
+    }
+
+    /// Continues with an output. In a chain, its outcome `again` becomes a requeue.
+    pub(super) fn on_requeue(
+        &mut self,
+        mut output: HandlerOutput,
+        is_partial: bool,
+        now: Timestamp,
+    ) -> Step {
         if let (Outcome::Again(after), None) = (&output.outcome, &self.leaf) {
+            if self.chain == Chain::Deletion {
+                return self.refuse_output(unsupported(NO_REQUEUE.to_owned()));
+            }
             let at = now.after(after.unwrap_or_default().max(MIN_REQUEUE));
             self.requeue_at = Some(self.requeue_at.map_or(at, |earlier| earlier.min(at)));
             output.outcome = Outcome::Done;

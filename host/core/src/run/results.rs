@@ -27,6 +27,9 @@ impl Run {
         }
         self.waiting = None;
         self.learn_secrets(&results);
+        if self.rounds.is_some() {
+            return self.on_answers(std::sync::Arc::unwrap_or_clone(plan), results);
+        }
         if self.pipeline.is_some() {
             return self.on_reads(&plan, results);
         }
@@ -47,6 +50,7 @@ impl Run {
         let stays = |of: &Option<ObjectRef>| of.as_ref().is_none_or(|of| !leaving.contains(of));
         self.pending.statuses.retain(|status| stays(&status.of));
         self.pending.events.retain(|event| stays(&event.of));
+        self.pending.samples.retain(|sample| stays(&sample.of));
         if self.members.is_empty() {
             return Step::Finish(Finish::Succeeded);
         }

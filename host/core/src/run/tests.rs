@@ -29,6 +29,7 @@ mod graph;
 mod laws;
 mod leaf;
 mod pipeline;
+mod rounds;
 mod sets;
 
 /// The scripted sinks of a test. A request fails with each fault scripted for its name in turn, and then succeeds.

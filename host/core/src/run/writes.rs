@@ -14,7 +14,7 @@ impl Run {
     }
 
     pub(super) fn record_writes(&mut self, plan: &Plan) {
-        if self.configurator.undo().is_none() {
+        if self.configurator.undo().is_none() || self.is_reading() {
             return;
         }
         let requests = plan

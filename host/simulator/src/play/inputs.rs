@@ -49,6 +49,27 @@ impl World<'_> {
             Step::Apply(document) => self.apply_all(document).await,
             Step::Status(object) => self.apply_status(object).await,
             Step::Delete(name) => self.delete(name).await,
+            Step::Denied {
+                message,
+                apply,
+                delete,
+            } => {
+                let written = match (apply, delete) {
+                    (Some(object), None) => self.apply(object).await,
+                    (None, Some(name)) => self.delete(name).await,
+                    _ => return Err("`denied` needs either `apply` or `delete`".into()),
+                };
+                match written {
+                    Err(error) if error.to_string().contains(message) => Ok(()),
+                    Err(error) => {
+                        Err(format!("expected a denial with {message:?}, but got: {error}").into())
+                    }
+                    Ok(()) => Err(format!(
+                        "expected a denial with {message:?}, but the API allowed the write"
+                    )
+                    .into()),
+                }
+            }
             Step::Config(keys) => self.write_keys(keys).await,
             Step::Secrets(secrets) => {
                 for (name, value) in secrets {

@@ -115,6 +115,17 @@ pub trait SecretStore: Send + Sync + 'static {
         )))
     }
 
+    /// Returns whether the operator has mapped this name to an existing secret outside the store, which requests may only read. A wrapper
+    /// must forward this method and [`get_granted`](Self::get_granted). All other methods ignore grants.
+    fn is_granted(&self, _name: &str) -> bool {
+        false
+    }
+
+    /// Returns the secret that a [granted](Self::is_granted) name stands for.
+    async fn get_granted(&self, _name: &str) -> Result<Option<Secret>, Fault> {
+        Ok(None)
+    }
+
     /// Returns whether the store keeps data in [Secrets that the host must hide](configurator_cluster::reserved_secrets) from Configurators.
     /// A wrapper must forward this method.
     fn is_in_cluster(&self) -> bool {
@@ -163,6 +174,14 @@ impl SecretStore for Arc<dyn SecretStore> {
 
     async fn restore(&self, name: &str, secret: Secret) -> Result<(), Fault> {
         (**self).restore(name, secret).await
+    }
+
+    fn is_granted(&self, name: &str) -> bool {
+        (**self).is_granted(name)
+    }
+
+    async fn get_granted(&self, name: &str) -> Result<Option<Secret>, Fault> {
+        (**self).get_granted(name).await
     }
 
     fn is_in_cluster(&self) -> bool {
@@ -231,9 +250,14 @@ impl SecretstoreSink {
                 name.len()
             )));
         }
+        let is_granted = self.store.is_granted(&stored);
         match request.verb {
             SecretVerb::Get => {
-                let secret = self.store.as_ref().get(&stored).await?.ok_or_else(|| {
+                let found = match is_granted {
+                    true => self.store.as_ref().get_granted(&stored).await?,
+                    false => self.store.as_ref().get(&stored).await?,
+                };
+                let secret = found.ok_or_else(|| {
                     Fault::new(
                         FaultKind::ResourceNotFound,
                         format!("the secret store has no {name:?}"),
@@ -241,6 +265,12 @@ impl SecretstoreSink {
                 })?;
                 to_response(name, &secret, false)
             }
+            _ if is_granted => Err(Fault::new(
+                FaultKind::ResourcePermission,
+                format!(
+                    "the operator grants only read access to the secret {name:?}; write to another folder"
+                ),
+            )),
             SecretVerb::Create => {
                 // The store checks whether the secret exists. Checking here too would cost a second request.
                 let value = self.value(request)?;

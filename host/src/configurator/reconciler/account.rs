@@ -10,7 +10,7 @@ use crate::permissions::{Permissions, WatchedResource};
 use crate::resource::ConfiguratorSpec;
 use crate::tenancy::permissions::is_allowed;
 
-/// Checks that the API server accepts the impersonation, and that the ServiceAccount may read the module and the parameters.
+/// Checks that the API server accepts the impersonation, and that the ServiceAccount may read the objects that the spec refers to.
 pub(super) async fn check_account(
     host: &HostContext,
     configurator: &Configurator,
@@ -32,6 +32,7 @@ pub(super) async fn check_account(
     let mut permissions = Permissions::default();
     permissions.grant_modules(spec);
     permissions.grant_parameters(&spec.parameters_from);
+    permissions.grant_endpoints(configurator);
     check_permissions(host, configurator, &permissions).await
 }
 
@@ -46,7 +47,7 @@ pub(super) async fn check_watching(
     check_permissions(host, configurator, &permissions).await
 }
 
-async fn check_permissions(
+pub(super) async fn check_permissions(
     host: &HostContext,
     configurator: &Configurator,
     permissions: &Permissions,

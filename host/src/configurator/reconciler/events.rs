@@ -196,7 +196,7 @@ impl Reconciler {
                 self.on_reviewed(reviewed);
                 // An API server authorizes a watch only when the watch starts, so the host must stop the worker itself. The reload does
                 // that.
-                if self.permissions.is_watch_denied() {
+                if self.permissions.is_watch_denied() || self.may_lack_write_grant() {
                     let resource = self.desired.borrow().clone();
                     self.load(&resource);
                 }

@@ -126,6 +126,7 @@ pub(super) async fn load(
     let namespaces = select_namespaces(host, selector, &watched).await?;
     check_objects(host, &policy, declared, &configurator, &resource).await?;
     check_state(&host.client, &configurator, &resource).await?;
+    super::webhooks::prepare(host, &policy, declared, &configurator, &watched, &module).await?;
     Ok(LoadedConfigurator {
         fallback_reason,
         stable,

@@ -26,9 +26,22 @@ pub(super) fn check_policy(
             "the ConfiguratorPolicy {name} does not let Configurators act as the {account}: set spec.serviceAccountName to another one"
         )));
     }
+    if resource.spec.webhooks.is_some()
+        && let Some(name) = policy.forbids_webhooks()
+    {
+        return Err(denied(format!(
+            "the ConfiguratorPolicy {name} does not allow webhooks: remove spec.webhooks, or set `webhooks: true` in the policy"
+        )));
+    }
     configurator.limits.weight = policy.weight;
     let limits = policy.limits.check(configurator);
     limits.map_err(|error| denied(error.to_string()))?;
+    for (index, endpoint) in configurator.capabilities.endpoints.iter().enumerate() {
+        policy
+            .ceiling
+            .check(|rules| endpoint.check_secrets(rules))
+            .map_err(|fault| denied(format!("spec.endpoints[{index}]: {}", fault.message)))?;
+    }
     for module in resource.spec.all_modules() {
         for (_, plural, object) in module.spec.references() {
             policy

@@ -141,6 +141,7 @@ impl Reconciler {
                     self.source.forget_version();
                 }
                 self.report_source_error(loaded.fallback_reason.clone());
+                self.serve_webhooks(&resource, &loaded);
                 self.roll_out(&resource, loaded).await;
             }
             Err(refusal) => {

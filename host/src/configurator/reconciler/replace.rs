@@ -151,6 +151,7 @@ impl Reconciler {
             sets,
             retrying: crate::run::progress::Retrying::default(),
             own_fields: crate::run::own_fields::OwnFields::new(&key),
+            handler_metrics: host.metrics.handlers_of(&key),
             publisher: host.outputs.publisher.clone(),
             recorder,
             observer: host.outputs.observer.clone(),

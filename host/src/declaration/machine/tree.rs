@@ -9,6 +9,7 @@ use configurator_core::machine::tree::{
 };
 use serde_json::Value;
 
+use super::hooks::with_hooks;
 use super::{SharedFlows, positive_duration};
 use crate::declaration::handler::{handler_ref, parameters};
 use crate::declaration::{DeclarationError, MISSING_FLOW, check_duration, invalid_field};
@@ -28,6 +29,19 @@ struct TreeWalk {
     enclosing_flows: Vec<String>,
     depth: usize,
     nodes: usize,
+}
+
+impl TreeWalk {
+    fn count(&mut self, path: &str, nodes: usize) -> Result<(), DeclarationError> {
+        self.nodes += nodes;
+        if self.nodes > MAX_NODES {
+            let message = format!(
+                "a phase can have at most {MAX_NODES} nodes, including the nodes of its flows"
+            );
+            return Err(invalid_field(path, &message));
+        }
+        Ok(())
+    }
 }
 
 /// The flows that trees may use.
@@ -60,17 +74,11 @@ impl<'a> Trees<'a> {
         spec: &NodeSpec,
         walk: &mut TreeWalk,
     ) -> Result<Node, DeclarationError> {
-        walk.nodes += 1;
         if walk.depth >= MAX_DEPTH {
             let message = format!("trees and flows are nested deeper than {MAX_DEPTH} levels");
             return Err(invalid_field(path, &message));
         }
-        if walk.nodes > MAX_NODES {
-            let message = format!(
-                "a phase can have at most {MAX_NODES} nodes, including the nodes of its flows"
-            );
-            return Err(invalid_field(path, &message));
-        }
+        walk.count(path, 1)?;
         let kinds = [
             ("handler", spec.handler.is_some()),
             ("pipeline", spec.pipeline.is_some()),
@@ -157,6 +165,7 @@ impl<'a> Trees<'a> {
             retry: retry(&format!("{path}.retry"), &spec.retry)?,
             timeout,
             kind,
+            hook: None,
         })
     }
 
@@ -261,7 +270,12 @@ impl<'a> Trees<'a> {
             (Some(RecoverFromSpec::FailedStep) | None, _) => RecoverFrom::FailedStep,
         };
         walk.enclosing_flows.push(key.clone());
-        let steps = self.children(&format!("{flow_path}.{field}"), &steps, walk)?;
+        let mut steps = self.children(&format!("{flow_path}.{field}"), &steps, walk)?;
+        if let Some(hooks) = &spec.hooks {
+            let (path, declared) = (format!("{flow_path}.hooks"), steps.len());
+            steps = with_hooks(&path, key, hooks, steps)?;
+            walk.count(&path, steps.len() - declared)?;
+        }
         walk.enclosing_flows.pop();
         Ok(Arc::new(Flow {
             name: key.clone(),

@@ -6,15 +6,18 @@ use std::sync::Arc;
 use configurator_core::document::Document;
 use configurator_core::fault::Fault;
 use configurator_core::handler::{CallFault, CallLimits, HandlerError, HandlerOutput, Outcome};
+use configurator_core::rounds::is_suspension;
 use configurator_core::run::{Call, Step, host_failure};
-use configurator_guest::log::{LogLevel, LogLine, LogSink, no_log};
+use configurator_guest::log::no_log;
 use configurator_guest::module::Module;
 use configurator_guest::report::CallReport;
 use configurator_guest::runtime::GuestRuntime;
 use tracing::Instrument as _;
 
 use super::Driver;
+use super::held_log::HeldLog;
 use crate::call_mode::CallMode;
+use crate::call_report::{log_sink, outcome_of};
 use crate::random_keys;
 
 impl Driver {
@@ -34,7 +37,16 @@ impl Driver {
             handler = call.handler,
             outcome = tracing::field::Empty,
         );
-        let log = self.log_sink(call, span.clone());
+        if let Some(repeated) = self.suspended_log.take() {
+            repeated.discard();
+        }
+        let held_log = HeldLog::new(log_sink(
+            &self.run.configurator().key,
+            &call.input.context,
+            self.redactor.clone(),
+            span.clone(),
+        ));
+        let log = held_log.sink();
         let module = context.rollout.module_for(self.run.called_module());
         let keyed = match self.keyed_guest(call, &module, limits).await {
             Ok(keyed) => keyed,
@@ -57,6 +69,10 @@ impl Driver {
             .slot
             .call(pin!(calling), &context.clock, has_reserve)
             .await;
+        match &result {
+            Ok(output) if is_suspension(output) => self.suspended_log = held_log.unless_empty(),
+            _ => drop(held_log),
+        }
         if self
             .recording
             .take_if(|recording| recording.is_full())
@@ -114,39 +130,6 @@ impl Driver {
             .call(choosing, &context.clock, has_reserve)
             .await?;
         Ok(Some(context.guest.with_random_key(key)))
-    }
-
-    fn log_sink(&self, call: &Call, span: tracing::Span) -> LogSink {
-        let redactor = self.redactor.clone();
-        let configurator = self.run.configurator().key.to_string();
-        let (phase, run) = (call.input.context.phase.clone(), self.run.id().to_owned());
-        Arc::new(move |line: LogLine| {
-            let _entered = span.enter();
-            let fields: Vec<String> = line
-                .fields
-                .iter()
-                .map(|(name, value)| format!("{name}={value}"))
-                .collect();
-            let message = redactor.redact(&line.message);
-            let fields = redactor.redact(&fields.join(" "));
-            match line.level {
-                LogLevel::Error => {
-                    tracing::error!(target: "configurator::guest", configurator, phase, run, fields, "{message}")
-                }
-                LogLevel::Warn => {
-                    tracing::warn!(target: "configurator::guest", configurator, phase, run, fields, "{message}")
-                }
-                LogLevel::Info => {
-                    tracing::info!(target: "configurator::guest", configurator, phase, run, fields, "{message}")
-                }
-                LogLevel::Debug => {
-                    tracing::debug!(target: "configurator::guest", configurator, phase, run, fields, "{message}")
-                }
-                LogLevel::Trace => {
-                    tracing::trace!(target: "configurator::guest", configurator, phase, run, fields, "{message}")
-                }
-            }
-        })
     }
 
     /// Redacts the parts of a handler's output that a machine stores, because users can read the stored state.
@@ -212,26 +195,5 @@ impl Driver {
                 | CallFault::Host { .. } => fault,
             }),
         }
-    }
-}
-
-fn outcome_of(result: &Result<HandlerOutput, CallFault>) -> &'static str {
-    match result {
-        Ok(HandlerOutput {
-            outcome: Outcome::Failed(_),
-            ..
-        })
-        | Err(CallFault::Handler(_)) => "error",
-        Ok(_) => "ok",
-        Err(CallFault::Trap { .. }) => "trap",
-        Err(CallFault::Deadline { .. }) => "deadline",
-        Err(CallFault::Memory { .. }) => "memory",
-        Err(CallFault::Stack { .. }) => "stack",
-        Err(CallFault::InputTooLarge { .. }) => "input_too_large",
-        Err(CallFault::OutputTooLarge { .. }) => "output_too_large",
-        Err(CallFault::StatusTooLarge { .. }) => "status_too_large",
-        Err(CallFault::InvalidOutput { .. }) => "invalid_output",
-        Err(CallFault::UnknownHandler { .. }) => "unknown_handler",
-        Err(CallFault::Host { .. }) => "host",
     }
 }

@@ -40,7 +40,11 @@ impl Driver {
         finish
     }
 
+    /// Publishes the Events and the samples of metrics.
     pub(super) fn publish_events(&mut self) {
+        for sample in self.run.take_samples() {
+            self.context.handler_metrics.record(sample, &self.redactor);
+        }
         for event in self.run.take_events() {
             let Some(subject) = self.subject(event.of.as_ref()) else {
                 continue;

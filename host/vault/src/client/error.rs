@@ -60,4 +60,12 @@ pub enum VaultError {
     /// The operating system provided no random bytes.
     #[error("vault: {0}")]
     Random(#[source] configurator_sinks::random::RandomError),
+    /// An entry of `grants` is invalid.
+    #[error("the Vault grant {name:?} is invalid: {reason}")]
+    Grant {
+        /// The name of the grant.
+        name: String,
+        /// The problem and its remedy.
+        reason: &'static str,
+    },
 }

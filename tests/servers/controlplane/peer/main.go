@@ -25,6 +25,9 @@ func main() {
 }
 
 func run(ctx context.Context) error {
+	if os.Getenv("WORKLOAD") == "webhook" {
+		return serveWebhook(ctx)
+	}
 	concurrency, err := strconv.Atoi(os.Getenv("CONCURRENCY"))
 	if err != nil {
 		return fmt.Errorf("cannot read CONCURRENCY: %w", err)
@@ -42,7 +45,7 @@ func run(ctx context.Context) error {
 	case "reloader":
 		err = reloader{manager.GetClient()}.setup(ctx, manager)
 	default:
-		err = fmt.Errorf("unknown WORKLOAD %q: use template or reloader", workload)
+		err = fmt.Errorf("unknown WORKLOAD %q: use template, reloader or webhook", workload)
 	}
 	if err != nil {
 		return err

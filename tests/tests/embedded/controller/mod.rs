@@ -1,6 +1,7 @@
 //! Controller behavior for objects and runs that the scenarios in virtual time do not cover.
 
 mod access;
+mod endpoints;
 mod failures;
 mod finalizers;
 mod fixture;

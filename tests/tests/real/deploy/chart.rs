@@ -295,6 +295,66 @@ async fn the_cluster_may_assign_the_user_and_the_groups() {
     }
 }
 
+#[tokio::test]
+async fn webhooks_add_a_service_an_ingress_rule_and_named_permissions() {
+    assert!(
+        !json!(render("shop", "{}").await)
+            .to_string()
+            .contains("ebhook")
+    );
+    let objects = render("shop", "webhooks: {enabled: true}").await;
+    assert!(objects.iter().any(|object| object["kind"] == "Service"
+        && object["metadata"]["name"] == "shop-configurator-webhooks"));
+    assert_eq!(
+        find(&objects, "ValidatingWebhookConfiguration")["metadata"]["name"],
+        "shop-configurator"
+    );
+    assert_eq!(
+        find(&objects, "NetworkPolicy")["spec"]["ingress"][0],
+        json!({"ports": [{"port": "webhooks"}]})
+    );
+    let rules = |objects: &[Value]| {
+        let rules = objects
+            .iter()
+            .filter_map(|object| object["rules"].as_array())
+            .flatten();
+        Vec::from_iter(
+            rules
+                .filter(|rule| rule.to_string().contains("webhook"))
+                .cloned(),
+        )
+    };
+    let printed: Vec<Value> = configurator_yaml::from_multiple(&rbac(
+        &[],
+        "--webhooks --name shop-configurator --namespace shop",
+    ))
+    .unwrap();
+    assert_eq!(
+        (rules(&objects), 2),
+        (rules(&printed), rules(&printed).len())
+    );
+
+    let objects = render(
+        "shop",
+        "webhooks: {enabled: true, issuerRef: {name: ca}, from: []}",
+    )
+    .await;
+    let secret = &find(&objects, "Certificate")["spec"]["secretName"];
+    assert_eq!(rules(&objects)[1]["resourceNames"], json!([secret]));
+    let settings = find(&objects, "ConfigMap")["data"]["config.toml"]
+        .as_str()
+        .unwrap();
+    assert!(
+        settings.contains(&format!("certificate_secret = {secret}")),
+        "{settings}"
+    );
+    assert!(
+        !find(&objects, "NetworkPolicy")
+            .to_string()
+            .contains("webhooks")
+    );
+}
+
 /// Renders a release with one replica, in the namespace of the same name.
 async fn render(name: &str, values: &str) -> Vec<Value> {
     let chart = file("deploy/helm/configurator");

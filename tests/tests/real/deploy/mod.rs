@@ -2,6 +2,7 @@
 //!
 //! `cargo xtask ci` installs Helm. kubectl must be on the PATH.
 
+mod accounts;
 mod chart;
 pub mod cluster;
 mod cluster_only;

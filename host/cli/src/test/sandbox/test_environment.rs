@@ -40,6 +40,7 @@ pub struct TestEnvironment<'a> {
     /// The virtual clock, or `None` in real time.
     clock: Option<VirtualClock>,
     client: Client,
+    api: configurator_apiserver::ApiServer,
     config: EmbeddedConfigStore,
     secrets: EmbeddedSecretStore,
     support: TestSupport,
@@ -64,7 +65,8 @@ impl<'a> TestEnvironment<'a> {
         };
         options.namespace_defaults = sandbox.nodes.is_some();
         let template = sandbox.template(case)?;
-        let client = client(template.api.fork(options).await?, event_delay(sandbox));
+        let api = template.api.fork(options).await?;
+        let client = client(api.clone(), event_delay(sandbox));
         let restart = Arc::new(Notify::new());
         let faults = match sandbox.allows_faults {
             true => FaultMode::Restartable(restart.clone()),
@@ -77,6 +79,7 @@ impl<'a> TestEnvironment<'a> {
             clock,
             support: TestSupport::new(client.clone(), shared_clock, faults),
             client,
+            api,
             config: EmbeddedConfigStore::memory(),
             secrets: EmbeddedSecretStore::memory(&SealingKey::random()?),
             restart,
@@ -184,6 +187,7 @@ impl<'a> TestEnvironment<'a> {
             .seed(seed),
         };
         let builder = builder
+            .embedded_webhooks(self.api.clone())
             .config_store(self.config.clone())
             .secret_store(self.secrets.clone())
             .http_sink(sandbox.http.clone())

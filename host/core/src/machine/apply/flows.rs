@@ -80,6 +80,11 @@ impl<'m> Engine<'m> {
         from: Option<RecoverFrom>,
     ) -> bool {
         let mut is_restarted = false;
+        if node.is_failure_hook() {
+            // The next failure gets a new entry number, and with it new idempotency keys.
+            let entry = std::mem::take(state).leaf.entry;
+            state.leaf.entry = entry.saturating_add(1);
+        }
         if state.has_succeeded() || state.start_time.is_none() {
             return is_restarted;
         }

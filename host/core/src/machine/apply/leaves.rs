@@ -16,8 +16,8 @@ pub(super) struct NodePosition {
     pub(super) path: String,
     pub(super) visit: u64,
     pub(super) retry: NodeRetry,
-    parameters: Vec<Document>,
-    deadline: Option<Timestamp>,
+    pub(super) parameters: Vec<Document>,
+    pub(super) deadline: Option<Timestamp>,
     /// The path within the enclosing flow, or within the tree for a node outside any flow.
     relative_path: String,
 }
@@ -87,8 +87,8 @@ impl LeafInputs {
                 self.outputs
                     .push((relative_path.to_owned(), output.clone()));
             }
-            // A skipped leaf passes on the arguments that it would have received.
-            if state.skipped.is_none() {
+            // A hook or a skipped leaf passes on the arguments of its predecessor.
+            if state.skipped.is_none() && node.hook.is_none() {
                 self.args.clone_from(&state.leaf.args);
             }
             return;
@@ -200,7 +200,7 @@ impl<'m> Engine<'m> {
             },
             args: inputs.args.clone(),
         };
-        for child in node.children() {
+        for child in node.required_children() {
             let child_state = state.children.entry(child.name.clone()).or_default();
             let position = inherited.child(child);
             let is_invalid = match node.is_parallel() {

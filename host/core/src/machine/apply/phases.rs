@@ -49,8 +49,7 @@ impl<'m> Engine<'m> {
             let is_ending =
                 self.state.next.is_some() || self.state.interrupt.is_some() || root.fatal;
             if is_ending {
-                self.cancel_node(&mut root, None);
-                if root.is_running() {
+                if !self.wind_down(tree, &mut root) {
                     self.state.nodes.insert(phase.name.clone(), root);
                     return;
                 }

@@ -1,7 +1,7 @@
 //! Handles [machine](crate::machine) events other than handler results, such as an observed object, a timer, or recovery after a crash.
 
-use super::Engine;
 use super::leaves::join_path;
+use super::{Engine, hooks};
 use crate::handler::{Cause, Signal};
 use crate::machine::action::MachineNotice;
 use crate::machine::phase::PhaseKind;
@@ -97,7 +97,15 @@ impl<'m> Engine<'m> {
         if self.state.is_halted {
             return;
         }
-        self.with_tree(|engine, tree, root| engine.fire_timers(tree, root, &tree.name));
+        self.with_tree(
+            |engine, tree, root| match hooks::in_progress(&engine.state, tree, root) {
+                Some(hook) => {
+                    let state = hook.state_in(root);
+                    engine.fire_timers(hook.node, state, &hook.position.path);
+                }
+                None => engine.fire_timers(tree, root, &tree.name),
+            },
+        );
         self.settle();
     }
 

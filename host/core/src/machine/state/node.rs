@@ -270,7 +270,7 @@ impl NodeState {
         let mut is_done = true;
         let mut fatal = false;
         let mut errors = Vec::new();
-        for child in node.children() {
+        for child in node.required_children() {
             let Some(state) = self.children.get_mut(&child.name) else {
                 is_done = false;
                 continue;
@@ -344,7 +344,7 @@ impl NodeState {
         path: &str,
         records: &mut Vec<StepRecord>,
     ) {
-        for child in node.children() {
+        for child in node.required_children() {
             let path = match path {
                 "" => child.name.clone(),
                 parent => format!("{parent}/{}", child.name),

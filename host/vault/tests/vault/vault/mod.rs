@@ -2,6 +2,7 @@
 
 mod data;
 mod expiry;
+mod grants;
 mod logins;
 mod outages;
 mod proxy;

@@ -10,6 +10,7 @@ import { args, context, groups, read, results, state } from './reading.js';
 import { endpoints, graph, options, strategy } from './requests.js';
 import { desired, extension, plan, planReads } from './sets.js';
 import { allOrNothing, appConf, basic, entries, secrets, twoLayers } from './stores.js';
+import * as straight from './straight.js';
 
 export default handlers({
   'kubernetes-reads': { run: reads, description: 'Gets and lists.' },
@@ -57,4 +58,8 @@ export default handlers({
   random: { run: random, description: "A number from the language's generator." },
   batch: { run: batch, accepts: 'batch', description: 'Output for each object.' },
   either: { run: either, accepts: 'either', description: 'Counts objects.' },
+  'straight-members': straight.members,
+  'straight-account': straight.account,
+  'straight-cleanup': straight.cleanup,
+  'straight-edges': straight.edges,
 });

@@ -15,8 +15,9 @@ mod reading;
 mod requests;
 mod sets;
 mod stores;
+mod straight;
 
-use configurator_sdk::{Accepts, Handler, HandlerError, Input, View};
+use configurator_sdk::{Accepts, Handler, HandlerError, Input, View, reconciler};
 use serde_json::Value;
 
 configurator_sdk::module! {
@@ -64,6 +65,10 @@ configurator_sdk::module! {
         Handler::new("random", outcomes::random).description("A number from the language's generator."),
         Handler::new("batch", batch::batch).accepts(Accepts::Batch).description("Output for each object."),
         Handler::new("either", batch::either).accepts(Accepts::Either).description("Counts objects."),
+        reconciler!("straight-members", straight::members),
+        reconciler!("straight-account", straight::account),
+        reconciler!("straight-cleanup", straight::cleanup),
+        reconciler!("straight-edges", straight::edges),
     ],
 }
 

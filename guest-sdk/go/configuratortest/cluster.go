@@ -1,0 +1,135 @@
+package configuratortest
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+
+	configurator "configurator.dev/sdk"
+)
+
+// FakeCluster holds plain objects that answer the reads of a unit test.
+type FakeCluster struct {
+	// Input becomes the Input of the cluster. It is optional.
+	Input *configurator.Input
+	// Objects are Kubernetes objects, which need a kind and metadata.
+	Objects []any
+	// Members and Secrets are objects and values by name.
+	Members, Secrets map[string]any
+	// Config has the values of the config store by key.
+	Config map[string]string
+	// Responses has the response to each request, such as "GET https://example.org/users/ada".
+	Responses map[string]Response
+	// Sent collects the requests of Send, which change nothing else.
+	Sent []configurator.Request
+}
+
+// Response is the status and the JSON body of an HTTP response.
+type Response struct {
+	Status uint16
+	Body   any
+}
+
+// Cluster returns the cluster to pass to the function.
+func (f *FakeCluster) Cluster() *configurator.Cluster {
+	return &configurator.Cluster{Input: cmp.Or(f.Input, Input(configurator.JSON("{}"))), Fake: f.answer}
+}
+
+func (f *FakeCluster) answer(request configurator.Request) (configurator.RequestResult, error) {
+	name := request.Name
+	if own, isWrite := strings.CutPrefix(name, "send#"); isWrite {
+		request.Name = own
+		f.Sent = append(f.Sent, request)
+	}
+	sink := configurator.SinkConfigstore
+	var found []any
+	switch operation := request.Operation.(type) {
+	case configurator.HTTPOperation:
+		key := operation.Method + " " + operation.URL
+		response, exists := f.Responses[key]
+		if !exists {
+			return configurator.RequestResult{}, configurator.Fatal("the fake cluster has no response to `" + key + "`")
+		}
+		return Responded(name, response.Status, response.Body), nil
+	case configurator.KubernetesOperation:
+		sink, found = configurator.SinkKubernetes, f.objects(operation)
+	case configurator.ExtensionOperation:
+		sink = configurator.SinkKubernetes
+		if member, exists := f.Members[operation.Target]; exists {
+			found = []any{member}
+		}
+	case configurator.SecretOperation:
+		sink = configurator.SinkSecretstore
+		if value, exists := f.Secrets[operation.Name]; exists {
+			found = []any{map[string]any{"name": operation.Name, "version": 1, "value": value}}
+		}
+	case configurator.BasicOperation:
+		found = f.config(operation.Key)
+	case configurator.TwoLayersOperation:
+		found = f.config(operation.Second + "/" + operation.Third)
+	case configurator.ConfigResourceOperation:
+		found = f.config(operation.Namespace + "/" + operation.Name)
+	}
+	return Answered(name, sink, found...), nil
+}
+
+func (f *FakeCluster) config(key string) []any {
+	if value, exists := f.Config[key]; exists {
+		return []any{map[string]any{"key": key, "value": value}}
+	}
+	return nil
+}
+
+func (f *FakeCluster) objects(request configurator.KubernetesOperation) (found []any) {
+	if request.Body != nil {
+		return []any{request.Body}
+	}
+	isList := request.Verb == configurator.KubernetesList
+	if !isList && request.Verb != configurator.KubernetesGet {
+		return nil
+	}
+	for _, candidate := range f.Objects {
+		object := JSON(candidate)
+		label := func(key string) (string, bool) {
+			value := object.At("metadata", "labels", key)
+			return value.Text(), value.JSON() != ""
+		}
+		field := func(path string) (string, bool) {
+			return strings.Trim(string(object.At(strings.Split(path, ".")...).JSON()), `"`), true
+		}
+		if object.At("kind").Text() == request.Kind &&
+			(object.At("metadata", "namespace").Text() == request.Namespace || isList && request.Namespace == "") &&
+			(isList || object.At("metadata", "name").Text() == request.Name) &&
+			selects(request.LabelSelector, label) && selects(request.FieldSelector, field) {
+			found = append(found, object)
+		}
+	}
+	return found
+}
+
+var (
+	selectorTerm = regexp.MustCompile(`[^,(]+(\([^)]*\))?`)
+	selectorWord = regexp.MustCompile(`[^ !=(),]+`)
+)
+
+// selects evaluates a label selector or a field selector.
+func selects(selector string, valueOf func(string) (string, bool)) bool {
+	for _, term := range selectorTerm.FindAllString(selector, -1) {
+		words := selectorWord.FindAllString(term, -1)
+		if len(words) == 0 {
+			continue
+		}
+		value, holds := valueOf(words[0])
+		isNegated := strings.Contains(term, "!")
+		if strings.Contains(term, "(") && len(words) > 1 {
+			holds, isNegated = slices.Contains(words[2:], value), words[1] != "in"
+		} else if strings.Contains(term, "=") {
+			holds = holds && value == strings.Join(words[1:], "")
+		}
+		if holds == isNegated {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,47 @@
+package configurator
+
+import (
+	"fmt"
+	"hash/fnv"
+	"strings"
+)
+
+// maxLabel is the longest label, in bytes, that leaves room for the rest of a name.
+const maxLabel = 200
+
+// readName names a read after its target, so that the order of reads may differ between calls, as in a range over a map. URLs and
+// selectors may be confidential, so the name has only their hash. All SDKs derive the same names.
+func readName(request Request) string {
+	label, hidden := readTarget(request.Operation)
+	hidden += request.Partition
+	if len(label) > maxLabel {
+		label, hidden = "long", hidden+label
+	}
+	if hidden == "" {
+		return "read#" + label
+	}
+	hash := fnv.New32a()
+	hash.Write([]byte(hidden))
+	return fmt.Sprintf("read#%s %08x", label, hash.Sum32())
+}
+
+func readTarget(operation Operation) (label, hidden string) {
+	switch read := operation.(type) {
+	case KubernetesOperation:
+		resource := strings.TrimSuffix(read.Plural+"."+read.Group, ".")
+		return resource + " " + read.Namespace + "/" + read.Name, read.Subresource + read.LabelSelector + read.FieldSelector
+	case BasicOperation:
+		return "config " + read.Key, ""
+	case TwoLayersOperation:
+		return "config " + read.Second + "/" + read.Third, ""
+	case ConfigResourceOperation:
+		return "config " + read.Namespace + "/" + read.Name, read.WorkloadKind
+	case SecretOperation:
+		return "secret " + read.Name, ""
+	case HTTPOperation:
+		return "http", read.URL
+	case ExtensionOperation:
+		return "member " + read.Target, ""
+	}
+	return "config", ""
+}

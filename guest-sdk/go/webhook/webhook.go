@@ -1,0 +1,112 @@
+// Package webhook turns functions into handlers for spec.webhooks. They default, validate or convert an object, and cannot send requests.
+//
+//	configurator.Handler{Name: "validate", Run: webhook.Validator(validate)}
+package webhook
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	configurator "configurator.dev/sdk"
+)
+
+const argument = "configurator.dev/webhook"
+
+// Run is the function of a handler.
+type Run = func(*configurator.Input) (*configurator.Output, error)
+
+// Request describes the write that a handler reviews.
+type Request struct {
+	// Operation is CREATE, UPDATE or DELETE.
+	Operation string `json:"operation"`
+	// OldObject is the stored object, or null for a creation.
+	OldObject configurator.JSON `json:"oldObject"`
+	UserInfo  UserInfo          `json:"userInfo"`
+	// DryRun is true if the API server will not store the write.
+	DryRun bool `json:"dryRun"`
+	// Input has the parameters and the context.
+	Input *configurator.Input `json:"-"`
+	// Warnings go to the client.
+	Warnings []string `json:"-"`
+}
+
+// UserInfo identifies a client.
+type UserInfo struct {
+	Username string   `json:"username"`
+	Groups   []string `json:"groups"`
+}
+
+// Warn adds a warning for the client.
+func (r *Request) Warn(message string) { r.Warnings = append(r.Warnings, message) }
+
+// Denial is the error that denies a write. Any other error is a failure, to which failurePolicy applies.
+type Denial struct{ Message string }
+
+func (d *Denial) Error() string { return d.Message }
+
+// Deny returns a [Denial] with a formatted message.
+func Deny(format string, args ...any) error { return &Denial{fmt.Sprintf(format, args...)} }
+
+// Validator lets a function allow or [Deny] a write. For a creation, old is nil. For a deletion, both arguments are the stored object.
+func Validator[T any](validate func(object, old *T, request *Request) error) Run {
+	return admit(func(object *T, request *Request, _ *verdict) error {
+		var old *T
+		if err := request.OldObject.Read(&old); err != nil {
+			return err
+		}
+		return validate(object, old, request)
+	})
+}
+
+// Defaulter lets a function change an object. Only its changes apply, so fields that T lacks stay.
+func Defaulter[T any](setDefaults func(object *T, request *Request) error) Run {
+	return admit(func(object *T, request *Request, result *verdict) (err error) {
+		if result.Base, err = json.Marshal(object); err != nil {
+			return err
+		}
+		result.Object = object
+		return setDefaults(object, request)
+	})
+}
+
+// Converter lets a function convert an object in place. The host then sets the object's apiVersion. Numbers have the type [json.Number].
+func Converter(convert func(object map[string]any, apiVersion string) error) Run {
+	return func(input *configurator.Input) (*configurator.Output, error) {
+		var object map[string]any
+		var request struct{ DesiredAPIVersion string }
+		if err := errors.Join(input.Object(&object), input.Arg(argument, &request)); err != nil {
+			return nil, err
+		}
+		if err := convert(object, request.DesiredAPIVersion); err != nil {
+			return nil, err
+		}
+		return &configurator.Output{Output: verdict{Object: object}}, nil
+	}
+}
+
+type verdict struct {
+	Denied   *string         `json:"denied,omitempty"`
+	Warnings []string        `json:"warnings,omitempty"`
+	Base     json.RawMessage `json:"base,omitempty"`
+	Object   any             `json:"object,omitempty"`
+}
+
+func admit[T any](review func(*T, *Request, *verdict) error) Run {
+	return func(input *configurator.Input) (*configurator.Output, error) {
+		var object T
+		request := Request{Input: input, OldObject: "null"}
+		if err := errors.Join(input.Object(&object), input.Arg(argument, &request)); err != nil {
+			return nil, err
+		}
+		var result verdict
+		if err := review(&object, &request, &result); errors.As(err, new(*Denial)) {
+			message := err.Error()
+			result = verdict{Denied: &message}
+		} else if err != nil {
+			return nil, err
+		}
+		result.Warnings = request.Warnings
+		return &configurator.Output{Output: result}, nil
+	}
+}

@@ -1,0 +1,54 @@
+import type { DesiredSetOptions } from './desired.js';
+import type { Headers } from './http.js';
+import type { Input } from './input.js';
+import type { Resource } from './kubernetes.js';
+import type { Output } from './output.js';
+import type { Operation, Request, RequestOptions } from './request.js';
+import type { HttpResponse, Result } from './result.js';
+
+/** A parsed document whose type you have not named. */
+export type Untyped = ReturnType<typeof JSON.parse>;
+
+/**
+ * The access of a straight-line handler to Kubernetes, the stores and HTTP endpoints. No method needs `await`.
+ *
+ * A method without an answer *suspends* the call with an exception. The host then executes the request and calls the function again from
+ * its start. If you catch the exception, the SDK discards the function's result.
+ */
+export class Cluster {
+  protected constructor(input: Input, answerTo?: (request: Request) => Result | undefined);
+  /** The input of the call, with the parameters and the time. */
+  readonly input: Input;
+  /** The requests of `send` so far, for tests. */
+  readonly sent: Request[];
+  /** Returns an object, or `undefined` if it does not exist. */
+  get<T = Untyped>(kind: Resource, namespace: string, name: string, options?: Parameters<Resource['get']>[2]): T | undefined;
+  /** Returns the objects of a namespace, or of the whole cluster, that match the selectors. */
+  list<T = Untyped>(kind: Resource, namespace?: string, options?: Parameters<Resource['list']>[1]): T[];
+  /** Returns the object of an entry of the desired set as the host last saw it, or `undefined`. */
+  member<T = Untyped>(entry: string): T | undefined;
+  /** Returns the value of a basic key of the config store, or `undefined`. */
+  config(key: string, options?: RequestOptions): string | undefined;
+  /** Returns the value of a secret of the secret store, or `undefined`. */
+  secret<T = Untyped>(name: string, options?: RequestOptions): T | undefined;
+  /** Returns the response to a GET request, whatever its status. */
+  fetch(url: string, options?: Headers): HttpResponse;
+  /** Returns the result of any read. */
+  read<T = Untyped>(operation: Operation, options?: RequestOptions): Result<T>;
+  /** Returns the results of reads that the host executes together. */
+  readAll<T = Untyped>(operations: Iterable<Operation>, options?: RequestOptions): Result<T>[];
+  /**
+   * Executes a write now, and returns its result. The name must be unique within the function. A later run sends the write again, so check
+   * first whether it is needed.
+   */
+  send<T = Untyped>(name: string, operation: Operation, options?: RequestOptions): Result<T>;
+}
+
+/** Turns a function of an object and a `Cluster` into a handler. The function may return nothing, and cannot be `async`. */
+export function reconciler<T = Untyped>(run: (object: T, cluster: Cluster) => Output | void): (input: Input<T>) => Output;
+
+/** Returns an output whose desired set has these members, by the names of their entries. */
+export function desired(members: Record<string, unknown>, options?: DesiredSetOptions): Output;
+
+/** Returns the read of a member, for `Cluster.readAll`. */
+export function member(entry: string): Operation;

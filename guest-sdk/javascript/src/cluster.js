@@ -1,0 +1,141 @@
+// Straight-line handlers. `cluster.d.ts` documents them.
+
+/** @import { Cluster as Api, Input, Request, Result } from './index.js' */
+
+import { Basic } from './configstore.js';
+import { desiredEntry, desiredSet } from './desired.js';
+import { HandlerError } from './error.js';
+import { Extension } from './extension.js';
+import * as http from './http.js';
+import { Output } from './output.js';
+import { readName } from './read-name.js';
+import { request } from './request.js';
+import { Secret } from './secretstore.js';
+
+export class Cluster {
+  /** @type {Request[]} */
+  sent = [];
+  /** @type {Output | undefined} */
+  suspension;
+  /** @type {Map<string, number>} */
+  #reads = new Map();
+  #answerTo;
+
+  /**
+   * @param {Input} input
+   * @param {(request: Request) => Result | undefined} answerTo
+   */
+  constructor(input, answerTo = answersIn(input)) {
+    this.input = input;
+    this.#answerTo = answerTo;
+  }
+
+  /** @type {Api['get']} */
+  get(kind, namespace, name, options) {
+    return this.read(kind.get(namespace, name, options)).found;
+  }
+
+  /** @type {Api['list']} */
+  list(kind, namespace, options) {
+    return this.read(kind.list(namespace, options)).objects;
+  }
+
+  /** @type {Api['member']} */
+  member(entry) {
+    return this.read(member(entry)).found;
+  }
+
+  /** @type {Api['config']} */
+  config(key, options) {
+    return this.read(new Basic(key).get(), options).found?.value;
+  }
+
+  /** @type {Api['secret']} */
+  secret(name, options) {
+    return this.read(new Secret(name).get(), options).found?.value;
+  }
+
+  /** @type {Api['fetch']} */
+  fetch(url, options) {
+    return this.read(http.get(url, options)).response;
+  }
+
+  /** @type {Api['read']} */
+  read(operation, options) {
+    return this.readAll([operation], options)[0];
+  }
+
+  /** @type {Api['readAll']} */
+  readAll(operations, options) {
+    const reads = Array.from(operations, (operation) => {
+      const name = readName(operation, options?.partition);
+      const count = (this.#reads.get(name) ?? 0) + 1;
+      this.#reads.set(name, count);
+      return request(count === 1 ? name : `${name}#${count}`, operation, options);
+    });
+    return this.#answer(reads, 'read');
+  }
+
+  /** @type {Api['send']} */
+  send(name, operation, options) {
+    if (this.sent.some((sent) => sent.requestName === name)) {
+      throw new HandlerError(`two writes are named \`${name}\`; give each \`send\` its own name`, { fatal: true });
+    }
+    this.sent.push(request(name, operation, options));
+    return this.#answer([request(`send#${name}`, operation, options)], 'request')[0];
+  }
+
+  /**
+   * @param {Request[]} requests
+   * @param {'read' | 'request'} add
+   */
+  #answer(requests, add) {
+    // After a swallowed suspension, further requests rest on made-up values.
+    if (!this.suspension) {
+      const answers = requests.map((one) => this.#answerTo(one));
+      if (answers.every((answer) => answer !== undefined)) {
+        return answers;
+      }
+      this.suspension = new Output()[add](...requests.filter((_, index) => !answers[index])).again();
+    }
+    throw new Error('the call is suspended until the host has answered');
+  }
+}
+
+/** @param {Input} input */
+function answersIn(input) {
+  const answers = new Map(input.last?.results.all());
+  return (/** @type {Request} */ { requestName }) => /** @type {Result | undefined} */ (answers.get(requestName));
+}
+
+/** @param {(object: unknown, cluster: Cluster) => Output | undefined} run */
+export function reconciler(run) {
+  return (/** @type {Input} */ input) => {
+    const cluster = new Cluster(input);
+    let output;
+    try {
+      output = run(input.object, cluster);
+    } catch (error) {
+      if (!cluster.suspension) {
+        throw error;
+      }
+    }
+    if (output instanceof Promise) {
+      // The engine runs no promise jobs during a call, so the function would never finish.
+      output.catch(() => {});
+      throw new HandlerError('a straight-line handler cannot be async; remove `async` and `await`', { fatal: true });
+    }
+    return cluster.suspension ?? output ?? new Output();
+  };
+}
+
+/** @type {typeof import('./index.js').desired} */
+export function desired(members, options) {
+  const entries = Object.entries(members).map(([name, content]) => desiredEntry(name, content));
+  return new Output().desired(desiredSet(entries, options));
+}
+
+/** @param {string} entry */
+export function member(entry) {
+  return new Extension('configurator.dev/member').request('get', entry);
+}

@@ -1,0 +1,82 @@
+// The cluster of a unit test.
+
+/** @import { Untyped } from './cluster.js' */
+/** @import { FakeContent, Request } from './index.js' */
+
+import { Cluster } from './cluster.js';
+import { Json } from './document.js';
+import { HandlerError } from './error.js';
+import { Input } from './input.js';
+import { target } from './read-name.js';
+import { Result } from './result.js';
+
+export class FakeCluster extends Cluster {
+  /** @param {FakeContent} content */
+  constructor(content = {}) {
+    super(content.input ?? Input.of(), (request) => answer(content, request));
+  }
+}
+
+/**
+ * @param {FakeContent} content
+ * @param {Request} request
+ */
+function answer({ objects = [], members = {}, config = {}, secrets = {}, responses = {} }, { requestName, operation }) {
+  const fields = /** @type {Record<string, string>} */ (operation.val);
+  const key = target(operation)[0].replace(/^\w+ /, '');
+  const valuesIn = (/** @type {Record<string, unknown>} */ values) => (Object.hasOwn(values, key) ? [values[key]] : []);
+  switch (operation.tag) {
+    case 'http': {
+      const line = `${fields.method} ${fields.url}`;
+      if (!responses[line]) {
+        throw new HandlerError(`the fake cluster has no response to \`${line}\``, { fatal: true });
+      }
+      return Result.responded(requestName, ...responses[line]);
+    }
+    case 'kubernetes':
+      return ['get', 'list'].includes(fields.verb)
+        ? Result.answered(requestName, objects.filter((object) => matches(fields, object)))
+        : Result.answered(requestName, fields.resourceBody ? [new Json(fields.resourceBody)] : []);
+    case 'extension':
+      return Result.answered(requestName, valuesIn(members));
+    case 'secret':
+      return Result.answered(requestName, valuesIn(secrets).map((value) => ({ name: key, version: 1, value })), { sink: 'secretstore' });
+    default:
+      return Result.answered(requestName, valuesIn(config).map((value) => ({ key, value })), { sink: 'configstore' });
+  }
+}
+
+/**
+ * @param {Record<string, string>} read
+ * @param {Untyped} object
+ */
+function matches(read, object) {
+  const field = (/** @type {string} */ path) => String(path.split('.').reduce((value, name) => value?.[name], object) ?? '');
+  const isList = read.verb === 'list';
+  return (
+    object.kind === read.kind &&
+    (field('metadata.namespace') === read.namespace || (isList && !read.namespace)) &&
+    (isList || field('metadata.name') === read.name) &&
+    selects(read.labelSelector, (key) => object.metadata?.labels?.[key]) &&
+    selects(read.fieldSelector, field)
+  );
+}
+
+/**
+ * Evaluates a label selector or a field selector.
+ * @param {string | undefined} selector
+ * @param {(key: string) => string | undefined} valueOf
+ */
+function selects(selector, valueOf) {
+  return (selector?.match(/[^,(]+(\([^)]*\))?/g) ?? []).every((term) => {
+    const [key, ...words] = term.match(/[^ !=(),]+/g) ?? [];
+    if (key === undefined) {
+      return true;
+    }
+    const value = valueOf(key);
+    if (term.includes('(')) {
+      return words.slice(1).some((word) => word === value) === (words[0] === 'in');
+    }
+    return (term.includes('=') ? value === words.join('') : value !== undefined) !== term.includes('!');
+  });
+}

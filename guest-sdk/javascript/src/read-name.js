@@ -1,0 +1,54 @@
+// Names a read after its target, so that the order of reads may differ between calls. All SDKs derive the same names.
+
+/** @import { Operation } from './request.js' */
+
+/** The longest label, in bytes, that leaves room for the rest of a name. */
+const MAX_LABEL = 200;
+
+/**
+ * Returns the name of a read. URLs and selectors may be confidential, so it has only their hash (FNV-1a).
+ * @param {Operation} operation
+ */
+export function readName(operation, partition = '') {
+  const encoder = new TextEncoder();
+  let [label, hidden = ''] = target(operation);
+  hidden += partition;
+  // A UTF-16 unit needs at most three bytes.
+  if (label.length * 3 > MAX_LABEL && encoder.encode(label).length > MAX_LABEL) {
+    [label, hidden] = ['long', hidden + label];
+  }
+  if (!hidden) {
+    return `read#${label}`;
+  }
+  const hash = encoder.encode(hidden).reduce((sum, byte) => Math.imul(sum ^ byte, 0x01000193) >>> 0, 0x811c9dc5);
+  return `read#${label} ${hash.toString(16).padStart(8, '0')}`;
+}
+
+/**
+ * Returns the readable part and the hidden part of a target.
+ * @param {Operation} operation
+ * @returns {[string, string?]}
+ */
+export function target({ tag, val }) {
+  const read = /** @type {Record<string, string | undefined>} */ (val);
+  switch (tag) {
+    case 'kubernetes': {
+      const resource = read.group ? `${read.plural}.${read.group}` : read.plural;
+      return [`${resource} ${read.namespace}/${read.name}`, [read.subresource, read.labelSelector, read.fieldSelector].join('')];
+    }
+    case 'config-basic':
+      return [`config ${read.key}`];
+    case 'config-two-layers':
+      return [`config ${read.secondPath}/${read.thirdPath}`];
+    case 'config-resource':
+      return [`config ${read.namespace ?? ''}/${read.resourceName}`, read.workloadKind];
+    case 'secret':
+      return [`secret ${read.secretName}`];
+    case 'http':
+      return ['http', read.url];
+    case 'extension':
+      return [`member ${read.target}`];
+    default:
+      return ['config'];
+  }
+}

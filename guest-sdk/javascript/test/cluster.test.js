@@ -1,0 +1,29 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+
+import { FakeCluster, http, Input, Output, reconciler } from '../src/index.js';
+import { POD, SECRET } from '../src/kubernetes.js';
+
+const web = { kind: 'Pod', metadata: { namespace: 'shop', name: 'web', labels: { app: 'web' } } };
+
+test('plain objects answer the reads of a test', () => {
+  const responses = { 'POST https://example.org': [201, 7] };
+  const cluster = new FakeCluster({ objects: [web], members: { web }, config: { zone: 'a' }, secrets: { token: 't' }, responses });
+  assert.deepEqual([cluster.get(POD, 'shop', 'web'), cluster.member('web'), cluster.get(SECRET, 'shop', 'web')], [web, web, undefined]);
+  assert.deepEqual([cluster.config('zone'), cluster.secret('token')], ['a', 't']);
+  for (const [labels, count] of Object.entries({ 'app=web,!x': 1, 'app in (db, web),app': 1, 'app!=web': 0, 'app notin (web)': 0, x: 0 })) {
+    assert.equal(cluster.list(POD, '', { labels, fields: 'metadata.name=web' }).length, count, labels);
+  }
+  assert.equal(cluster.send('create', http.post('https://example.org')).response.json(), 7);
+  assert.equal(cluster.sent[0].requestName, 'create');
+  assert.throws(() => cluster.fetch('https://example.org'), /no response to `GET/);
+});
+
+test('an async function is refused before its first request', () => {
+  assert.throws(() => reconciler(async (_, cluster) => cluster.get(POD, 'shop', 'web'))(Input.of()), /cannot be async/);
+});
+
+test('without a suspension, an error counts and nothing is an empty output', () => {
+  assert.throws(() => reconciler(() => JSON.parse('{'))(Input.of()), SyntaxError);
+  assert.deepEqual(reconciler(() => {})(Input.of()).toWire(), new Output().toWire());
+});

@@ -1,0 +1,29 @@
+import assert from 'node:assert/strict';
+import test from 'node:test';
+
+import { Input } from 'configurator-sdk';
+import { converter, defaulter, Denied, validator } from 'configurator-sdk/webhook';
+
+function call(run, request = {}) {
+  return JSON.parse(run(Input.of({ object: { size: 1 }, args: { 'configurator.dev/webhook': request } })).toWire().output);
+}
+
+test('a denial keeps its warnings', () => {
+  const validate = validator((app, request) => {
+    request.warn(request.operation);
+    throw new Denied(`${app.size} is not ${request.oldObject.size}`);
+  });
+  assert.deepEqual(call(validate, { operation: 'UPDATE', oldObject: { size: 2 } }), { denied: '1 is not 2', warnings: ['UPDATE'] });
+});
+
+test('only defaulters and converters return the object', () => {
+  const grow = (app) => void app.size++;
+  assert.deepEqual(call(validator(grow)), { warnings: [] });
+  assert.deepEqual(call(defaulter(grow)), { base: { size: 1 }, object: { size: 2 }, warnings: [] });
+  assert.deepEqual(call(converter((app, to) => void (app.to = to)), { desiredAPIVersion: 'v2' }), { object: { size: 1, to: 'v2' } });
+});
+
+test('a returned value is a failure', () => {
+  assert.throws(() => call(validator(() => false)), TypeError);
+  assert.throws(() => call(validator(async () => {})), TypeError);
+});

@@ -1,0 +1,43 @@
+"""Names a read after its target, so that the order of reads may differ between calls. All SDKs derive the same names."""
+
+from . import wire
+
+_MAX_LABEL = 200
+"""The longest label, in bytes, that leaves room for the rest of a name."""
+
+
+def of(request: wire.ResourceRequest) -> str:
+    """Returns the name of a read. URLs and selectors may be confidential, so it has only their hash (FNV-1a)."""
+    label, hidden = target(request.operation)
+    hidden += request.partition or ""
+    if len(label.encode()) > _MAX_LABEL:
+        label, hidden = "long", hidden + label
+    if not hidden:
+        return f"read#{label}"
+    digest = 0x811C9DC5
+    for byte in hidden.encode():
+        digest = ((digest ^ byte) * 0x01000193) & 0xFFFFFFFF
+    return f"read#{label} {digest:08x}"
+
+
+def target(operation: wire.Operation) -> tuple[str, str]:
+    """Returns the readable part and the hidden part of a target."""
+    read = operation.value
+    match read:
+        case wire.KubernetesResourceRequest():
+            resource = f"{read.plural}.{read.group}" if read.group else read.plural
+            hidden = (read.subresource, read.label_selector, read.field_selector)
+            return f"{resource} {read.namespace}/{read.name}", "".join(part or "" for part in hidden)
+        case wire.ConfigBasicRequest():
+            return f"config {read.key}", ""
+        case wire.ConfigTwoLayersRequest():
+            return f"config {read.second_path}/{read.third_path}", ""
+        case wire.ConfigResourceRequest():
+            return f"config {read.namespace or ''}/{read.resource_name}", read.workload_kind or ""
+        case wire.SecretRequest():
+            return f"secret {read.secret_name}", ""
+        case wire.HttpRequest():
+            return "http", read.url
+        case wire.ExtensionRequest():
+            return f"member {read.target}", ""
+    return "config", ""

@@ -1,0 +1,170 @@
+"""Straight-line handlers: functions that read what they need, and return what should be.
+
+    @reconciler
+    def reconcile(app: Object, cluster: Cluster) -> Output:
+        settings = cluster.get(CONFIG_MAP, app.namespace, app.spec["settings"])
+        return desired(web=deployment(app, settings)).status({"ready": is_ready(cluster.member("web"))})
+"""
+
+from collections.abc import Callable, Iterable, Mapping
+from dataclasses import replace
+from functools import wraps
+from typing import Any, overload
+
+from . import _read_name, http, wire
+from .configstore import Basic
+from .desired import desired_entry, desired_set
+from .errors import HandlerError
+from .extension import Extension
+from .handlers import handler
+from .inputs import Input
+from .kubernetes import Resource
+from .objects import Object
+from .outputs import Output
+from .requests import request
+from .results import HttpResponse, Result
+from .secretstore import Secret
+
+__all__ = ["Cluster", "Object", "desired", "member", "reconciler"]
+
+# Inside `Cluster`, `list` names a method.
+_Requests = list[wire.ResourceRequest]
+_Results = list[Result]
+
+
+class _Suspended(BaseException):
+    """Ends a call that lacks an answer. `except Exception` lets it pass."""
+
+
+class Cluster:
+    """The access of a straight-line handler to Kubernetes, the stores and HTTP endpoints.
+
+    A method without an answer *suspends* the call with an exception. The host then executes the request and calls the function again from
+    its start. If you catch the exception, the SDK discards the function's result.
+    """
+
+    def __init__(self, input: Input) -> None:
+        self.input = input
+        """The input of the call, with the parameters and the time."""
+        self.sent: _Requests = []
+        """The requests of `send` so far, for tests."""
+        self._reads: dict[str, int] = {}
+        self._suspension: Output | None = None
+        self._answers = dict(input.last.results.all()) if input.last else {}
+
+    def get(self, kind: Resource, namespace: str, name: str, *, cached: bool | None = None) -> Object | None:
+        """Returns an object, or `None` if it does not exist."""
+        return self._find(kind.get(namespace, name, cached=cached))
+
+    def list(
+        self, kind: Resource, namespace: str = "", *, labels: str | None = None, fields: str | None = None, cached: bool | None = None
+    ) -> list[Object]:
+        """Returns the objects of a namespace, or of the whole cluster, that match the selectors."""
+        return [Object(one) for one in self.read(kind.list(namespace, labels=labels, fields=fields, cached=cached)).objects]
+
+    def member(self, entry: str) -> Object | None:
+        """Returns the object of an entry of the desired set as the host last saw it, or `None`."""
+        return self._find(member(entry))
+
+    def config(self, key: str, *, partition: str | None = None) -> str | None:
+        """Returns the value of a basic key of the config store, or `None`."""
+        return (self.read(Basic(key).get(), partition=partition).found or {}).get("value")
+
+    def secret(self, name: str, *, partition: str | None = None) -> Any:
+        """Returns the value of a secret of the secret store, or `None`."""
+        return (self.read(Secret(name).get(), partition=partition).found or {}).get("value")
+
+    def fetch(self, url: str, *, headers: http.Headers | None = None) -> HttpResponse:
+        """Returns the response to a GET request, whatever its status."""
+        return self.read(http.get(url, headers=headers)).response
+
+    def read(self, operation: wire.Operation, **options: Any) -> Result:
+        """Returns the result of any read. Takes the options of `request`."""
+        return self.read_all([operation], **options)[0]
+
+    def read_all(self, operations: Iterable[wire.Operation], **options: Any) -> _Results:
+        """Returns the results of reads that the host executes together. Takes the options of `request`."""
+        reads = [request("", operation, **options) for operation in operations]
+        for read in reads:
+            name = _read_name.of(read)
+            count = self._reads[name] = self._reads.get(name, 0) + 1
+            read.request_name = name if count == 1 else f"{name}#{count}"
+        return self._answer(reads, Output.read)
+
+    def send(self, name: str, operation: wire.Operation, **options: Any) -> Result:
+        """Executes a write now, and returns its result. Takes the options of `request`.
+
+        The name must be unique within the function. A later run sends the write again, so check first whether it is needed.
+        """
+        if any(sent.request_name == name for sent in self.sent):
+            raise HandlerError(f"two writes are named `{name}`; give each `send` its own name", fatal=True)
+        write = request(name, operation, **options)
+        self.sent.append(write)
+        return self._answer([replace(write, request_name=f"send#{name}")], Output.request)[0]
+
+    def _find(self, operation: wire.Operation) -> Object | None:
+        found = self.read(operation).found
+        return None if found is None else Object(found)
+
+    def _answer(self, requests: _Requests, add: Callable[..., Output]) -> _Results:
+        # After a swallowed suspension, further requests rest on made-up values.
+        if self._suspension is None:
+            answers = [self._answer_to(one) for one in requests]
+            unanswered = [one for one, answer in zip(requests, answers, strict=True) if answer is None]
+            if not unanswered:
+                return [answer for answer in answers if answer is not None]
+            self._suspension = add(Output(), *unanswered).again()
+        raise _Suspended
+
+    def _answer_to(self, request: wire.ResourceRequest) -> Result | None:
+        answer = self._answers.get(request.request_name)
+        return answer if isinstance(answer, Result) else None
+
+
+Function = Callable[[Object, Cluster], Output | None]
+Reconciler = Callable[[Mapping[str, Any], Cluster], Output]
+
+
+@overload
+def reconciler(name: Function, /) -> Reconciler: ...
+@overload
+def reconciler(name: str = "", /, **metadata: Any) -> Callable[[Function], Reconciler]: ...
+def reconciler(name: Function | str = "", /, **metadata: Any) -> Reconciler | Callable[[Function], Reconciler]:
+    """Registers a function of an `Object` and a `Cluster` as a handler. It may return `None` for an empty output.
+
+    The handler has the function's name, unless you pass a name. The other arguments are those of `handler`. A test calls the result with
+    a plain `dict` and a `testing.FakeCluster`.
+    """
+    if not isinstance(name, str):
+        return reconciler("", **metadata)(name)
+
+    def register(function: Function) -> Reconciler:
+        @wraps(function)
+        def call(watched: Mapping[str, Any], cluster: Cluster) -> Output:
+            output = function(Object(watched), cluster)
+            return Output() if output is None else output
+
+        @handler(name or function.__name__, **metadata)
+        def run(input: Input) -> Output:
+            cluster = Cluster(input)
+            try:
+                output = call(input.object, cluster)
+            except BaseException:
+                if cluster._suspension is None:
+                    raise
+            return cluster._suspension or output
+
+        return call
+
+    return register
+
+
+def desired(contents: Mapping[str, Any] | None = None, /, *, allow_empty: bool = False, **named: Any) -> Output:
+    """Returns an output whose desired set has these members, by the names of their entries. For options, use `desired_set`."""
+    entries = (desired_entry(name, content) for name, content in {**(contents or {}), **named}.items())
+    return Output().desired(desired_set(*entries, allow_empty=allow_empty))
+
+
+def member(entry: str) -> wire.Operation:
+    """Returns the read of a member, for `Cluster.read_all`."""
+    return Extension("configurator.dev/member").request("get", entry)

@@ -1,0 +1,89 @@
+"""The cluster of a unit test."""
+
+import re
+from collections.abc import Callable, Iterable, Mapping
+from typing import Any
+
+from . import _read_name, document, wire
+from .cluster import Cluster
+from .errors import HandlerError
+from .inputs import Input
+from .objects import Object
+from .results import RequestSink, Result
+
+__all__ = ["FakeCluster"]
+
+_SINKS = {"config": RequestSink.CONFIGSTORE, "secret": RequestSink.SECRETSTORE, "member": RequestSink.KUBERNETES}
+
+
+class FakeCluster(Cluster):
+    """Plain objects that answer the reads of a unit test. A write changes nothing, and appears in `sent`.
+
+    - `objects`: Kubernetes objects, which need `kind` and `metadata`.
+    - `members`, `config`, `secrets`: objects and values by name.
+    - `responses`: a status and a body for each request, such as `GET https://example.org/users/ada`.
+    """
+
+    def __init__(
+        self,
+        objects: Iterable[Mapping[str, Any]] = (),
+        *,
+        members: Mapping[str, Any] | None = None,
+        config: Mapping[str, str] | None = None,
+        secrets: Mapping[str, Any] | None = None,
+        responses: Mapping[str, tuple[int, Any]] | None = None,
+        input: Input | None = None,
+    ) -> None:
+        super().__init__(input or Input.of())
+        self._objects = [Object(one) for one in objects]
+        self._responses = responses or {}
+        self._documents = {
+            **{f"member {entry}": one for entry, one in (members or {}).items()},
+            **{f"config {key}": {"key": key, "value": value} for key, value in (config or {}).items()},
+            **{f"secret {name}": {"name": name, "version": 1, "value": value} for name, value in (secrets or {}).items()},
+        }
+
+    def _answer_to(self, request: wire.ResourceRequest) -> Result:
+        name, operation = request.request_name, request.operation.value
+        if isinstance(operation, wire.HttpRequest):
+            key = f"{operation.method} {operation.url}"
+            if key not in self._responses:
+                raise HandlerError(f"the fake cluster has no response to `{key}`", fatal=True)
+            return Result.responded(name, *self._responses[key])
+        if isinstance(operation, wire.KubernetesResourceRequest):
+            if operation.verb in (wire.KubernetesVerb.GET, wire.KubernetesVerb.LIST):
+                return Result.answered(name, *(one for one in self._objects if _matches(operation, one)))
+            return Result.answered(name, *([document.Json(operation.resource_body)] if operation.resource_body else []))
+        label, _ = _read_name.target(request.operation)
+        found = [self._documents[label]] if label in self._documents else []
+        return Result.answered(name, *found, sink=_SINKS[label.split()[0]])
+
+
+def _matches(read: wire.KubernetesResourceRequest, candidate: Object) -> bool:
+    def field(path: str) -> str:
+        value: Any = candidate
+        for name in path.split("."):
+            value = value.get(name, "") if isinstance(value, dict) else ""
+        return value if isinstance(value, str) else document.text(value)
+
+    is_list = read.verb == wire.KubernetesVerb.LIST
+    return (
+        field("kind") == read.kind
+        and (candidate.namespace == read.namespace or (is_list and not read.namespace))
+        and (is_list or candidate.name == read.name)
+        and _selects(read.label_selector, candidate.labels.get)
+        and _selects(read.field_selector, field)
+    )
+
+
+def _selects(selector: str | None, value_of: Callable[[str], str | None]) -> bool:
+    """Evaluates a label selector or a field selector."""
+
+    def holds(term: str) -> bool:
+        key, *words = re.findall(r"[^ !=(),]+", term)
+        value = value_of(key)
+        if "(" in term:
+            return (value in words[1:]) == (words[:1] == ["in"])
+        return (value == "".join(words) if "=" in term else value is not None) != ("!" in term)
+
+    return all(holds(term) for term in re.findall(r"[^,(]+(?:\([^)]*\))?", selector or "") if term.strip())

@@ -1,0 +1,88 @@
+"""Decorators that register functions as handlers for `spec.webhooks`. The functions are unchanged, so tests can call them."""
+
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from typing import Any
+
+from .handlers import handler
+from .inputs import Input
+from .outputs import Output
+
+__all__ = ["Denied", "Request", "converter", "defaulter", "validator"]
+
+_ARGUMENT = "configurator.dev/webhook"
+
+
+class Denied(Exception):
+    """Denies a write. Any other exception is a failure, to which `failurePolicy` applies."""
+
+
+@dataclass
+class Request:
+    """The write that a handler reviews."""
+
+    operation: str = "CREATE"
+    """`CREATE`, `UPDATE` or `DELETE`."""
+    old_object: Any = None
+    """The stored object, or `None` for a creation."""
+    user_info: dict[str, Any] = field(default_factory=dict)
+    """The client's `username` and `groups`."""
+    dry_run: bool = False
+    input: Input = field(default_factory=Input.of)
+    """The parameters and the context."""
+    warnings: list[str] = field(default_factory=list)
+
+    def warn(self, message: str) -> None:
+        """Adds a warning for the client."""
+        self.warnings.append(message)
+
+
+Review = Callable[[Any, Request], None]
+Convert = Callable[[Any, str], None]
+
+
+def validator(name: str) -> Callable[[Review], Review]:
+    """Registers a function that allows a write, or raises `Denied`. For a deletion, it receives the stored object."""
+    return _admission(name, is_mutating=False)
+
+
+def defaulter(name: str) -> Callable[[Review], Review]:
+    """Registers a function that changes an object in place."""
+    return _admission(name, is_mutating=True)
+
+
+def converter(name: str) -> Callable[[Convert], Convert]:
+    """Registers a function that converts an object in place to the version in its second argument. The host then sets `apiVersion`."""
+
+    def register(convert: Convert) -> Convert:
+        @handler(name)
+        def run(input: Input) -> Output:
+            _call(convert, input.object, input.arg(_ARGUMENT)["desiredAPIVersion"])
+            return Output().output({"object": input.object})
+
+        return convert
+
+    return register
+
+
+def _admission(name: str, *, is_mutating: bool) -> Callable[[Review], Review]:
+    def register(review: Review) -> Review:
+        @handler(name)
+        def run(input: Input) -> Output:
+            given = input.arg(_ARGUMENT)
+            request = Request(given["operation"], given["oldObject"], given["userInfo"], given["dryRun"], input)
+            try:
+                _call(review, input.object, request)
+            except Denied as denial:
+                return Output().output({"denied": str(denial), "warnings": request.warnings})
+            return Output().output({"object": input.object if is_mutating else None, "warnings": request.warnings})
+
+        return review
+
+    return register
+
+
+def _call(function: Callable[..., object], *arguments: object) -> None:
+    # `return False` must not allow a write.
+    if function(*arguments) is not None:
+        raise TypeError("a webhook function must return None; change the object in place, or raise Denied")

@@ -1,0 +1,33 @@
+import json
+import unittest
+from unittest.mock import patch
+
+from configurator_sdk import HandlerError, Input, handlers, webhook
+
+UPDATE = {"operation": "UPDATE", "oldObject": {"size": 2}, "userInfo": {"username": "u"}, "dryRun": False}
+
+
+def call(decorator, function, request=UPDATE):
+    with patch.dict(handlers._HANDLERS):
+        decorator("webhook")(function)
+        output = handlers.call("webhook", Input.of({"size": 1}, args={"configurator.dev/webhook": request}))
+    return json.loads(output.to_wire().output)
+
+
+class WebhookTest(unittest.TestCase):
+    def test_a_denial_keeps_its_warnings(self):
+        def validate(app, request):
+            request.warn(request.user_info["username"])
+            raise webhook.Denied(f"{app['size']} is not {request.old_object['size']}")
+
+        self.assertEqual(call(webhook.validator, validate), {"denied": "1 is not 2", "warnings": ["u"]})
+
+    def test_only_defaulters_and_converters_return_the_object(self):
+        self.assertIsNone(call(webhook.validator, lambda app, _: app.update(size=3))["object"])
+        self.assertEqual(call(webhook.defaulter, lambda app, _: app.update(size=3))["object"], {"size": 3})
+        converted = call(webhook.converter, lambda app, to: app.update(to=to), {"desiredAPIVersion": "v2"})
+        self.assertEqual(converted, {"object": {"size": 1, "to": "v2"}})
+
+    def test_a_returned_value_is_a_failure(self):
+        with self.assertRaisesRegex(HandlerError, "must return None"):
+            call(webhook.validator, lambda app, request: False)

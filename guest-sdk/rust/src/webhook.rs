@@ -1,0 +1,140 @@
+//! Handlers for `spec.webhooks`, which default, validate or convert an object. They cannot send requests.
+//!
+//! ```
+//! use configurator_sdk::webhook::{self, Request};
+//! use configurator_sdk::{Handler, HandlerError};
+//! use serde_json::{Value, json};
+//!
+//! fn validate(app: &Value, _: &mut Request<Value>) -> Result<(), HandlerError> {
+//!     match app["spec"]["replicas"].as_u64() {
+//!         Some(11..) => Err(webhook::deny("spec.replicas must be at most 10")),
+//!         _ => Ok(()),
+//!     }
+//! }
+//!
+//! const VALIDATE: Handler = Handler::new("validate", |input| webhook::validate(input, validate));
+//! assert!(validate(&json!({"spec": {"replicas": 11}}), &mut Request::default()).is_err());
+//! ```
+
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use crate::{HandlerError, Input, Output};
+
+const ARGUMENT: &str = "configurator.dev/webhook";
+const DENIED: &str = "configurator.dev/denied";
+
+/// The write that a handler reviews. The default is a creation.
+#[derive(Debug, Clone, Deserialize)]
+#[serde(rename_all = "camelCase")]
+#[non_exhaustive]
+pub struct Request<T> {
+    /// `CREATE`, `UPDATE` or `DELETE`.
+    pub operation: String,
+    /// The stored object. `None` for a creation.
+    pub old_object: Option<T>,
+    /// The client.
+    pub user_info: UserInfo,
+    /// True if the API server will not store the write.
+    pub dry_run: bool,
+    /// The warnings for the client.
+    #[serde(skip)]
+    pub warnings: Vec<String>,
+}
+
+/// The identity of a client.
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct UserInfo {
+    /// The name of the user.
+    pub username: String,
+    /// The groups of the user.
+    pub groups: Vec<String>,
+}
+
+impl<T> Default for Request<T> {
+    fn default() -> Self {
+        Self {
+            operation: "CREATE".to_owned(),
+            old_object: None,
+            user_info: UserInfo::default(),
+            dry_run: false,
+            warnings: Vec::new(),
+        }
+    }
+}
+
+impl<T> Request<T> {
+    /// Adds a warning for the client.
+    pub fn warn(&mut self, message: impl Into<String>) {
+        self.warnings.push(message.into());
+    }
+
+    fn respond(
+        self,
+        result: Result<(), HandlerError>,
+        base: Option<Value>,
+        object: Option<Value>,
+    ) -> Result<Output, HandlerError> {
+        let verdict = match result {
+            Ok(()) => json!({"warnings": self.warnings, "base": base, "object": object}),
+            Err(error) if error.code.as_deref() == Some(DENIED) => {
+                json!({"warnings": self.warnings, "denied": error.message})
+            }
+            Err(error) => return Err(error),
+        };
+        Ok(Output::new().output(verdict))
+    }
+}
+
+/// Returns the error that denies a write. Any other error is a failure, to which `failurePolicy` applies.
+pub fn deny(message: impl Into<String>) -> HandlerError {
+    HandlerError::fatal(message).code(DENIED)
+}
+
+/// Lets a function allow or [`deny`] a write. For a deletion, the function receives the stored object.
+///
+/// # Errors
+/// Fails if the object is not a `T`, or if the function fails.
+pub fn validate<T: DeserializeOwned>(
+    input: &Input,
+    run: impl FnOnce(&T, &mut Request<T>) -> Result<(), HandlerError>,
+) -> Result<Output, HandlerError> {
+    let (object, mut request): (T, Request<T>) = (input.object()?, input.arg(ARGUMENT)?);
+    let result = run(&object, &mut request);
+    request.respond(result, None, None)
+}
+
+/// Lets a function change an object. Only its changes apply, so fields that `T` lacks stay.
+///
+/// # Errors
+/// Fails if the object is not a `T`, or if the function fails.
+pub fn default<T: Serialize + DeserializeOwned>(
+    input: &Input,
+    run: impl FnOnce(&mut T, &mut Request<T>) -> Result<(), HandlerError>,
+) -> Result<Output, HandlerError> {
+    let (mut object, mut request): (T, Request<T>) = (input.object()?, input.arg(ARGUMENT)?);
+    let base = serde_json::to_value(&object)?;
+    let result = run(&mut object, &mut request);
+    request.respond(result, Some(base), Some(serde_json::to_value(&object)?))
+}
+
+/// Lets a function convert an object to the `apiVersion` in its second argument. The host then sets the object's `apiVersion`.
+///
+/// # Errors
+/// Fails if the function fails.
+pub fn convert(
+    input: &Input,
+    run: impl FnOnce(&mut Value, &str) -> Result<(), HandlerError>,
+) -> Result<Output, HandlerError> {
+    #[derive(Deserialize)]
+    struct Conversion {
+        #[serde(rename = "desiredAPIVersion")]
+        api_version: String,
+    }
+    let (mut object, conversion): (Value, Conversion) = (input.object()?, input.arg(ARGUMENT)?);
+    run(&mut object, &conversion.api_version)?;
+    Ok(Output::new().output(json!({"object": object})))
+}

@@ -1,0 +1,140 @@
+//! The settings for webhooks, and the order in which `run` applies objects that have them.
+
+use std::net::{Ipv4Addr, SocketAddr, TcpListener};
+use std::time::Duration;
+
+use anyhow::Context as _;
+use configurator_host::webhooks::{WebhookOptions, Webhooks};
+use http::uri::Authority;
+use kube::Client;
+use serde::{Deserialize, Serialize};
+
+use crate::cluster_store;
+use crate::manifests::{self, Manifest};
+use crate::settings::Settings;
+
+/// The table `[webhooks]` in the file, or `CONFIGURATOR_WEBHOOKS__…` in the environment.
+#[derive(Debug, Clone, Serialize, Deserialize, schemars::JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct WebhookSettings {
+    /// Serve webhooks to the cluster. The embedded API calls them without any setting.
+    pub enabled: bool,
+    /// The address on which the host serves TLS.
+    pub listen: SocketAddr,
+    /// The name of the two webhook configurations. The Service and the host's own Secret have the name `NAME-webhooks`.
+    pub name: String,
+    /// The namespace of the Service and the Secret. Defaults to the namespace of the cluster store.
+    pub namespace: Option<String>,
+    /// The URL at which the API server reaches `listen` without a Service, such as `https://192.0.2.1:9443`.
+    pub url: Option<String>,
+    /// A Secret with `tls.crt`, `tls.key` and `ca.crt`, as cert-manager writes it. If unset, the host issues its own certificate.
+    pub certificate_secret: Option<String>,
+}
+
+impl Default for WebhookSettings {
+    fn default() -> Self {
+        Self {
+            enabled: false,
+            listen: (Ipv4Addr::UNSPECIFIED, 9443).into(),
+            name: "configurator".to_owned(),
+            namespace: None,
+            url: None,
+            certificate_secret: None,
+        }
+    }
+}
+
+/// Binds the port, and returns the options for a cluster.
+///
+/// # Errors
+/// Fails if the URL is invalid or the port is in use.
+pub fn options(settings: &Settings, client: &Client) -> anyhow::Result<WebhookOptions> {
+    let given = &settings.webhooks;
+    let authority = given.url.as_deref().map(|url| {
+        let authority = url
+            .strip_prefix("https://")
+            .filter(|rest| !rest.contains('@'));
+        let authority =
+            authority.and_then(|rest| rest.trim_end_matches('/').parse::<Authority>().ok());
+        authority.context("webhooks.url must have the form https://HOST:PORT, without a path")
+    });
+    let authority = authority.transpose()?;
+    let listener = TcpListener::bind(given.listen).with_context(|| {
+        format!(
+            "cannot serve webhooks at {}; set webhooks.listen to another address",
+            given.listen
+        )
+    })?;
+    let store = cluster_store::namespace(settings, client);
+    let mut options = WebhookOptions::new(
+        listener,
+        given.namespace.as_ref().unwrap_or(&store),
+        &given.name,
+    );
+    options.authority = authority;
+    options
+        .certificate_secret
+        .clone_from(&given.certificate_secret);
+    options.exclude_namespaces.push(store);
+    options
+        .exclude_namespaces
+        .extend(settings.sharding.namespace.clone());
+    Ok(options)
+}
+
+/// Applies manifests. Objects whose kind gets a webhook from these manifests wait for it.
+///
+/// # Errors
+/// Fails if the API refuses an object, or if a Configurator with webhooks does not start.
+pub async fn apply(
+    client: &Client,
+    settings: &Settings,
+    webhooks: Option<Webhooks>,
+    mut objects: Vec<Manifest>,
+) -> anyhow::Result<()> {
+    let configurators = objects
+        .iter()
+        .filter(|manifest| manifest.is_configurator())
+        .map(Manifest::configurator);
+    let mut configurators = configurators.collect::<Result<Vec<_>, _>>()?;
+    configurators.retain(|configurator| configurator.spec.webhooks.is_some());
+    // A Configurator may need objects of these kinds to start.
+    let must_wait = |manifest: &mut Manifest| {
+        !matches!(
+            manifest.kind(),
+            "Namespace"
+                | "CustomResourceDefinition"
+                | "ConfigMap"
+                | "Secret"
+                | "ServiceAccount"
+                | "Role"
+                | "RoleBinding"
+        ) && configurators
+            .iter()
+            .any(|configurator| configurator.spec.watch.kind == manifest.kind())
+    };
+    let waiting = Vec::from_iter(objects.extract_if(.., must_wait));
+    manifests::apply(client, objects).await?;
+    if waiting.is_empty() {
+        return Ok(());
+    }
+    let webhooks =
+        webhooks.context("the manifests have objects that need a webhook; set webhooks.enabled")?;
+    for configurator in &configurators {
+        let key = configurator.key();
+        let serving = tokio::time::timeout(
+            Duration::from_secs(settings.compile_seconds),
+            webhooks.serving(&key),
+        )
+        .await;
+        serving.with_context(|| {
+            format!("the webhooks of {key} did not start, so its objects are not applied")
+        })?;
+    }
+    if settings.is_cluster() {
+        // An API server does not report when it has read a webhook configuration.
+        tokio::time::sleep(Duration::from_secs(2)).await;
+    }
+    manifests::apply(client, waiting).await?;
+    Ok(())
+}

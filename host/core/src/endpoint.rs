@@ -1,0 +1,377 @@
+//! Named HTTP endpoints. A handler addresses one as `endpoint://NAME/PATH`, and the host adds the base URL and the credentials.
+
+use std::sync::Arc;
+
+use percent_encoding::percent_decode_str;
+
+use crate::capability::{Capabilities, host_of};
+use crate::fault::Fault;
+use crate::request::{HttpRequest, ObjectRef};
+use crate::text::quoted;
+
+/// The start of a URL that names an endpoint.
+pub(crate) const SCHEME: &str = "endpoint://";
+/// The maximum number of times that a path is decoded in search of `..`. Each proxy on the way may decode it once.
+const MAX_DECODINGS: usize = 4;
+/// Headers with which a server or its proxy would change the target or the method, drop the credential, or encode an echo of it.
+const RESERVED_HEADERS: [&str; 16] = [
+    "accept-charset",
+    "accept-encoding",
+    "connection",
+    "forwarded",
+    "host",
+    "te",
+    "upgrade",
+    "x-forwarded-host",
+    "x-forwarded-prefix",
+    "x-forwarded-uri",
+    "x-http-method",
+    "x-http-method-override",
+    "x-method-override",
+    "x-original-uri",
+    "x-original-url",
+    "x-rewrite-url",
+];
+
+/// A validated entry of `spec.endpoints`. It refers to Secrets, and holds none of their values.
+#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Endpoint {
+    /// The Configurator that declares the endpoint.
+    pub configurator: ObjectRef,
+    /// The name.
+    pub name: String,
+    /// The base URL, which has passed [`check_base_url`].
+    pub url: String,
+    /// The authorities to trust instead of the system's.
+    pub ca: Option<CaSource>,
+    /// The credential that the host sends in a header.
+    pub login: Option<Login>,
+    /// The Secret with `tls.crt` and `tls.key`.
+    pub client_certificate: Option<ObjectRef>,
+}
+
+/// The source of certificate authorities.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub enum CaSource {
+    /// Certificates in PEM.
+    Pem(String),
+    /// A Secret, and its key with the certificates.
+    Secret(ObjectRef, String),
+}
+
+/// A credential in a header.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Login {
+    /// A header with a value from a Secret.
+    Header {
+        /// The name of the header, in lower case.
+        name: String,
+        /// The text before the value.
+        prefix: String,
+        /// The Secret.
+        secret: ObjectRef,
+        /// The key of the value.
+        key: String,
+    },
+    /// Basic authentication, with `username` and `password` from this Secret.
+    Basic(ObjectRef),
+}
+
+impl Endpoint {
+    /// Returns the Secrets that the host reads for the endpoint. A Secret may occur several times.
+    pub fn secrets(&self) -> impl Iterator<Item = &ObjectRef> {
+        let ca = match &self.ca {
+            Some(CaSource::Secret(secret, _)) => Some(secret),
+            Some(CaSource::Pem(_)) | None => None,
+        };
+        let login = self
+            .login
+            .as_ref()
+            .map(|(Login::Header { secret, .. } | Login::Basic(secret))| secret);
+        [ca, login, self.client_certificate.as_ref()]
+            .into_iter()
+            .flatten()
+    }
+
+    /// Checks that the rules of a policy allow reading the endpoint's Secrets.
+    ///
+    /// # Errors
+    /// Fails like [`Capabilities::check_reference`].
+    pub fn check_secrets(&self, rules: &Capabilities) -> Result<(), Fault> {
+        self.secrets()
+            .try_for_each(|secret| rules.check_reference("secrets", secret))
+    }
+
+    fn reserves(&self, header: &str, value: &str) -> bool {
+        let header = normalized(header);
+        let is_credential = match &self.login {
+            Some(Login::Header { name, .. }) => {
+                header == "authorization" || header == normalized(name)
+            }
+            Some(Login::Basic(_)) => header == "authorization",
+            None => false,
+        };
+        // Byte ranges would return an echoed credential in pieces. Some APIs use other ranges for paging.
+        let is_byte_range = header.ends_with("range")
+            && header != "content-range"
+            && value.to_ascii_lowercase().contains("bytes");
+        is_credential || is_byte_range || is_reserved_header(&header)
+    }
+}
+
+/// The target of a request to an endpoint.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct EndpointCall {
+    /// The endpoint.
+    pub endpoint: Arc<Endpoint>,
+    /// The URL to request, which is at or below the base URL.
+    pub url: String,
+}
+
+impl EndpointCall {
+    /// Resolves the URL of a request. Returns `None` for an ordinary URL, and a message for an invalid request.
+    pub(crate) fn prepare(
+        request: &HttpRequest,
+        endpoints: &[Arc<Endpoint>],
+    ) -> Result<Option<Self>, String> {
+        let Some(target) = request.url.strip_prefix(SCHEME) else {
+            return Ok(None);
+        };
+        let (name, rest) = target.split_at(target.find(['/', '?', '#']).unwrap_or(target.len()));
+        let Some(endpoint) = endpoints.iter().find(|endpoint| endpoint.name == name) else {
+            // The part before an `@` may be a password.
+            let name = if name.contains('@') {
+                "with `@` in its name".to_owned()
+            } else {
+                quoted(name)
+            };
+            return Err(format!(
+                "spec.endpoints has no endpoint {name}; declare it, or correct the URL"
+            ));
+        };
+        if !stays_below(rest.split(['?', '#']).next().unwrap_or_default()) {
+            return Err(format!(
+                "the path could leave the base URL of the endpoint {name}; it must be UTF-8 without `..` segments and control characters, even after decoding"
+            ));
+        }
+        if matches!(&*request.method, "CONNECT" | "TRACE" | "TRACK") {
+            return Err(format!(
+                "a request to the endpoint {name} cannot use the method {}",
+                request.method
+            ));
+        }
+        if let Some((header, _)) = request
+            .headers
+            .iter()
+            .find(|(header, value)| endpoint.reserves(header, value))
+        {
+            return Err(format!(
+                "a request to the endpoint {name} cannot set the header {}; remove the header",
+                quoted(header)
+            ));
+        }
+        let base = match rest.starts_with('/') {
+            true => endpoint.url.trim_end_matches('/'),
+            false => &endpoint.url,
+        };
+        Ok(Some(Self {
+            endpoint: endpoint.clone(),
+            url: format!("{base}{rest}"),
+        }))
+    }
+}
+
+/// Checks the base URL of an endpoint.
+///
+/// # Errors
+/// Fails with a message that omits the URL.
+pub fn check_base_url(url: &str) -> Result<(), &'static str> {
+    if host_of(url).is_none() {
+        return Err("must use http or https, have a host, and contain no credentials");
+    }
+    match url.contains(['?', '#', '\\', ' ']) || !stays_below(url) {
+        true => Err("must have no query, fragment, space, backslash or `..` segment"),
+        false => Ok(()),
+    }
+}
+
+/// Returns whether neither a handler nor a declaration may set this header for an endpoint.
+#[must_use]
+pub fn is_reserved_header(name: &str) -> bool {
+    RESERVED_HEADERS.contains(&&*normalized(name))
+}
+
+/// Normalizes the name of a header. Servers that follow CGI take `_` for `-`, and some also `.`.
+fn normalized(header: &str) -> String {
+    header.to_ascii_lowercase().replace(['_', '.'], "-")
+}
+
+/// Returns whether no common server reads a segment of the path as `..`.
+fn stays_below(path: &str) -> bool {
+    let mut path = path.to_owned();
+    for _ in 0..MAX_DECODINGS {
+        let Ok(decoded) = percent_decode_str(&path).decode_utf8() else {
+            return false;
+        };
+        if decoded == path {
+            // URL parsers drop tabs and trailing spaces, and servlet containers drop the part after `;`.
+            let mut segments = path.split(['/', '\\', ';', '?', '#']);
+            return !path.contains(char::is_control)
+                && !segments.any(|segment| segment.trim() == "..");
+        }
+        path = decoded.into_owned();
+    }
+    false
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::authorization::{AuthorizationError, AuthorizedOperation, Caller, authorize};
+    use crate::ceiling::Ceiling;
+    use crate::request::Operation;
+
+    fn rules(namespace: &str) -> Capabilities {
+        let key = ObjectRef {
+            namespace: namespace.into(),
+            name: "a".into(),
+        };
+        let endpoint = Endpoint {
+            configurator: key.clone(),
+            name: "api".into(),
+            url: "https://api.example/v1/".into(),
+            login: Some(Login::Header {
+                name: "x-key".into(),
+                prefix: String::new(),
+                secret: key,
+                key: "token".into(),
+            }),
+            ..Endpoint::default()
+        };
+        Capabilities {
+            endpoints: vec![Arc::new(endpoint)],
+            ..Capabilities::everything()
+        }
+    }
+
+    fn request(method: &str, rest: &str, (name, value): (&str, &str)) -> Operation {
+        Operation::Http(HttpRequest {
+            method: method.into(),
+            url: format!("endpoint://api{rest}"),
+            headers: vec![(name.into(), value.into())],
+            body: None,
+        })
+    }
+
+    fn get(rest: &str) -> Operation {
+        request("GET", rest, ("range", "items=0-9"))
+    }
+
+    fn check(
+        operation: &Operation,
+        rules: &Capabilities,
+    ) -> Result<AuthorizedOperation, AuthorizationError> {
+        authorize(operation, Caller::default(), rules, &Ceiling::unlimited())
+    }
+
+    #[test]
+    fn a_path_is_appended_to_the_base_url() {
+        for (rest, expected) in [
+            ("", ""),
+            ("?a=../b", "?a=../b"),
+            ("/a%2Fb/c..d", "a%2Fb/c..d"),
+            ("//other.example", "/other.example"),
+            ("/100%25", "100%25"),
+        ] {
+            let authorized = check(&get(rest), &rules("shop")).unwrap();
+            assert_eq!(
+                authorized.endpoint().unwrap().url,
+                format!("https://api.example/v1/{expected}")
+            );
+        }
+    }
+
+    #[test]
+    fn a_request_cannot_leave_the_base_url_or_replace_a_header_of_the_host() {
+        let paths = [
+            "/..",
+            "/a/../../b",
+            "/%2e%2E/b",
+            "/..%2fb",
+            "/%252e%252e/b",
+            "/%2525252e%2525252e",
+            "/..\\b",
+            "/..;a/b",
+            "/.\t./b",
+            "/.. ",
+            "/..%00",
+            "/%c0%ae%c0%ae",
+            "/..?a",
+            "2",
+            ":1/",
+            "@other.example",
+            "\\..",
+        ];
+        let headers = [
+            "Host",
+            "X-Key",
+            "x_key",
+            "Authorization",
+            "Connection",
+            "X-Original-URL",
+            "Accept-Encoding",
+            "Range",
+        ];
+        let headers = headers.map(|name| request("GET", "/", (name, "Bytes=0-1")));
+        for operation in
+            paths
+                .map(get)
+                .into_iter()
+                .chain(headers)
+                .chain([request("TRACE", "/", ("a", "b"))])
+        {
+            assert!(
+                matches!(
+                    check(&operation, &rules("shop")),
+                    Err(AuthorizationError::Invalid(_))
+                ),
+                "{operation:?}"
+            );
+        }
+    }
+
+    #[test]
+    fn the_rules_must_allow_the_host_and_the_policy_also_the_secret() {
+        let without_http = Capabilities {
+            http: Vec::new(),
+            ..rules("shop")
+        };
+        let without_secrets = Capabilities {
+            kubernetes: Vec::new(),
+            ..rules("shop")
+        };
+        assert!(check(&get("/"), &without_http).is_err());
+        let authorized = check(&get("/"), &without_secrets).unwrap();
+        assert_eq!(authorized.check(&Ceiling::unlimited()), Ok(()));
+        for (policy, missing) in [
+            (without_http, "hosts: [api.example]"),
+            (without_secrets, "resources: [secrets]"),
+        ] {
+            let ceiling = Ceiling::of_host(Arc::new(policy));
+            assert!(
+                authorized
+                    .check(&ceiling)
+                    .unwrap_err()
+                    .message
+                    .contains(missing)
+            );
+            assert!(authorize(&get("/"), Caller::default(), &rules("shop"), &ceiling).is_err());
+        }
+    }
+
+    #[test]
+    fn the_endpoints_of_two_configurators_are_parked_separately() {
+        let server = |namespace| check(&get("/"), &rules(namespace)).unwrap().server();
+        assert_ne!(server("shop"), server("bank"));
+    }
+}

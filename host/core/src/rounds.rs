@@ -1,0 +1,46 @@
+//! Straight-line handlers, which suspend until the host has answered their requests. `docs/reference/protocol.md` §24 has the rules.
+//!
+//! A *round* is a suspended call together with its requests.
+
+use crate::handler::{HandlerOutput, Outcome};
+use crate::request::{Operation, Request};
+
+/// The default of `limits.rounds`.
+pub const DEFAULT_MAX_ROUNDS: u32 = 100;
+
+/// The prefix of the names of a suspended call's reads.
+pub const READ_PREFIX: &str = "read#";
+
+/// The prefix of the names of a suspended call's writes.
+const SEND_PREFIX: &str = "send#";
+
+/// The reserved extension that reads a member of the object's set.
+const MEMBER_EXTENSION: &str = "configurator.dev/member";
+
+/// Returns whether a handler asks for answers, and for another call with the same input.
+#[must_use]
+pub fn is_suspension(output: &HandlerOutput) -> bool {
+    let (reads, writes) = (&output.reads, &output.requests.resource_requests);
+    output.outcome == Outcome::Again(None)
+        && reads.is_empty() != writes.is_empty()
+        && reads.iter().all(|read| read.name.starts_with(READ_PREFIX))
+        && writes
+            .iter()
+            .all(|write| write.name.starts_with(SEND_PREFIX))
+}
+
+/// Returns the name of the entry, if the request reads a member of the object's set.
+#[must_use]
+pub fn member_of(request: &Request) -> Option<&str> {
+    let Operation::Extension(read) = &request.operation else {
+        return None;
+    };
+    (read.extension == MEMBER_EXTENSION && read.verb == "get").then_some(read.target.as_str())
+}
+
+/// Returns whether a request is valid in `reads`.
+pub(crate) fn is_read(request: &Request) -> bool {
+    let is_safe = matches!(&request.operation, Operation::Http(http) if matches!(http.method.as_str(), "GET" | "HEAD"));
+    !request.operation.is_mutating()
+        || (!request.is_declarative && (is_safe || member_of(request).is_some()))
+}

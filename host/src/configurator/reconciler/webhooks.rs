@@ -1,0 +1,273 @@
+//! Checks the webhooks of a Configurator, and keeps its entry in the host's registry up to date.
+
+use std::sync::Arc;
+
+use configurator_core::capability::{Capabilities, KubernetesRule};
+use configurator_core::configurator::Configurator;
+use configurator_core::handler::Accepts;
+use configurator_core::request::KubernetesVerb;
+use configurator_guest::module::Module;
+use tokio::sync::Semaphore;
+
+use super::Reconciler;
+use super::account::check_permissions;
+use super::check::check;
+use super::load::{LoadedConfigurator, load};
+use crate::configurator::status::Refusal;
+use crate::host_context::HostContext;
+use crate::permissions::{Permissions, WatchedResource};
+use crate::redaction::Redactor;
+use crate::resource;
+use crate::tenancy::permissions::PermissionVerdict;
+use crate::tenancy::policies::NamespacePolicy;
+use crate::webhooks::handlers::{Hook, REVIEW_BYTES, WebhookHandlers};
+use crate::webhooks::registry::Entry;
+
+/// Checks that the host may serve the webhooks, and registers a conversion.
+pub(super) async fn prepare(
+    host: &HostContext,
+    policy: &NamespacePolicy,
+    declared: &resource::Configurator,
+    configurator: &Configurator,
+    watched: &WatchedResource,
+    module: &Module,
+) -> Result<(), Refusal> {
+    let Some(spec) = &declared.spec.webhooks else {
+        return Ok(());
+    };
+    let Some(webhooks) = &host.webhooks else {
+        let message = "spec.webhooks: this host serves no webhooks; set webhooks.enabled in the chart's values or in the host's settings";
+        return Err(Refusal::new("WebhooksDisabled", message.to_owned()));
+    };
+    if let Some(rule) = check_write_grant(policy, declared, configurator, watched)? {
+        let mut permissions = Permissions::default();
+        permissions.grant_capability(
+            &configurator.key.to_string(),
+            "spec.webhooks.default",
+            &rule,
+        );
+        check_permissions(host, configurator, &permissions).await?;
+    }
+    check_handlers(declared, module)?;
+    if spec.convert.is_none() {
+        return Ok(());
+    }
+    let watch = &configurator.watch;
+    let refusal = |reason: String| {
+        Refusal::temporary(
+            "ConversionUnavailable",
+            format!("spec.webhooks.convert: {reason}"),
+        )
+    };
+    match webhooks.registry.converter(&watch.group, &watch.kind) {
+        Some(other) if other.declared.key() != configurator.key => Err(refusal(format!(
+            "the ClusterConfigurator {} already converts this kind; remove one of the conversions",
+            other.declared.key()
+        ))),
+        Some(own) if own.handlers.is_some() => Ok(()),
+        _ => webhooks
+            .register_conversion(
+                &format!("{}.{}", watched.plural, watch.group),
+                &configurator.key,
+            )
+            .await
+            .map_err(refusal),
+    }
+}
+
+/// Checks that a tenant with a defaulting webhook could also patch the objects. Returns the rule that it needs for that.
+fn check_write_grant(
+    policy: &NamespacePolicy,
+    declared: &resource::Configurator,
+    configurator: &Configurator,
+    watched: &WatchedResource,
+) -> Result<Option<KubernetesRule>, Refusal> {
+    if configurator.key.namespace.is_empty() || Hook::Default.handler(declared).is_none() {
+        return Ok(None);
+    }
+    let rule = KubernetesRule {
+        api_groups: vec![configurator.watch.group.clone()],
+        resources: vec![watched.plural.clone()],
+        subresources: Vec::new(),
+        namespaces: vec![configurator.key.namespace.clone()],
+        names: vec!["*".to_owned()],
+        verbs: vec![KubernetesVerb::Patch],
+        watch: false,
+    };
+    let needed = Capabilities {
+        kubernetes: vec![rule.clone()],
+        ..Capabilities::default()
+    };
+    let own = configurator
+        .capabilities
+        .first_missing(&needed)
+        .map(|missing| (missing, "spec.capabilities"));
+    match own.or_else(|| policy.ceiling.first_missing(&needed)) {
+        Some((missing, origin)) => Err(Refusal::denied(
+            "CapabilityMissing",
+            format!(
+                "spec.webhooks.default changes objects and needs {missing}, which {origin} does not allow"
+            ),
+        )),
+        None => Ok(Some(rule)),
+    }
+}
+
+fn check_handlers(declared: &resource::Configurator, module: &Module) -> Result<(), Refusal> {
+    for hook in Hook::ALL {
+        let Some(handler) = hook.handler(declared) else {
+            continue;
+        };
+        let (reason, problem) = match module.description().handler(handler) {
+            None => (
+                "HandlerMissing",
+                format!("the module lacks; it has: {}", module.handler_names()),
+            ),
+            Some(found) if found.accepts == Accepts::Batch => (
+                "HandlerMismatch",
+                "takes batches; a webhook gets one object".to_owned(),
+            ),
+            Some(_) => continue,
+        };
+        return Err(Refusal::new(
+            reason,
+            format!(
+                "spec.webhooks.{} names the handler {handler:?}, which {problem}",
+                hook.name()
+            ),
+        ));
+    }
+    Ok(())
+}
+
+impl Reconciler {
+    /// Serves the webhooks of a loaded generation. Call this before its worker starts, because a watch may need the conversion.
+    pub(super) fn serve_webhooks(
+        &mut self,
+        declared: &Arc<resource::Configurator>,
+        loaded: &LoadedConfigurator,
+    ) {
+        self.webhooks = declared.spec.webhooks.is_some().then(|| {
+            let stable = loaded
+                .stable
+                .as_ref()
+                .filter(|stable| check_handlers(declared, stable).is_ok());
+            let module = stable.unwrap_or(&loaded.module).clone();
+            let mut redactor = Redactor::default();
+            redactor.learn(&loaded.configurator.secrets);
+            Arc::new(WebhookHandlers {
+                declared: declared.clone(),
+                configurator: Arc::new(loaded.configurator.clone()),
+                watched: loaded.watched.clone(),
+                needs_random_key: self.host.handlers.random_keys.apply_to(&module),
+                module,
+                guest: self.host.handlers.guest.clone(),
+                clock: self.host.clock.clone(),
+                metrics: self.host.metrics.clone(),
+                redactor: Arc::new(redactor),
+                review_bytes: Arc::new(Semaphore::new(REVIEW_BYTES)),
+            })
+        });
+        self.publish_webhooks(false);
+    }
+
+    /// Loads the conversion of a Configurator that was already being deleted when the host started. Removing its finalizers may need it.
+    pub(super) async fn load_conversion(&mut self, declared: &Arc<resource::Configurator>) {
+        if self.webhooks.is_some() || Hook::Convert.handler(declared).is_none() {
+            return;
+        }
+        let Ok(checked) = check(&self.host, &self.shared_flows(), declared).await else {
+            return;
+        };
+        let loaded = load(&self.host, checked, declared, None).await;
+        if let Ok(loaded) = loaded {
+            self.serve_webhooks(declared, &loaded);
+        }
+    }
+
+    /// Returns whether the account of a tenant with a defaulting webhook lacks a permission. A load finds out if the webhook needs it.
+    pub(super) fn may_lack_write_grant(&self) -> bool {
+        let mutates = |handlers: &Arc<WebhookHandlers>| {
+            handlers.configurator.service_account.is_some()
+                && Hook::Default.handler(&handlers.declared).is_some()
+        };
+        self.webhooks.as_ref().is_some_and(mutates)
+            && matches!(
+                self.permissions.verdict(),
+                Some(PermissionVerdict::Refused { .. })
+            )
+    }
+
+    /// Follows the stable module and the grants. The grants also bind an earlier generation, which runs while the newest one is refused.
+    pub(super) fn update_webhooks(&mut self) {
+        if let Some(handlers) = self.webhooks.clone() {
+            let policy = self
+                .host
+                .tenancy
+                .policies
+                .of(&handlers.configurator.key.namespace);
+            if self.is_denied_webhooks()
+                || check_write_grant(
+                    &policy,
+                    &handlers.declared,
+                    &handlers.configurator,
+                    &handlers.watched,
+                )
+                .is_err()
+                || self.observed.refusal.is_some() && self.may_lack_write_grant()
+            {
+                self.webhooks = None;
+            } else if let Some(module) = self.worker.as_ref().map(|worker| worker.stable().clone())
+                && module.digest() != handlers.module.digest()
+                && check_handlers(&handlers.declared, &module).is_ok()
+            {
+                let needs_random_key = self.host.handlers.random_keys.apply_to(&module);
+                self.webhooks = Some(Arc::new(WebhookHandlers {
+                    module,
+                    needs_random_key,
+                    ..WebhookHandlers::clone(&handlers)
+                }));
+            }
+        }
+        self.publish_webhooks(!self.loads.is_idle());
+    }
+
+    fn is_denied_webhooks(&self) -> bool {
+        let policy = self
+            .host
+            .tenancy
+            .policies
+            .of(&self.desired.borrow().key().namespace);
+        policy.denied.is_some()
+            || policy.forbids_webhooks().is_some()
+            || self
+                .observed
+                .refusal
+                .as_ref()
+                .is_some_and(|refusal| refusal.is_denial)
+    }
+
+    pub(super) fn publish_webhooks(&self, is_loading: bool) {
+        let Some(webhooks) = &self.host.webhooks else {
+            return;
+        };
+        let declared = self.desired.borrow().clone();
+        // The policies may be unknown until the first load has ended.
+        let is_pending = declared.spec.webhooks.is_some()
+            && declared.metadata.deletion_timestamp.is_none()
+            && (self.observed.refusal.is_none() || !self.is_denied_webhooks());
+        let key = declared.key();
+        let entry = (is_pending || self.webhooks.is_some()).then(|| Entry {
+            declared,
+            is_loading,
+            handlers: self.webhooks.clone(),
+        });
+        webhooks.registry.set(&key, entry);
+    }
+
+    pub(super) fn remove_webhooks(&self) {
+        if let Some(webhooks) = &self.host.webhooks {
+            webhooks.registry.set(&self.desired.borrow().key(), None);
+        }
+    }
+}

@@ -1,0 +1,220 @@
+//! Validates `spec.endpoints`.
+
+use std::sync::Arc;
+
+use configurator_core::endpoint::{CaSource, Endpoint, Login, check_base_url, is_reserved_header};
+use configurator_core::partition::is_namespace;
+use configurator_core::request::ObjectRef;
+use http::{HeaderName, Uri};
+
+use super::{DeclarationError, invalid_field, namespace};
+use crate::resource::{EndpointCaSpec, EndpointHeaderSpec, EndpointSpec, SecretReference};
+
+/// Validates the endpoints of the Configurator `owner`.
+pub(super) fn check(
+    specs: &[EndpointSpec],
+    owner: &ObjectRef,
+) -> Result<Vec<Arc<Endpoint>>, DeclarationError> {
+    let mut endpoints: Vec<Arc<Endpoint>> = Vec::new();
+    for (index, spec) in specs.iter().enumerate() {
+        let checked = match endpoints.iter().any(|other| other.name == spec.name) {
+            true => Err(invalid_field(
+                "name",
+                &format!(
+                    "two endpoints are named {:?}; names must be unique",
+                    spec.name
+                ),
+            )),
+            false => endpoint(spec, owner),
+        };
+        endpoints.push(Arc::new(checked.map_err(|error| {
+            invalid_field(
+                &format!("spec.endpoints[{index}].{}", error.path),
+                &error.message,
+            )
+        })?));
+    }
+    Ok(endpoints)
+}
+
+fn endpoint(spec: &EndpointSpec, owner: &ObjectRef) -> Result<Endpoint, DeclarationError> {
+    if !is_namespace(&spec.name) {
+        return Err(invalid_field(
+            "name",
+            "must have 1 to 63 lower-case letters, digits and inner hyphens",
+        ));
+    }
+    check_base_url(&spec.url).map_err(|message| invalid_field("url", message))?;
+    let url = spec
+        .url
+        .parse::<Uri>()
+        .map_err(|error| invalid_field("url", &error.to_string()))?;
+    if url.scheme_str() != Some("https") && (spec.ca.is_some() || spec.client_certificate.is_some())
+    {
+        return Err(invalid_field(
+            "url",
+            "must use https, because the endpoint has `ca` or `clientCertificate`",
+        ));
+    }
+    let login = match (&spec.header, &spec.basic_auth) {
+        (None, None) => None,
+        (Some(spec), None) => Some(header(spec, owner)?),
+        (None, Some(spec)) => Some(Login::Basic(secret("basicAuth", &spec.secret, owner)?)),
+        (Some(_), Some(_)) => {
+            return Err(invalid_field(
+                "basicAuth",
+                "is not valid with `header`; remove one of them",
+            ));
+        }
+    };
+    let certificate = spec.client_certificate.as_ref();
+    Ok(Endpoint {
+        configurator: owner.clone(),
+        name: spec.name.clone(),
+        url: spec.url.clone(),
+        ca: spec.ca.as_ref().map(|spec| ca(spec, owner)).transpose()?,
+        login,
+        client_certificate: certificate
+            .map(|spec| secret("clientCertificate", &spec.secret, owner))
+            .transpose()?,
+    })
+}
+
+fn header(spec: &EndpointHeaderSpec, owner: &ObjectRef) -> Result<Login, DeclarationError> {
+    let name = spec
+        .name
+        .as_deref()
+        .unwrap_or("authorization")
+        .to_ascii_lowercase();
+    if name.parse::<HeaderName>().is_err()
+        || is_reserved_header(&name)
+        || matches!(
+            &*name,
+            "content-length" | "transfer-encoding" | "idempotency-key"
+        )
+    {
+        return Err(invalid_field(
+            "header.name",
+            &format!(
+                "{name:?} cannot carry a credential; use a header such as Authorization or X-Api-Key"
+            ),
+        ));
+    }
+    let prefix = spec.prefix.clone().unwrap_or_default();
+    if prefix.contains(char::is_control) {
+        return Err(invalid_field(
+            "header.prefix",
+            "must not contain control characters",
+        ));
+    }
+    Ok(Login::Header {
+        name,
+        prefix,
+        secret: secret("header", &spec.secret, owner)?,
+        key: spec.key.as_deref().unwrap_or("token").to_owned(),
+    })
+}
+
+fn ca(spec: &EndpointCaSpec, owner: &ObjectRef) -> Result<CaSource, DeclarationError> {
+    match (&spec.pem, &spec.secret, spec.key.as_deref()) {
+        (Some(pem), None, None) if pem.contains("-----BEGIN CERTIFICATE-----") => {
+            Ok(CaSource::Pem(pem.clone()))
+        }
+        (Some(_), None, None) => Err(invalid_field(
+            "ca.pem",
+            "must contain certificates in PEM format",
+        )),
+        (None, Some(reference), key) => Ok(CaSource::Secret(
+            secret("ca", reference, owner)?,
+            key.unwrap_or("ca.crt").to_owned(),
+        )),
+        _ => Err(invalid_field(
+            "ca",
+            "must have either `pem`, or `secret` with an optional `key`",
+        )),
+    }
+}
+
+fn secret(
+    field: &str,
+    reference: &SecretReference,
+    owner: &ObjectRef,
+) -> Result<ObjectRef, DeclarationError> {
+    let path = format!("{field}.secret.namespace");
+    let declared = if reference.namespace.is_empty() {
+        &owner.namespace
+    } else {
+        &reference.namespace
+    };
+    if !owner.namespace.is_empty() {
+        namespace::check(&path, [declared], &owner.namespace)?;
+    }
+    if !is_namespace(declared) {
+        return Err(invalid_field(
+            &path,
+            "must name a namespace in a ClusterConfigurator",
+        ));
+    }
+    // The name becomes part of a URL, and must mean the same there as in the policy.
+    let is_label = |label: &str| {
+        !label.is_empty()
+            && label
+                .bytes()
+                .all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-'))
+    };
+    if !reference.name.split('.').all(is_label) {
+        return Err(invalid_field(
+            &format!("{field}.secret.name"),
+            "must consist of lower-case letters, digits, - and inner dots",
+        ));
+    }
+    Ok(ObjectRef {
+        namespace: declared.clone(),
+        name: reference.name.clone(),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn an_invalid_endpoint_is_refused_with_its_field() {
+        let owner = ObjectRef {
+            namespace: "shop".into(),
+            name: "a".into(),
+        };
+        let valid = json!({"name": "a", "url": "https://a.example/v1", "header": {"secret": {"name": "s"}}, "ca": {"secret": {"name": "s"}}});
+        for (field, change) in [
+            ("name", json!({"name": "a"})),
+            ("name", json!({"name": "a/b"})),
+            ("url", json!({"url": "https://user:password@a.example"})),
+            ("url", json!({"url": "https://a.example?a"})),
+            ("url", json!({"url": "http://a.example"})),
+            ("basicAuth", json!({"basicAuth": {"secret": {"name": "s"}}})),
+            ("header.name", json!({"header": {"name": "Host"}})),
+            ("header.prefix", json!({"header": {"prefix": "a\n"}})),
+            (
+                "header.secret.namespace",
+                json!({"header": {"secret": {"namespace": "bank"}}}),
+            ),
+            (
+                "ca.secret.name",
+                json!({"ca": {"secret": {"name": "s/../t"}}}),
+            ),
+            ("ca", json!({"ca": {"pem": "x"}})),
+            ("ca.pem", json!({"ca": {"pem": "x", "secret": null}})),
+        ] {
+            let mut second = valid.clone();
+            second["name"] = json!("b");
+            json_patch::merge(&mut second, &change);
+            let specs: Vec<EndpointSpec> = serde_json::from_value(json!([valid, second])).unwrap();
+            assert_eq!(
+                check(&specs, &owner).unwrap_err().path,
+                format!("spec.endpoints[1].{field}")
+            );
+        }
+    }
+}

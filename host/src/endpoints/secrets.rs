@@ -1,0 +1,174 @@
+//! Reads the credentials of an endpoint from its Secrets. No message contains a value.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use configurator_core::endpoint::{CaSource, Endpoint, Login};
+use configurator_core::request::ObjectRef;
+use http::{HeaderName, HeaderValue};
+use k8s_openapi::api::core::v1::Secret;
+use kube::{Api, Client};
+
+use super::echo::EchoFilter;
+use crate::objects::describe_error;
+use crate::redaction::MIN_LENGTH;
+use crate::sinks::credentials::Credentials;
+
+const READ_TIMEOUT: Duration = Duration::from_secs(10);
+/// The maximum size of a token, user name or password, in bytes. Common servers accept less for all headers together.
+const MAX_VALUE: usize = 32 << 10;
+
+/// The credentials of an endpoint, and the filter for their echoes.
+pub(super) struct LoadedCredentials {
+    pub(super) credentials: Arc<Credentials>,
+    pub(super) echoes: EchoFilter,
+    is_refused: AtomicBool,
+}
+
+impl LoadedCredentials {
+    pub(super) async fn read(client: &Client, endpoint: &Endpoint) -> Result<Self, String> {
+        let secrets = Secrets::read(client, endpoint).await?;
+        let mut credentials = Credentials {
+            ca: match &endpoint.ca {
+                None => None,
+                Some(CaSource::Pem(pem)) => Some(pem.clone()),
+                Some(CaSource::Secret(secret, key)) => Some(secrets.text(secret, key)?.to_owned()),
+            },
+            ..Credentials::default()
+        };
+        if let Some(secret) = &endpoint.client_certificate {
+            credentials.identity = Some((
+                secrets.text(secret, "tls.crt")?.to_owned(),
+                secrets.text(secret, "tls.key")?.to_owned(),
+            ));
+        }
+        let mut echoes = EchoFilter::default();
+        if let Some(login) = &endpoint.login {
+            let (name, text, mut confidential) = secrets.header(login)?;
+            let name =
+                HeaderName::from_bytes(name.as_bytes()).map_err(|error| error.to_string())?;
+            let mut value = HeaderValue::from_str(&text).map_err(|error| error.to_string())?;
+            value.set_sensitive(true);
+            credentials.header = Some((name, value));
+            // A short part would match everywhere, so it is redacted only within the whole value.
+            confidential.retain(|part| part.len() >= MIN_LENGTH);
+            confidential.push(text);
+            echoes = EchoFilter::new(&confidential)?;
+        }
+        Ok(Self {
+            credentials: Arc::new(credentials),
+            echoes,
+            is_refused: AtomicBool::new(false),
+        })
+    }
+
+    /// Records that a request failed in a way that newer credentials may fix.
+    pub(super) fn mark_refused(&self) {
+        self.is_refused.store(true, Ordering::Relaxed);
+    }
+
+    pub(super) fn is_refused(&self) -> bool {
+        self.is_refused.load(Ordering::Relaxed)
+    }
+}
+
+struct Secrets(BTreeMap<ObjectRef, Secret>);
+
+impl Secrets {
+    async fn read(client: &Client, endpoint: &Endpoint) -> Result<Self, String> {
+        let mut secrets = BTreeMap::new();
+        let keys: BTreeSet<ObjectRef> = endpoint.secrets().cloned().collect();
+        for key in keys {
+            let api: Api<Secret> = Api::namespaced(client.clone(), &key.namespace);
+            let found = tokio::time::timeout(READ_TIMEOUT, api.get_opt(&key.name))
+                .await
+                .map_err(|_| format!("cannot read the Secret {key} within {READ_TIMEOUT:?}"))?
+                .map_err(|error| {
+                    format!("cannot read the Secret {key}: {}", describe_error(&error))
+                })?
+                .ok_or_else(|| format!("the Secret {key} does not exist; create it"))?;
+            secrets.insert(key, found);
+        }
+        Ok(Self(secrets))
+    }
+
+    fn text(&self, secret: &ObjectRef, key: &str) -> Result<&str, String> {
+        let value = self
+            .0
+            .get(secret)
+            .and_then(|found| found.data.as_ref()?.get(key));
+        let value =
+            value.ok_or_else(|| format!("the Secret {secret} has no key {key:?}; add it"))?;
+        std::str::from_utf8(&value.0)
+            .map_err(|_| format!("the key {key:?} of the Secret {secret} must be UTF-8"))
+    }
+
+    /// Returns a value without the line break that `kubectl create secret --from-file` keeps.
+    fn line(&self, secret: &ObjectRef, key: &str) -> Result<&str, String> {
+        let line = self.text(secret, key)?.trim_end_matches(['\r', '\n']);
+        match line.len() > MAX_VALUE || line.contains(char::is_control) {
+            true => Err(format!(
+                "the key {key:?} of the Secret {secret} must be one line of at most {MAX_VALUE} bytes, without control characters"
+            )),
+            false => Ok(line),
+        }
+    }
+
+    /// Returns the name and the value of the header, and the confidential parts that a server may echo separately.
+    fn header<'a>(&self, login: &'a Login) -> Result<(&'a str, String, Vec<String>), String> {
+        match login {
+            Login::Header {
+                name,
+                prefix,
+                secret,
+                key,
+            } => {
+                let value = self.line(secret, key)?.trim();
+                if value.is_empty() {
+                    return Err(format!(
+                        "the key {key:?} of the Secret {secret} is empty; set it"
+                    ));
+                }
+                // The Secret may include a scheme or a name, as in `Bearer TOKEN` and `session=TOKEN`.
+                let token = value
+                    .split_once(' ')
+                    .map_or(value, |(_, token)| token.trim());
+                let assigned = token
+                    .split_once('=')
+                    .map_or(token, |(_, assigned)| assigned.trim_matches('"'));
+                Ok((
+                    name.as_str(),
+                    format!("{prefix}{value}"),
+                    [value, token, assigned].map(str::to_owned).to_vec(),
+                ))
+            }
+            Login::Basic(secret) => {
+                let (user, password) = (
+                    self.line(secret, "username")?,
+                    self.line(secret, "password")?,
+                );
+                if user.contains(':') {
+                    return Err(format!(
+                        "the key \"username\" of the Secret {secret} must not contain a colon"
+                    ));
+                }
+                let pair = format!("{user}:{password}");
+                // Some APIs take a token as the user name, with an empty or dummy password.
+                let token = if password.len() < MIN_LENGTH {
+                    user
+                } else {
+                    password
+                };
+                Ok((
+                    "authorization",
+                    format!("Basic {}", STANDARD.encode(&pair)),
+                    vec![pair, token.to_owned()],
+                ))
+            }
+        }
+    }
+}

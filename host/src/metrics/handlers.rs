@@ -1,0 +1,212 @@
+//! The metrics that handlers report.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::sync::{Arc, Weak};
+
+use configurator_core::metric::{Sample, Update};
+use configurator_core::request::ObjectRef;
+use parking_lot::Mutex;
+use prometheus_client::collector::Collector;
+use prometheus_client::encoding::{DescriptorEncoder, EncodeMetric};
+use prometheus_client::metrics::MetricType;
+use prometheus_client::metrics::counter::ConstCounter;
+use prometheus_client::metrics::histogram::Histogram;
+
+use crate::redaction::Redactor;
+
+/// The maximum number of series of one Configurator, as Prometheus counts them.
+const MAX_SERIES: usize = 2000;
+/// The maximum length of a label's value, in bytes. The name of any object fits.
+const MAX_VALUE: usize = 256;
+
+type Labels = Vec<(String, String)>;
+
+/// The series of one Configurator. Dropping this value removes them from scrapes.
+pub(crate) struct HandlerMetrics {
+    configurator: ObjectRef,
+    table: Arc<Mutex<Table>>,
+}
+
+impl HandlerMetrics {
+    /// Applies a sample, with the secrets in its labels redacted.
+    pub(crate) fn record(&self, sample: Sample, redactor: &Redactor) {
+        let is_safe = sample
+            .labels
+            .keys()
+            .chain([&sample.name])
+            .all(|name| redactor.redact(name) == *name);
+        let mut labels = own_labels(&self.configurator);
+        // Prometheus treats an empty label as absent.
+        for (name, value) in sample
+            .labels
+            .into_iter()
+            .filter(|(_, value)| !value.is_empty())
+        {
+            // Redact first, because the redactor cannot recognize the start of a secret.
+            let value = redactor.redact(&value);
+            let (start, _) = value.split_at(value.floor_char_boundary(MAX_VALUE));
+            labels.push((name, start.replace(char::is_control, " ")));
+        }
+        let mut table = self.table.lock();
+        if is_safe && table.apply((sample.name, Arc::new(labels)), sample.update) {
+            return;
+        }
+        if table.dropped == 0 {
+            let reason = match is_safe {
+                true => {
+                    "the Configurator has too many series; use fewer label values, or remove old series"
+                }
+                false => "the name of a metric or a label contains a secret; rename it",
+            };
+            tracing::warn!(configurator = %self.configurator, "the host drops samples of metrics: {reason}");
+        }
+        table.dropped += 1;
+    }
+}
+
+fn own_labels(configurator: &ObjectRef) -> Labels {
+    vec![
+        (
+            "configurator_namespace".into(),
+            configurator.namespace.clone(),
+        ),
+        ("configurator".into(), configurator.name.clone()),
+    ]
+}
+
+#[derive(Debug, Default)]
+struct Table {
+    series: BTreeMap<(String, Arc<Labels>), Value>,
+    /// The sum of the sizes of the values.
+    size: usize,
+    dropped: u64,
+}
+
+impl Table {
+    /// Applies an update, unless it exceeds the limit. Another type or other buckets restart the series.
+    fn apply(&mut self, key: (String, Arc<Labels>), update: Update) -> bool {
+        let old = self.series.get(&key);
+        let new = match (update, old) {
+            (Update::Add(value), Some(Value::Counter(total))) => {
+                Some(Value::Counter(total + value))
+            }
+            (Update::Add(value), _) => Some(Value::Counter(value)),
+            (Update::Set(value), _) => Some(Value::Gauge(value)),
+            (Update::Observe(value, bounds), _) => {
+                let histogram = match old {
+                    Some(Value::Histogram(histogram, known)) if *known == bounds => {
+                        histogram.clone()
+                    }
+                    _ => Histogram::new(bounds.iter().copied()),
+                };
+                histogram.observe(value);
+                Some(Value::Histogram(histogram, bounds))
+            }
+            (Update::Remove, _) => None,
+        };
+        let size = self.size - old.map_or(0, Value::size) + new.as_ref().map_or(0, Value::size);
+        if size > MAX_SERIES {
+            return false;
+        }
+        self.size = size;
+        match new {
+            Some(value) => self.series.insert(key, value),
+            None => self.series.remove(&key),
+        };
+        true
+    }
+}
+
+#[derive(Debug, Clone)]
+enum Value {
+    Counter(f64),
+    Gauge(f64),
+    Histogram(Histogram, Vec<f64>),
+}
+
+impl Value {
+    /// Returns the number of lines in a scrape. A histogram also has `+Inf`, a sum and a count.
+    fn size(&self) -> usize {
+        match self {
+            Self::Counter(_) | Self::Gauge(_) => 1,
+            Self::Histogram(_, bounds) => bounds.len() + 3,
+        }
+    }
+
+    fn metric_type(&self) -> MetricType {
+        match self {
+            Self::Counter(_) => MetricType::Counter,
+            Self::Gauge(_) => MetricType::Gauge,
+            Self::Histogram(..) => MetricType::Histogram,
+        }
+    }
+}
+
+/// The collector of the series of all Configurators.
+#[derive(Debug, Clone, Default)]
+pub(super) struct HandlerCollector(Arc<Mutex<Tables>>);
+
+type Tables = BTreeMap<ObjectRef, Weak<Mutex<Table>>>;
+
+impl HandlerCollector {
+    pub(super) fn register(&self, configurator: &ObjectRef) -> HandlerMetrics {
+        let table = Arc::new(Mutex::new(Table::default()));
+        let mut tables = self.0.lock();
+        tables.retain(|_, table| table.strong_count() > 0);
+        tables.insert(configurator.clone(), Arc::downgrade(&table));
+        HandlerMetrics {
+            configurator: configurator.clone(),
+            table,
+        }
+    }
+}
+
+impl Collector for HandlerCollector {
+    fn encode(&self, mut encoder: DescriptorEncoder) -> Result<(), fmt::Error> {
+        let mut families = BTreeMap::new();
+        let mut add = |name: String, help: &'static str, labels: Arc<Labels>, value: Value| {
+            let (_, _, series) = families
+                .entry(name)
+                .or_insert_with(|| (help, value.metric_type(), Vec::new()));
+            series.push((labels, value));
+        };
+        let tables = self.0.lock().clone();
+        for (configurator, table) in tables {
+            let Some(table) = table.upgrade() else {
+                continue;
+            };
+            let table = table.lock();
+            for ((name, labels), value) in &table.series {
+                // The type is part of the name, so that two tenants cannot disagree about the type of a family.
+                let name = format!("handler_{}_{name}", value.metric_type().as_str());
+                add(
+                    name,
+                    "A metric that handlers report.",
+                    labels.clone(),
+                    value.clone(),
+                );
+            }
+            if table.dropped > 0 {
+                add(
+                    "handler_samples_dropped".into(),
+                    "Samples that exceeded the limit of series, or had a secret in a name.",
+                    Arc::new(own_labels(&configurator)),
+                    Value::Counter(table.dropped as f64),
+                );
+            }
+        }
+        for (name, (help, metric_type, series)) in families {
+            let mut family = encoder.encode_descriptor(&name, help, None, metric_type)?;
+            for (labels, value) in &series {
+                let mut metric = family.encode_family::<Labels>(labels)?;
+                match value {
+                    Value::Counter(total) => ConstCounter::new(*total).encode(metric)?,
+                    Value::Gauge(value) => metric.encode_gauge(value)?,
+                    Value::Histogram(histogram, _) => histogram.encode(metric)?,
+                }
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,47 @@
+//! Holds back the log of a call, because a suspended handler logs the same lines again in its next call.
+
+use std::sync::Arc;
+
+use configurator_guest::log::{LogLine, LogSink};
+use parking_lot::Mutex;
+
+/// The lines of one call, which the guest runtime limits. Dropping the log writes them.
+pub(super) struct HeldLog {
+    lines: Arc<Mutex<Vec<LogLine>>>,
+    target: LogSink,
+}
+
+impl HeldLog {
+    pub(super) fn new(target: LogSink) -> Self {
+        Self {
+            lines: Arc::default(),
+            target,
+        }
+    }
+
+    /// Returns the sink for the call.
+    pub(super) fn sink(&self) -> LogSink {
+        let lines = self.lines.clone();
+        Arc::new(move |line| lines.lock().push(line))
+    }
+
+    /// Drops an empty log, which would only keep the span of its call open.
+    pub(super) fn unless_empty(self) -> Option<Self> {
+        let has_lines = !self.lines.lock().is_empty();
+        has_lines.then_some(self)
+    }
+
+    /// Drops the log without writing it.
+    pub(super) fn discard(self) {
+        self.lines.lock().clear();
+    }
+}
+
+impl Drop for HeldLog {
+    fn drop(&mut self) {
+        let lines = std::mem::take(&mut *self.lines.lock());
+        for line in lines {
+            (self.target)(line);
+        }
+    }
+}

@@ -1,0 +1,92 @@
+//! Builds the webhook configurations. They state every field that has a default, so that they equal what the API server returns.
+
+use configurator_core::request::ObjectRef;
+use serde_json::{Value, json};
+
+use super::handlers::Hook;
+use super::registry::State;
+use super::{WebhookOptions, matching};
+use crate::objects;
+
+/// Returns the name by which the messages of the API server refer to a webhook.
+pub(super) fn webhook_name(ObjectRef { namespace, name }: &ObjectRef) -> String {
+    match namespace.as_str() {
+        "" => format!("{name}.cluster.configurator.dev"),
+        _ => format!("{name}.{namespace}.namespace.configurator.dev"),
+    }
+}
+
+/// Parses `/HOOK/NAME` or `/HOOK/NAMESPACE/NAME`.
+pub(super) fn parse_path(path: &str) -> Option<(Hook, ObjectRef)> {
+    let (hook, key) = path.strip_prefix('/')?.split_once('/')?;
+    let hook = Hook::ALL.into_iter().find(|known| known.name() == hook)?;
+    let (namespace, name) = key.split_once('/').unwrap_or(("", key));
+    Some((
+        hook,
+        ObjectRef {
+            namespace: namespace.to_owned(),
+            name: name.to_owned(),
+        },
+    ))
+}
+
+fn client_config(options: &WebhookOptions, bundle: &str, hook: Hook, key: &ObjectRef) -> Value {
+    let path = format!("/{}/{key}", hook.name());
+    match &options.authority {
+        Some(authority) => json!({"caBundle": bundle, "url": format!("https://{authority}{path}")}),
+        None => {
+            json!({"caBundle": bundle, "service": {"namespace": options.namespace, "name": options.service(), "port": 443, "path": path}})
+        }
+    }
+}
+
+/// Returns `spec.conversion` of a CustomResourceDefinition.
+pub(super) fn conversion(options: &WebhookOptions, bundle: &str, key: &ObjectRef) -> Value {
+    let client = client_config(options, bundle, Hook::Convert, key);
+    json!({"strategy": "Webhook", "webhook": {"conversionReviewVersions": ["v1"], "clientConfig": client}})
+}
+
+/// Returns the `webhooks` of a configuration. A Configurator whose module is not loaded keeps its `current` webhook, so that a restart does
+/// not turn validation off.
+pub(super) fn admission(
+    options: &WebhookOptions,
+    bundle: &str,
+    hook: Hook,
+    state: &State,
+    current: &[Value],
+) -> Vec<Value> {
+    let mut excluded = options.exclude_namespaces.clone();
+    excluded.push(options.namespace.clone());
+    let webhooks = state.entries.iter().filter_map(|(key, entry)| {
+        let spec = hook.admission(entry.effective())?;
+        let name = webhook_name(key);
+        let mut webhook = match &entry.handlers {
+            None => current.iter().find(|webhook| objects::text(webhook, "/name") == name)?.clone(),
+            Some(handlers) => json!({
+                "name": name,
+                "admissionReviewVersions": ["v1"],
+                "sideEffects": "None",
+                "matchPolicy": "Equivalent",
+                "failurePolicy": spec.failure_policy,
+                "timeoutSeconds": spec.timeout_seconds,
+                "namespaceSelector": matching::namespace_selector(handlers, &excluded),
+                "objectSelector": handlers.declared.spec.watch.label_selector,
+                "matchConditions": matching::conditions(handlers),
+                "rules": [{
+                    "apiGroups": [handlers.configurator.watch.group],
+                    "apiVersions": [handlers.configurator.watch.version],
+                    "resources": [handlers.watched.plural],
+                    "operations": Vec::from_iter(spec.operations.iter().map(|operation| operation.name())),
+                    "scope": if handlers.watched.is_namespaced { "Namespaced" } else { "Cluster" },
+                }],
+            }),
+        };
+        let fields = webhook.as_object_mut()?;
+        fields.insert("clientConfig".to_owned(), client_config(options, bundle, hook, key));
+        if hook == Hook::Default {
+            fields.insert("reinvocationPolicy".to_owned(), json!("Never"));
+        }
+        Some(webhook)
+    });
+    webhooks.collect()
+}

@@ -1,0 +1,309 @@
+//! Calls the webhook handlers of a Configurator. This code has no client and no sink, so a handler can only respond.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use configurator_core::configurator::Configurator;
+use configurator_core::document::Document;
+use configurator_core::handler::{
+    HandlerInput, HandlerOutput, Outcome, ResourceObject, WatchEvent, WatchedObject,
+};
+use configurator_guest::module::Module;
+use configurator_guest::runtime::GuestRuntime;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use tokio::sync::Semaphore;
+
+use super::mutation;
+use crate::call_mode::CallMode;
+use crate::clock::SharedClock;
+use crate::metrics::Metrics;
+use crate::permissions::WatchedResource;
+use crate::redaction::Redactor;
+use crate::resource::webhooks::AdmissionWebhookSpec;
+use crate::{call_report, objects, resource, seal};
+
+/// The argument in which a handler receives the request.
+const ARGUMENT: &str = "configurator.dev/webhook";
+/// The limit on the bodies of the reviews in progress, for each Configurator.
+pub(crate) const REVIEW_BYTES: usize = 32 << 20;
+/// The longest time for which an API server waits for any webhook.
+pub(super) const MAX_TIMEOUT: Duration = Duration::from_secs(30);
+/// The limit on the characters of a denial, a warning or a failure.
+const MAX_MESSAGE: usize = 4096;
+const MAX_WARNINGS: usize = 32;
+
+/// The type of a webhook.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Hook {
+    Default,
+    Validate,
+    Convert,
+}
+
+impl Hook {
+    pub(crate) const ALL: [Self; 3] = [Self::Default, Self::Validate, Self::Convert];
+
+    pub(crate) const fn name(self) -> &'static str {
+        match self {
+            Self::Default => "default",
+            Self::Validate => "validate",
+            Self::Convert => "convert",
+        }
+    }
+
+    pub(super) fn admission(
+        self,
+        declared: &resource::Configurator,
+    ) -> Option<&AdmissionWebhookSpec> {
+        let webhooks = declared.spec.webhooks.as_ref()?;
+        match self {
+            Self::Default => webhooks.default.as_ref(),
+            Self::Validate => webhooks.validate.as_ref(),
+            Self::Convert => None,
+        }
+    }
+
+    pub(crate) fn handler(self, declared: &resource::Configurator) -> Option<&str> {
+        Some(match self {
+            Self::Convert => &declared.spec.webhooks.as_ref()?.convert.as_ref()?.handler,
+            Self::Default | Self::Validate => &self.admission(declared)?.handler,
+        })
+    }
+}
+
+/// The `request` of an AdmissionReview. Its serialized form is the handler's argument.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub(super) struct AdmissionRequest {
+    #[serde(skip_serializing)]
+    pub(super) uid: String,
+    #[serde(skip_serializing)]
+    pub(super) object: Option<Document>,
+    pub(super) old_object: Option<Document>,
+    pub(super) operation: String,
+    pub(super) user_info: Option<Document>,
+    pub(super) dry_run: bool,
+}
+
+/// The `output` of a handler.
+#[derive(Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(super) struct Verdict {
+    pub(super) denied: Option<String>,
+    pub(super) warnings: Vec<String>,
+    pub(super) object: Option<Value>,
+    /// The object as the handler's type represents it, before any change.
+    base: Option<Value>,
+}
+
+/// The webhooks of one generation of a Configurator, with one module.
+#[derive(Clone)]
+pub(crate) struct WebhookHandlers {
+    pub(crate) declared: Arc<resource::Configurator>,
+    pub(crate) configurator: Arc<Configurator>,
+    pub(crate) watched: WatchedResource,
+    pub(crate) module: Arc<Module>,
+    pub(crate) needs_random_key: bool,
+    pub(crate) guest: GuestRuntime,
+    pub(crate) clock: SharedClock,
+    pub(crate) metrics: Arc<Metrics>,
+    pub(crate) redactor: Arc<Redactor>,
+    /// The unused part of [`REVIEW_BYTES`].
+    pub(crate) review_bytes: Arc<Semaphore>,
+}
+
+impl WebhookHandlers {
+    pub(super) fn timeout(&self, hook: Hook) -> Duration {
+        hook.admission(&self.declared).map_or(MAX_TIMEOUT, |spec| {
+            Duration::from_secs(spec.timeout_seconds.into())
+        })
+    }
+
+    /// Calls the defaulting or validating handler.
+    pub(super) async fn admit(
+        &self,
+        mode: &CallMode,
+        hook: Hook,
+        request: &AdmissionRequest,
+    ) -> Result<Verdict, String> {
+        let (object, event) = match (&request.object, &request.old_object) {
+            (Some(object), None) => (object, WatchEvent::Added),
+            (Some(object), Some(_)) => (object, WatchEvent::Modified),
+            (None, Some(old)) => (old, WatchEvent::Deleted),
+            (None, None) => return Err("the review has no object".to_owned()),
+        };
+        let mut redactor = self.redactor.clone();
+        if self.configurator.watch.group.is_empty() && self.configurator.watch.kind == "Secret" {
+            for secret in request.object.iter().chain(&request.old_object) {
+                Arc::make_mut(&mut redactor).learn_secret(&secret.to_value());
+            }
+        }
+        let input = self.input(
+            hook,
+            &request.uid,
+            WatchedObject {
+                object: object.clone(),
+                event,
+            },
+            request,
+        )?;
+        let mut verdict = self
+            .call(mode, hook, input, object.size(), redactor)
+            .await?;
+        if let Some(changed) = verdict.object.take() {
+            verdict.object = Some(mutation::defaulted(
+                &object.to_value(),
+                verdict.base.as_ref(),
+                changed,
+            )?);
+        }
+        Ok(verdict)
+    }
+
+    /// Converts an object to an `apiVersion`.
+    pub(super) async fn convert(
+        &self,
+        mode: &CallMode,
+        object: &Document,
+        api_version: &str,
+    ) -> Result<Value, String> {
+        let original = object.to_value();
+        if objects::text(&original, "/apiVersion") == api_version {
+            return Ok(original);
+        }
+        let watched = WatchedObject {
+            object: object.clone(),
+            event: WatchEvent::Resync,
+        };
+        let input = self.input(
+            Hook::Convert,
+            objects::text(&original, "/metadata/uid"),
+            watched,
+            &json!({"desiredAPIVersion": api_version}),
+        )?;
+        let verdict = self
+            .call(
+                mode,
+                Hook::Convert,
+                input,
+                object.size(),
+                self.redactor.clone(),
+            )
+            .await?;
+        match (verdict.denied, verdict.object) {
+            (Some(message), _) => Err(message),
+            (None, Some(Value::Object(converted))) => {
+                Ok(mutation::converted(&original, converted, api_version))
+            }
+            (None, _) => Err("the conversion handler returned no object".to_owned()),
+        }
+    }
+
+    fn input(
+        &self,
+        hook: Hook,
+        id: &str,
+        object: WatchedObject,
+        argument: &impl Serialize,
+    ) -> Result<Arc<HandlerInput>, String> {
+        let mut input = HandlerInput::first(hook.name(), ResourceObject::One(object));
+        input.pass_through_args.push((
+            ARGUMENT.to_owned(),
+            Document::of(argument).map_err(|error| error.to_string())?,
+        ));
+        input
+            .context
+            .configurator
+            .clone_from(&self.configurator.key.name);
+        input.context.parameters = self.configurator.parameters.clone();
+        input.context.now = self.clock.now();
+        // The contract promises a seed below 2^53.
+        input.context.seed = objects::hash(id) >> 11;
+        input.context.run_id = id.to_owned();
+        Ok(Arc::new(input))
+    }
+
+    async fn call(
+        &self,
+        mode: &CallMode,
+        hook: Hook,
+        input: Arc<HandlerInput>,
+        object_size: usize,
+        redactor: Arc<Redactor>,
+    ) -> Result<Verdict, String> {
+        let key = &self.configurator.key;
+        let handler = hook.handler(&self.declared).unwrap_or_default();
+        let mut limits = self.configurator.limits.with_objects([hook.name()]);
+        limits.deadline = limits.deadline.min(self.timeout(hook));
+        // The output may repeat the object as `base` and as `object`.
+        limits.output_size = limits.output_size.saturating_add(2 * object_size as u64);
+        let keyed = match self.needs_random_key {
+            true => Some(
+                self.guest
+                    .with_random_key(seal::random().map_err(|fault| fault.message)?),
+            ),
+            false => None,
+        };
+        let log =
+            call_report::log_sink(key, &input.context, redactor.clone(), tracing::Span::none());
+        let report = mode
+            .call(
+                keyed.as_ref().unwrap_or(&self.guest),
+                &self.module,
+                handler,
+                &input,
+                limits,
+                log,
+            )
+            .await;
+        let outcome = call_report::outcome_of(&report.result);
+        let verdict = report
+            .result
+            .map_err(|fault| fault.to_string())
+            .and_then(|output| verdict_of(hook, output));
+        let outcome = if outcome == "ok" && verdict.is_err() {
+            "invalid_output"
+        } else {
+            outcome
+        };
+        self.metrics
+            .call(key, outcome, report.cost.cpu_time, report.cost.log_dropped);
+        let clean = |text: &str| String::from_iter(redactor.redact(text).chars().take(MAX_MESSAGE));
+        let mut verdict = verdict.map_err(|error| {
+            let message = format!("the handler {handler:?} failed: {}", clean(&error));
+            tracing::warn!(configurator = %key, webhook = hook.name(), "{message}");
+            message
+        })?;
+        verdict.warnings.truncate(MAX_WARNINGS);
+        for text in verdict.warnings.iter_mut().chain(&mut verdict.denied) {
+            *text = clean(text);
+        }
+        Ok(verdict)
+    }
+}
+
+fn verdict_of(hook: Hook, mut output: HandlerOutput) -> Result<Verdict, String> {
+    if let Outcome::Failed(error) = output.outcome {
+        return Err(error.message);
+    }
+    let document = output.output.take();
+    let mut empty = HandlerOutput::default();
+    empty.requests.execute_strategy = output.requests.execute_strategy;
+    empty.requests.batch_error_strategy = output.requests.batch_error_strategy;
+    if output != empty {
+        return Err("a webhook handler may only set `output`; move its requests, sets, statuses and events to a phase".to_owned());
+    }
+    let verdict = document
+        .map(|document| document.read::<Verdict>())
+        .transpose();
+    let verdict = verdict
+        .map_err(|error| format!("invalid `output`: {error}"))?
+        .unwrap_or_default();
+    if hook == Hook::Validate && verdict.object.is_some() {
+        return Err(
+            "a validating handler cannot change the object; use spec.webhooks.default".to_owned(),
+        );
+    }
+    Ok(verdict)
+}

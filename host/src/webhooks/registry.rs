@@ -1,0 +1,167 @@
+//! The webhooks that a host serves, by Configurator.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
+
+use configurator_core::request::ObjectRef;
+use tokio::sync::watch;
+
+use super::handlers::{Hook, WebhookHandlers};
+use crate::resource;
+
+/// The number of removed webhooks that the registry remembers.
+const MAX_REMOVED: usize = 1024;
+
+/// A Configurator that has webhooks.
+#[derive(Clone)]
+pub(crate) struct Entry {
+    /// The newest generation. The handlers may belong to an earlier one.
+    pub(crate) declared: Arc<resource::Configurator>,
+    pub(crate) is_loading: bool,
+    pub(crate) handlers: Option<Arc<WebhookHandlers>>,
+}
+
+impl Entry {
+    /// Returns the generation whose webhooks apply.
+    pub(super) fn effective(&self) -> &resource::Configurator {
+        self.handlers
+            .as_ref()
+            .map_or(&self.declared, |handlers| &handlers.declared)
+    }
+
+    pub(super) fn has(&self, hook: Hook) -> bool {
+        hook.handler(self.effective()).is_some()
+    }
+
+    fn is_same(&self, other: &Self) -> bool {
+        let identity = |entry: &Self| {
+            (
+                Arc::as_ptr(&entry.declared),
+                entry.is_loading,
+                entry.handlers.as_ref().map(Arc::as_ptr),
+            )
+        };
+        identity(self) == identity(other)
+    }
+}
+
+#[derive(Default)]
+pub(super) struct State {
+    pub(super) is_listed: bool,
+    has_started: bool,
+    pub(super) entries: BTreeMap<ObjectRef, Entry>,
+    /// The webhooks that the API server may still call, because it learns of their removal later.
+    removed: VecDeque<(ObjectRef, Hook)>,
+}
+
+impl State {
+    fn update_started(&mut self) {
+        self.has_started |= self.is_listed
+            && self
+                .entries
+                .values()
+                .all(|entry| entry.handlers.is_some() || !entry.is_loading);
+    }
+}
+
+/// The webhooks of a host. Clones share them.
+#[derive(Clone, Default)]
+pub(crate) struct Registry(pub(super) watch::Sender<State>);
+
+impl Registry {
+    /// Records that every Configurator with webhooks has an entry.
+    pub(crate) fn set_listed(&self) {
+        self.0.send_modify(|state| {
+            state.is_listed = true;
+            state.update_started();
+        });
+    }
+
+    /// Replaces or removes the entry of a Configurator.
+    pub(crate) fn set(&self, key: &ObjectRef, entry: Option<Entry>) {
+        self.0.send_if_modified(|state| {
+            let before = match &entry {
+                Some(entry) => state.entries.insert(key.clone(), entry.clone()),
+                None => state.entries.remove(key),
+            };
+            match (&before, &entry) {
+                (None, None) => return false,
+                (Some(before), Some(entry)) if before.is_same(entry) => return false,
+                _ => {}
+            }
+            for hook in Hook::ALL {
+                let has =
+                    |entry: &Option<Entry>| entry.as_ref().is_some_and(|entry| entry.has(hook));
+                if has(&before) && !has(&entry) {
+                    state.removed.push_front((key.clone(), hook));
+                }
+            }
+            state.removed.truncate(MAX_REMOVED);
+            state.update_started();
+            true
+        });
+    }
+
+    /// Returns the oldest ClusterConfigurator that converts a kind.
+    pub(crate) fn converter(&self, group: &str, kind: &str) -> Option<Entry> {
+        let state = self.0.borrow();
+        let cluster_wide = state
+            .entries
+            .iter()
+            .filter(|(key, _)| key.namespace.is_empty())
+            .map(|(_, entry)| entry);
+        let converters = cluster_wide.filter(|entry| {
+            let watched = entry.effective().spec.watch.group_version_kind();
+            entry.has(Hook::Convert)
+                && watched.is_some_and(|watched| watched.group == group && watched.kind == kind)
+        });
+        converters
+            .min_by_key(|entry| entry.declared.metadata.creation_timestamp.clone())
+            .cloned()
+    }
+
+    pub(super) async fn started(&self) {
+        self.wait_for(|state| state.has_started.then_some(())).await;
+    }
+
+    pub(super) async fn serving(&self, key: &ObjectRef) {
+        self.wait_for(|state| state.entries.get(key)?.handlers.as_ref().map(|_| ()))
+            .await;
+    }
+
+    /// Returns the handlers for a webhook, or `None` if it was removed. Waits for an unknown webhook, because another replica may have
+    /// loaded and registered it first.
+    pub(super) async fn find(
+        &self,
+        key: &ObjectRef,
+        hook: Hook,
+    ) -> Result<Option<Arc<WebhookHandlers>>, String> {
+        self.wait_for(|state| match state.entries.get(key) {
+            Some(entry) if entry.has(hook) && entry.handlers.is_some() => {
+                Some(Ok(entry.handlers.clone()))
+            }
+            Some(entry) if entry.is_loading => None,
+            Some(entry) if hook.handler(&entry.declared).is_some() => Some(Err(not_running(key))),
+            _ => state
+                .removed
+                .contains(&(key.clone(), hook))
+                .then_some(Ok(None)),
+        })
+        .await
+    }
+
+    async fn wait_for<T>(&self, found: impl Fn(&State) -> Option<T>) -> T {
+        let mut changes = self.0.subscribe();
+        loop {
+            if let Some(found) = found(&changes.borrow_and_update()) {
+                return found;
+            }
+            // `self` holds the sender.
+            let _ = changes.changed().await;
+        }
+    }
+}
+
+pub(super) fn not_running(key: &ObjectRef) -> String {
+    format!("the Configurator {key} is not running; see `configurator status {key}`")
+}

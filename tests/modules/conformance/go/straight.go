@@ -1,0 +1,90 @@
+package conformance
+
+import (
+	"strings"
+	"time"
+
+	configurator "configurator.dev/sdk"
+	"configurator.dev/sdk/configstore"
+	"configurator.dev/sdk/http"
+	"configurator.dev/sdk/kubernetes"
+	"configurator.dev/sdk/log"
+)
+
+const userURL = "https://api.example/users/ada"
+
+func init() {
+	configurator.Register(
+		configurator.Handler{Name: "straight-members", Run: configurator.Reconciler(straightMembers)},
+		configurator.Handler{Name: "straight-account", Run: configurator.Reconciler(straightAccount)},
+		configurator.Handler{Name: "straight-cleanup", Run: configurator.Reconciler(straightCleanup)},
+		configurator.Handler{Name: "straight-edges", Run: configurator.Reconciler(straightEdges)},
+	)
+}
+
+func straightMembers(app *configurator.JSON, cluster *configurator.Cluster) (*configurator.Output, error) {
+	var settings, web configurator.JSON
+	if _, err := cluster.Get(kubernetes.ConfigMap.Get("default", "settings"), &settings); err != nil {
+		return nil, err
+	}
+	if _, err := cluster.Member("web", &web); err != nil {
+		return nil, err
+	}
+	status := object{"level": settings.At("data", "level").Text(), "ready": web.At("status", "readyReplicas").Int()}
+	return configurator.Desired(object{"web": app.At("spec", "web").JSON()}).Status(status), nil
+}
+
+func straightAccount(_ *configurator.JSON, cluster *configurator.Cluster) (*configurator.Output, error) {
+	// This function ignores the suspensions of its reads, and panics on the missing response.
+	var token string
+	zone, _, _ := cluster.Config("zone")
+	cluster.Secret("token", &token)
+	user, _ := cluster.Fetch(userURL)
+	if user.Status == 404 {
+		created, err := cluster.Send("create", http.Post(userURL))
+		if err != nil {
+			return nil, err
+		}
+		user = created.HTTPResponse
+	}
+	status := object{"id": configurator.JSON(user.Body).At("id").Int(), "token": len(token), "zone": zone}
+	return configurator.NewOutput().Status(status).End(configurator.Again{After: time.Hour}), nil
+}
+
+func straightCleanup(_ *configurator.JSON, cluster *configurator.Cluster) (*configurator.Output, error) {
+	_, err := cluster.Send("delete", http.New("DELETE", userURL))
+	return nil, err
+}
+
+func straightEdges(_ *configurator.JSON, cluster *configurator.Cluster) (*configurator.Output, error) {
+	log.Info("before the reads")
+	var login configurator.JSON
+	if _, err := cluster.Get(kubernetes.Secret.Get("default", "login"), &login); err != nil {
+		log.Warn("swallowed")
+		cluster.Send("wrong", http.Post(userURL))
+		return configurator.NewOutput().Status(object{"wrong": true}), nil
+	}
+	results, err := cluster.ReadAll(
+		kubernetes.Secret.Get("default", "login"),
+		configstore.Basic(login.At("data", "key").Text()).Get(),
+		configstore.Basic(strings.Repeat("é", 101)).Get(),
+		configstore.TwoLayers("a", "b").Get(),
+		configstore.Workload("default", "Deployment", "web").Get(),
+		kubernetes.Deployment.Get("default", "absent"),
+	)
+	if err != nil {
+		return nil, err
+	}
+	found := 0
+	for _, result := range results {
+		if result.Error == nil {
+			found++
+		}
+	}
+	var listed []configurator.JSON
+	if err := cluster.List(kubernetes.Secret.List("default", kubernetes.Labels("app=web")), &listed); err != nil {
+		return nil, err
+	}
+	log.Info("after the reads")
+	return configurator.NewOutput().Status(object{"found": found, "listed": len(listed)}), nil
+}

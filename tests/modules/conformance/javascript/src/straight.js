@@ -1,0 +1,54 @@
+// Straight-line handlers.
+
+import { desired, http, log, Output, reconciler } from 'configurator-sdk';
+import { Basic, Entry, TwoLayers } from 'configurator-sdk/configstore';
+import { CONFIG_MAP, DEPLOYMENT, SECRET } from 'configurator-sdk/kubernetes';
+
+const USER = 'https://api.example/users/ada';
+
+export const members = reconciler((app, cluster) => {
+  const settings = cluster.get(CONFIG_MAP, 'default', 'settings');
+  const web = cluster.member('web');
+  return desired({ web: app.spec.web }).status({ level: settings?.data.level ?? '', ready: web?.status?.readyReplicas ?? 0 });
+});
+
+export const account = reconciler((_, cluster) => {
+  const zone = cluster.config('zone');
+  const token = cluster.secret('token');
+  let user = cluster.fetch(USER);
+  if (user.status === 404) {
+    user = cluster.send('create', http.post(USER)).response;
+  }
+  return new Output().status({ id: user.json().id, token: token.length, zone }).again(3_600_000);
+});
+
+export const cleanup = reconciler((_, cluster) => {
+  cluster.send('delete', http.send('DELETE', USER));
+});
+
+export const edges = reconciler((_, cluster) => {
+  log.info('before the reads');
+  let login;
+  try {
+    login = cluster.get(SECRET, 'default', 'login');
+  } catch {
+    log.warn('swallowed');
+    try {
+      cluster.send('wrong', http.post(USER));
+    } catch {
+      return new Output().status({ wrong: true });
+    }
+  }
+  const reads = [
+    SECRET.get('default', 'login'),
+    new Basic(login.data.key).get(),
+    new Basic('é'.repeat(101)).get(),
+    new TwoLayers('a', 'b').get(),
+    Entry.workload('default', 'Deployment', 'web').get(),
+    DEPLOYMENT.get('default', 'absent'),
+  ];
+  const found = cluster.readAll(reads).filter((result) => !result.error).length;
+  const listed = cluster.list(SECRET, 'default', { labels: 'app=web' });
+  log.info('after the reads');
+  return new Output().status({ found, listed: listed.length });
+});

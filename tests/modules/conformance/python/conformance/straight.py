@@ -1,0 +1,57 @@
+"""Straight-line handlers."""
+
+from contextlib import suppress
+from datetime import timedelta
+
+from configurator_sdk import Output, http, log
+from configurator_sdk.cluster import Cluster, Object, desired, reconciler
+from configurator_sdk.configstore import Basic, Entry, TwoLayers
+from configurator_sdk.kubernetes import CONFIG_MAP, DEPLOYMENT, SECRET
+
+USER = "https://api.example/users/ada"
+
+
+@reconciler("straight-members")
+def members(app: Object, cluster: Cluster) -> Output:
+    settings = cluster.get(CONFIG_MAP, "default", "settings")
+    web = cluster.member("web")
+    status = {"level": settings["data"]["level"] if settings else "", "ready": web.status.get("readyReplicas", 0) if web else 0}
+    return desired(web=app.spec["web"]).status(status)
+
+
+@reconciler("straight-account")
+def account(_: Object, cluster: Cluster) -> Output:
+    zone, token = cluster.config("zone"), cluster.secret("token")
+    user = cluster.fetch(USER)
+    if user.status == 404:
+        user = cluster.send("create", http.post(USER)).response
+    return Output().status({"id": user.json()["id"], "token": len(token), "zone": zone}).again(timedelta(hours=1))
+
+
+@reconciler("straight-cleanup")
+def cleanup(_: Object, cluster: Cluster) -> None:
+    cluster.send("delete", http.send("DELETE", USER))
+
+
+@reconciler("straight-edges")
+def edges(_: Object, cluster: Cluster) -> Output:
+    log.info("before the reads")
+    try:
+        login = cluster.get(SECRET, "default", "login")
+    except BaseException:  # noqa: BLE001 - swallows the suspension on purpose
+        log.warn("swallowed")
+        with suppress(BaseException):
+            cluster.send("wrong", http.post(USER))
+        return Output().status({"wrong": True})
+    reads = [
+        SECRET.get("default", "login"),
+        Basic(login["data"]["key"] if login else "").get(),
+        Basic("é" * 101).get(),
+        TwoLayers("a", "b").get(),
+        Entry.workload("default", "Deployment", "web").get(),
+        DEPLOYMENT.get("default", "absent"),
+    ]
+    found = sum(result.error is None for result in cluster.read_all(reads))
+    listed = cluster.list(SECRET, "default", labels="app=web")
+    log.info("after the reads")
+    return Output().status({"found": found, "listed": len(listed)})

@@ -1,0 +1,71 @@
+//! Straight-line handlers.
+
+use std::time::Duration;
+
+use configurator_sdk::configstore::{Basic, Entry, TwoLayers};
+use configurator_sdk::http::Http;
+use configurator_sdk::kubernetes::{CONFIG_MAP, DEPLOYMENT, SECRET};
+use configurator_sdk::{Cluster, HandlerError, Operation, Output, desired, log};
+use serde_json::{Value, json};
+
+const USER: &str = "https://api.example/users/ada";
+
+pub fn members(app: Value, cluster: &Cluster) -> Result<Output, HandlerError> {
+    let settings: Value = cluster
+        .get(CONFIG_MAP, ("default", "settings"))?
+        .unwrap_or_default();
+    let web: Value = cluster.member("web")?.unwrap_or_default();
+    let status = json!({"level": settings["data"]["level"].as_str().unwrap_or_default(), "ready": web["status"]["readyReplicas"].as_u64().unwrap_or(0)});
+    Ok(desired([("web", app["spec"]["web"].clone())]).status(status))
+}
+
+pub fn account(_: Value, cluster: &Cluster) -> Result<Output, HandlerError> {
+    let (zone, token) = (cluster.config("zone")?, cluster.secret::<String>("token")?);
+    let mut user = cluster.fetch(USER)?;
+    if user.status == 404 {
+        user = cluster
+            .send("create", Http::post(USER))?
+            .response()?
+            .clone();
+    }
+    let status = json!({"id": user.json::<Value>()?["id"], "token": token.unwrap_or_default().len(), "zone": zone});
+    Ok(Output::new()
+        .status(status)
+        .again_after(Duration::from_secs(3600)))
+}
+
+pub fn cleanup(_: Value, cluster: &Cluster) -> Result<Output, HandlerError> {
+    cluster.send("delete", Http::new("DELETE", USER))?;
+    Ok(Output::new())
+}
+
+pub fn edges(_: Value, cluster: &Cluster) -> Result<Output, HandlerError> {
+    log::info("before the reads");
+    let Ok(login) = cluster.get::<Value>(SECRET, ("default", "login")) else {
+        log::warn("swallowed");
+        let _ = cluster.send("wrong", Http::post(USER));
+        return Ok(Output::new().status(json!({"wrong": true})));
+    };
+    let reads: [Operation; 6] = [
+        SECRET.get(("default", "login")).into(),
+        Basic::new(
+            login.unwrap_or_default()["data"]["key"]
+                .as_str()
+                .unwrap_or_default(),
+        )
+        .get()
+        .into(),
+        Basic::new("é".repeat(101)).get().into(),
+        TwoLayers::new("a", "b").get().into(),
+        Entry::workload("default", "Deployment", "web").get().into(),
+        DEPLOYMENT.get(("default", "absent")).into(),
+    ];
+    let found = cluster
+        .read_all(reads)?
+        .iter()
+        .filter(|result| result.error.is_none())
+        .count();
+    let listed: Vec<Value> = cluster.list(SECRET.list("default").labels("app=web"))?;
+    log::info("after the reads");
+    Ok(Output::new().status(json!({"found": found, "listed": listed.len()})))
+}

@@ -1,0 +1,252 @@
+//! The program serves a real API server, under the printed roles.
+
+use std::cell::Cell;
+use std::net::SocketAddr;
+
+use anyhow::{Context as _, Result, ensure};
+use configurator_host::resource::definitions;
+use configurator_tests::controlplane::ControlPlaneOptions;
+use configurator_tests::guests;
+use configurator_tests::program::Program;
+use configurator_tests::webhooks::{self, NAMESPACE, file, free_address, manifest, review};
+use configurator_tests::world::apply;
+use k8s_openapi::api::core::v1::Secret;
+use kube::Api;
+use serde_json::json;
+
+use super::{
+    attempt, check_finalizers, check_handlers, check_removal, check_tenant, contains, namespace,
+    policy, until_attempt, until_contains, until_status,
+};
+use crate::deploy::cluster::{Cluster, rbac};
+
+/// A cluster with the objects that the chart creates.
+struct Installation {
+    cluster: Cluster,
+    address: SocketAddr,
+}
+
+impl Installation {
+    async fn new(configurator: &str, flags: &str) -> Result<Self> {
+        let cluster = Cluster::private(&ControlPlaneOptions::API).await;
+        for definition in definitions() {
+            apply(&cluster.client, &definition).await?;
+        }
+        let configuration = |kind: &str| json!({"apiVersion": "admissionregistration.k8s.io/v1", "kind": kind, "metadata": {"name": "configurator"}});
+        for object in [
+            manifest("crd.yaml")?,
+            namespace(NAMESPACE),
+            namespace("shop"),
+            configuration("MutatingWebhookConfiguration"),
+            configuration("ValidatingWebhookConfiguration"),
+            json!({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": "configurator", "namespace": NAMESPACE}}),
+            json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "configurator-webhooks", "namespace": NAMESPACE}}),
+        ] {
+            apply(&cluster.client, &object).await?;
+        }
+        cluster.kubectl(
+            "apply -f -",
+            &rbac(&[&file("crd.yaml"), &file(configurator)], flags),
+        );
+        let kubeconfig = cluster.kubeconfig(NAMESPACE, &cluster.token(NAMESPACE, "configurator"));
+        std::fs::write(cluster.info.dir.join("host.kubeconfig"), kubeconfig)?;
+        Ok(Self {
+            cluster,
+            address: free_address()?,
+        })
+    }
+
+    fn host(&self, listen: SocketAddr) -> Result<Program> {
+        webhooks::host(
+            &self.cluster.info.dir.join("host.kubeconfig"),
+            listen,
+            self.address,
+        )
+    }
+
+    /// Returns a client that trusts only one certificate of a Secret.
+    async fn trusting(&self, secret: &str, key: &str) -> Result<reqwest::Client> {
+        let secret = Api::<Secret>::namespaced(self.cluster.client.clone(), NAMESPACE)
+            .get(secret)
+            .await?;
+        webhooks::client(&secret.data.context("the Secret is empty")?[key].0)
+    }
+}
+
+async fn until_responding(client: &reqwest::Client, address: SocketAddr) -> Result<()> {
+    until_contains("responds", async || {
+        review(client, address)
+            .await
+            .map(|()| "responds".to_owned())
+    })
+    .await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_api_server_calls_the_handlers() -> Result<()> {
+    let installation = Installation::new("configurator.yaml", "--webhooks").await?;
+    let (cluster, client, address) = (
+        &installation.cluster,
+        &installation.cluster.client,
+        installation.address,
+    );
+    let mut host = installation.host(address)?.start()?;
+    check_handlers(client)
+        .await
+        .with_context(|| host.stderr())?;
+    contains(
+        &attempt(client, NAMESPACE, json!({"size": 11})).await?,
+        r#"{"size":11}"#,
+    )?;
+
+    let direct = installation
+        .trusting("configurator-webhooks", "tls.crt")
+        .await?;
+    let post = || direct.post(format!("https://{address}/validate/widgets"));
+    // The length is unknown in advance, and only the last byte exceeds the limit.
+    let oversized = futures::stream::iter([std::io::Result::Ok(vec![b' '; (7 << 20) + 1])]);
+    assert_eq!(
+        post()
+            .body(reqwest::Body::wrap_stream(oversized))
+            .send()
+            .await?
+            .status(),
+        413
+    );
+    assert_eq!(post().body("{").send().await?.status(), 400);
+
+    // The API server converts an object before it evaluates the conditions, so this part watches the storage version.
+    let mut configurator = manifest("configurator.yaml")?;
+    configurator["spec"]["watch"]["apiVersion"] = json!("example.com/v1");
+    configurator["spec"]["limits"]["deadline"] = json!("20s");
+    configurator["spec"]["webhooks"]["validate"]["timeoutSeconds"] = json!(1);
+    apply(client, &configurator).await?;
+    until_attempt(
+        client,
+        "default",
+        json!({"mode": "loop"}),
+        "context deadline exceeded",
+    )
+    .await?;
+    host.signal("TERM")?;
+    ensure!(host.wait_for_exit()?.success(), "{}", host.stderr());
+    check_finalizers(client, "connection refused").await?;
+
+    let host = installation.host(address)?.start()?;
+    check_removal(client).await.with_context(|| host.stderr())?;
+    let names = "get mutatingwebhookconfigurations,validatingwebhookconfigurations -o jsonpath=<{..webhooks[*].name}>";
+    until_contains("<>", async || Ok(cluster.kubectl(names, ""))).await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn every_replica_responds_during_a_swap_and_a_rotation() -> Result<()> {
+    let installation = Installation::new("configurator.yaml", "--webhooks --cluster-store").await?;
+    let (cluster, client) = (&installation.cluster, &installation.cluster.client);
+    // A custom section gives the module another digest.
+    let module = [
+        std::fs::read(guests::folder()?.join("webhooks.wasm"))?,
+        vec![0, 2, 1, b'x'],
+    ]
+    .concat();
+    std::fs::write(cluster.info.dir.join("next.wasm"), module)?;
+    let addresses = [installation.address, free_address()?];
+    let mut hosts = Vec::new();
+    for address in addresses {
+        let host = installation
+            .host(address)?
+            .arg("--modules")
+            .arg(&cluster.info.dir)
+            .args("--shards 1 --log info");
+        hosts.push(
+            host.env(
+                "CONFIGURATOR_SHARDING__HOST",
+                format!("host-{}", address.port()),
+            )
+            .start()?,
+        );
+    }
+    let mut configurator = manifest("configurator.yaml")?;
+    apply(client, &configurator).await?;
+    until_attempt(client, "default", json!({"size": 1}), "blue")
+        .await
+        .with_context(|| hosts[0].stderr())?;
+    let direct = installation
+        .trusting("configurator-webhooks", "tls.crt")
+        .await?;
+    let next = installation
+        .trusting("configurator-webhooks", "next.crt")
+        .await?;
+    ensure!(review(&next, addresses[0]).await.is_err());
+    until_responding(&direct, addresses[1]).await?;
+
+    let is_done = Cell::new(false);
+    let calling = async {
+        while !is_done.get() {
+            for address in addresses {
+                review(&direct, address).await?;
+            }
+            contains(
+                &attempt(client, "default", json!({"size": 1})).await?,
+                "blue",
+            )?;
+        }
+        anyhow::Ok(())
+    };
+    let changing = async {
+        configurator["spec"]["module"]["file"] = json!("next.wasm");
+        apply(client, &configurator).await?;
+        for host in &hosts {
+            until_contains("the module was swapped", async || Ok(host.stderr())).await?;
+        }
+        let due = jiff::Timestamp::now() - jiff::SignedDuration::from_hours(91 * 24);
+        let patch = json!({"stringData": {"rotated-at": format!("{due:.0}")}});
+        cluster.kubectl(
+            &format!("patch secret configurator-webhooks -n {NAMESPACE} -p {patch}"),
+            "",
+        );
+        for address in addresses {
+            until_responding(&next, address).await?;
+        }
+        is_done.set(true);
+        anyhow::Ok(())
+    };
+    tokio::try_join!(calling, changing)?;
+    contains(
+        &attempt(client, "default", json!({"size": 1})).await?,
+        "blue",
+    )
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_tenant_needs_its_grants_on_a_host_with_an_issued_certificate() -> Result<()> {
+    let installation = Installation::new("tenant.yaml", "--webhooks").await?;
+    let (cluster, client) = (&installation.cluster, &installation.cluster.client);
+    cluster.kubectl("create role issued -n configurator --verb get,list,watch --resource secrets --resource-name issued", "");
+    cluster.kubectl("create rolebinding issued -n configurator --role issued --serviceaccount configurator:configurator", "");
+    apply(client, &webhooks::issued_secret()?).await?;
+    let host = installation
+        .host(installation.address)?
+        .env("CONFIGURATOR_WEBHOOKS__CERTIFICATE_SECRET", "issued")
+        .start()?;
+    check_tenant(client).await.with_context(|| host.stderr())?;
+
+    apply(client, &webhooks::issued_secret()?).await?;
+    let renewed = installation.trusting("issued", "tls.crt").await?;
+    let url = format!("https://{}/", installation.address);
+    until_contains("unknown webhook", async || {
+        Ok(renewed.get(&url).send().await?.text().await?)
+    })
+    .await?;
+
+    let tenant = manifest("tenant.yaml")?;
+    apply(client, &policy(true, &["watch", "patch"])).await?;
+    apply(client, &tenant).await?;
+    until_attempt(client, "shop", json!({"size": 1}), "blue").await?;
+    let read_only = json!({"rules": [{"apiGroups": ["example.com"], "resources": ["widgets"], "verbs": ["get", "list", "watch"]}]});
+    cluster.kubectl(
+        &format!("patch role configurator-default -n shop -p {read_only}"),
+        "",
+    );
+    until_status(client, &tenant, "ServiceAccountForbidden").await?;
+    until_attempt(client, "shop", json!({"size": 1}), r#"{"size":1}"#).await
+}
