@@ -10,7 +10,6 @@ use std::sync::Arc;
 use configurator_core::configurator::Configurator;
 use configurator_core::digest::digest_of;
 use configurator_core::fault::{Fault, FaultKind};
-use configurator_core::glob;
 use configurator_core::request::ObjectRef;
 use k8s_openapi::api::core::v1::Namespace;
 use kube::api::{Api, ApiResource, DynamicObject, ListParams};
@@ -322,10 +321,7 @@ impl Reviewer<'_> {
             BTreeSet::from_iter(namespaces.iter().map(|namespace| namespace.name_any()));
         namespaces.retain(|name| {
             (watch.namespaces.is_empty() || watch.namespaces.contains(name))
-                && !watch
-                    .exclude_namespaces
-                    .iter()
-                    .any(|pattern| glob::matches(pattern, name))
+                && !watch.excludes(name)
         });
         let api = objects::api_for(self.client.clone(), resource, own_namespace);
         let params = ListParams::default()

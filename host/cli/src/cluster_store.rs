@@ -1,9 +1,9 @@
 //! The settings of the cluster store, and the check that the cluster lets a host use it.
 
 use anyhow::Context as _;
-use configurator_host::objects::ObjectError;
+use configurator_host::objects::{self, ObjectError};
 use configurator_host::permissions::{Permission, Permissions};
-use k8s_openapi::api::authorization::v1::{ResourceAttributes, SelfSubjectAccessReview};
+use k8s_openapi::api::authorization::v1::ResourceAttributes;
 use k8s_openapi::api::core::v1::Namespace;
 use kube::api::PostParams;
 use kube::{Api, Client};
@@ -79,26 +79,14 @@ pub async fn prepare(client: &Client, namespace: &str) -> anyhow::Result<Access>
 }
 
 async fn is_allowed(client: &Client, permission: &Permission) -> Result<bool, ObjectError> {
-    let mut review = SelfSubjectAccessReview::default();
-    review.spec.resource_attributes = Some(ResourceAttributes {
+    let request = ResourceAttributes {
         namespace: Some(permission.namespace.clone()),
         group: Some(permission.group.clone()),
         resource: Some(permission.resource.clone()),
         verb: Some(permission.verb.to_owned()),
         ..ResourceAttributes::default()
-    });
-    let review = Api::<SelfSubjectAccessReview>::all(client.clone())
-        .create(&PostParams::default(), &review)
-        .await?;
-    let status = review.status.unwrap_or_default();
-    match status
-        .evaluation_error
-        .filter(|error| !status.allowed && !error.is_empty())
-    {
-        // An authorizer that is unavailable has denied nothing.
-        Some(error) => Err(kube::Error::Service(error.into()).into()),
-        None => Ok(status.allowed),
-    }
+    };
+    Ok(objects::is_allowed(client, request).await?)
 }
 
 async fn create_namespace(client: &Client, name: &str) -> Result<Access, ObjectError> {

@@ -10,11 +10,8 @@ use configurator_build::rust_toolchain::{TARGET, Toolchain};
 use configurator_host::objects;
 use jiff::fmt::rfc2822::DateTimeParser;
 use jiff::{SignedDuration, Timestamp};
-use k8s_openapi::api::authorization::v1::{
-    ResourceAttributes, SelfSubjectAccessReview, SelfSubjectAccessReviewSpec,
-};
+use k8s_openapi::api::authorization::v1::ResourceAttributes;
 use kube::Client;
-use kube::api::{Api, PostParams};
 
 use crate::cache::CacheFolderArgs;
 use crate::connection::NamespaceArgs;
@@ -244,7 +241,6 @@ async fn denied_permissions(
     namespace: &str,
     permissions: &[Permission],
 ) -> Result<Vec<String>> {
-    let api: Api<SelfSubjectAccessReview> = Api::all(client.clone());
     let mut denied = Vec::new();
     for &(verb, group, resource) in permissions {
         let mut parts = resource.split('/').map(str::to_owned);
@@ -256,16 +252,8 @@ async fn denied_permissions(
             subresource: parts.next(),
             ..ResourceAttributes::default()
         };
-        let review = SelfSubjectAccessReview {
-            spec: SelfSubjectAccessReviewSpec {
-                resource_attributes: Some(attributes),
-                ..SelfSubjectAccessReviewSpec::default()
-            },
-            ..SelfSubjectAccessReview::default()
-        };
-        let review = api.create(&PostParams::default(), &review).await;
-        let review = review.map_err(|error| anyhow!(objects::describe_error(&error)))?;
-        if !review.status.is_some_and(|status| status.allowed) {
+        let answer = objects::is_allowed(client, attributes).await;
+        if !answer.map_err(|error| anyhow!(objects::describe_error(&error)))? {
             denied.push(format!("{verb} {resource}"));
         }
     }

@@ -6,9 +6,11 @@ use std::time::Duration;
 pub use configurator_core::field::text;
 pub use configurator_core::kubernetes_call::path_segment;
 use http::header::{ACCEPT, CONTENT_TYPE, HeaderValue};
+use k8s_openapi::api::authorization::v1::{ResourceAttributes, SelfSubjectAccessReview};
 use kube::Client;
 use kube::api::{
     Api, ApiResource, DynamicObject, GetParams, ListMeta, ListParams, Patch, PatchParams,
+    PostParams,
 };
 use kube::core::{GroupVersionKind, Request, Status};
 use kube::discovery::{self, ApiCapabilities, Scope};
@@ -380,3 +382,24 @@ impl WrittenObject {
 
 /// A request that writes an object, as [`kube::core::Request`] builds it.
 pub type WriteRequest = Result<http::Request<Vec<u8>>, kube::core::request::Error>;
+
+/// Asks the API server whether the client's user may send a request.
+///
+/// # Errors
+/// Fails if the server or its authorizer gives no answer.
+pub async fn is_allowed(client: &Client, request: ResourceAttributes) -> Result<bool, kube::Error> {
+    let mut review = SelfSubjectAccessReview::default();
+    review.spec.resource_attributes = Some(request);
+    let review = Api::<SelfSubjectAccessReview>::all(client.clone())
+        .create(&PostParams::default(), &review)
+        .await?;
+    let status = review.status.unwrap_or_default();
+    match status
+        .evaluation_error
+        .filter(|error| !status.allowed && !error.is_empty())
+    {
+        // An authorizer that is unavailable has denied nothing.
+        Some(error) => Err(kube::Error::Service(error.into())),
+        None => Ok(status.allowed),
+    }
+}

@@ -14,11 +14,8 @@ use configurator_core::service_account::ServiceAccount;
 use configurator_core::time::Timestamp;
 use futures::future::BoxFuture;
 use futures::{FutureExt as _, StreamExt as _, TryStreamExt as _, stream};
-use k8s_openapi::api::authorization::v1::{
-    ResourceAttributes, SelfSubjectAccessReview, SelfSubjectAccessReviewSpec,
-};
+use k8s_openapi::api::authorization::v1::ResourceAttributes;
 use kube::Client;
-use kube::api::{Api, PostParams};
 use parking_lot::Mutex;
 use tokio::sync::Semaphore;
 
@@ -460,23 +457,14 @@ pub(crate) async fn is_allowed(
     permission: &Permission,
 ) -> Result<bool, kube::Error> {
     let non_empty = |text: &str| (!text.is_empty()).then(|| text.to_owned());
-    let review = SelfSubjectAccessReview {
-        spec: SelfSubjectAccessReviewSpec {
-            resource_attributes: Some(ResourceAttributes {
-                namespace: non_empty(&permission.namespace),
-                group: non_empty(&permission.group),
-                resource: non_empty(&permission.resource),
-                subresource: non_empty(&permission.subresource),
-                name: non_empty(&permission.name),
-                verb: non_empty(permission.verb),
-                ..ResourceAttributes::default()
-            }),
-            ..SelfSubjectAccessReviewSpec::default()
-        },
-        ..SelfSubjectAccessReview::default()
+    let request = ResourceAttributes {
+        namespace: non_empty(&permission.namespace),
+        group: non_empty(&permission.group),
+        resource: non_empty(&permission.resource),
+        subresource: non_empty(&permission.subresource),
+        name: non_empty(&permission.name),
+        verb: non_empty(permission.verb),
+        ..ResourceAttributes::default()
     };
-    let response = Api::all(client.clone())
-        .create(&PostParams::default(), &review)
-        .await?;
-    Ok(response.status.is_some_and(|status| status.allowed))
+    objects::is_allowed(client, request).await
 }
