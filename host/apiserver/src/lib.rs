@@ -48,9 +48,7 @@ mod history;
 mod json;
 mod json_body;
 mod keys;
-mod labels;
 mod media;
-mod names;
 mod namespace_defaults;
 mod object;
 mod openapi;
@@ -82,11 +80,20 @@ mod webhooks;
 mod wire;
 mod write;
 
+use configurator_schema::{labels, names};
+
 pub use body::ApiBody;
 pub use error::{OpenServerError, ServeError};
-pub use labels::label_selector;
 pub use options::{ApiServerOptions, Clock};
 pub use request::ResourcePath;
 pub use serve::{Endpoint, Servable, ServeOptions, serve_proxy};
 pub use server::ApiServer;
 pub use webhooks::{Admission, WebhookError, Webhooks};
+
+/// Converts a label selector from text to a `LabelSelector` object, as [`labels::label_selector`] does.
+///
+/// # Errors
+/// Fails if the text is invalid, or contains `<` or `>`.
+pub fn label_selector(text: &str) -> Result<serde_json::Value, String> {
+    labels::label_selector(text)
+}

@@ -2,6 +2,8 @@
 
 use serde_json::Value;
 
+pub(crate) use crate::names::label_key_error as qualified_name_error;
+use crate::names::{LABEL, QUALIFIED, SUBDOMAIN, label_value_error};
 use crate::{
     FieldError,
     format::{is_dns_label, is_dns_name},
@@ -51,7 +53,7 @@ fn finalizers(metadata: &Value, errors: &mut Vec<FieldError>) {
     for (name, finalizer) in names().zip(list) {
         let mut details = Vec::from_iter(qualified_name_error(name));
         if name.is_empty() {
-            details.push(NAME_PART.to_owned());
+            details.push(QUALIFIED.to_owned());
         }
         errors.extend(
             details
@@ -141,64 +143,12 @@ pub(crate) fn validate_labels(map: Option<&Value>, path: &str, errors: &mut Vec<
     }
 }
 
-/// Returns the reason why a label value is invalid, if any.
-fn label_value_error(text: &str) -> Option<String> {
-    if text.len() > 63 {
-        return Some("must be no more than 63 bytes".to_owned());
-    }
-    (!text.is_empty() && !is_name(text)).then(|| {
-        "a valid label must be an empty string or consist of alphanumeric characters, '-', '_' or '.', and must start and end with an \
-         alphanumeric character (e.g. 'MyValue',  or 'my_value',  or '12345', regex used for validation is \
-         '(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?')"
-            .to_owned()
-    })
-}
-
-/// Returns the reason why a label or annotation key is invalid, if any.
-pub(crate) fn qualified_name_error(text: &str) -> Option<String> {
-    let (prefix, name) = match text.split_once('/') {
-        Some((prefix, name)) => (Some(prefix), name),
-        None => (None, text),
-    };
-    match prefix {
-        Some("") => return Some("prefix part must be non-empty".to_owned()),
-        Some(prefix) if !is_dns_name(prefix) => return Some(format!("prefix part {DNS_NAME}")),
-        _ => {}
-    }
-    if name.is_empty() {
-        return Some("name part must be non-empty".to_owned());
-    }
-    if name.len() > 63 {
-        return Some("name part must be no more than 63 bytes".to_owned());
-    }
-    if name.contains('/') {
-        return Some(
-            "a valid label key must consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric \
-             character (e.g. 'MyName',  or 'my.name',  or '123-abc', regex used for validation is \
-             '([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]') with an optional DNS subdomain prefix and '/' (e.g. 'example.com/MyName')"
-                .to_owned(),
-        );
-    }
-    (!is_name(name)).then(|| NAME_PART.to_owned())
-}
-
-const NAME_PART: &str = "name part must consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric \
-     character (e.g. 'MyName',  or 'my.name',  or '123-abc', regex used for validation is '([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]')";
-
-const DNS_NAME: &str = "a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '-' or '.', and must start \
-     and end with an alphanumeric character (e.g. 'example.com', regex used for validation is \
-     '[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*')";
-
 /// Returns the reason why a DNS label is invalid, if any.
 pub(crate) fn dns_label_error(text: &str) -> Option<String> {
     if text.len() > 63 {
         return Some("must be no more than 63 bytes".to_owned());
     }
-    (!is_dns_label(text)).then(|| {
-        "a lowercase RFC 1123 label must consist of lower case alphanumeric characters or '-', and must start and end with an \
-         alphanumeric character (e.g. 'my-name',  or '123-abc', regex used for validation is '[a-z0-9]([-a-z0-9]*[a-z0-9])?')"
-            .to_owned()
-    })
+    (!is_dns_label(text)).then(|| LABEL.to_owned())
 }
 
 /// Returns the reason why a DNS-1035 label is invalid, if any. Such a label must start with a letter.
@@ -215,7 +165,7 @@ pub(crate) fn dns_1035_label_error(text: &str) -> Option<String> {
 
 /// Returns the reason why a DNS subdomain is invalid, if any.
 pub(crate) fn dns_name_error(text: &str) -> Option<String> {
-    (!is_dns_name(text)).then(|| DNS_NAME.to_owned())
+    (!is_dns_name(text)).then(|| SUBDOMAIN.to_owned())
 }
 
 /// Returns the reason why a ConfigMap or Secret key is invalid, if any.
@@ -237,10 +187,4 @@ pub(crate) fn config_key_error(text: &str) -> Option<String> {
         _ if text.starts_with("..") => Some("must not start with '..'".to_owned()),
         _ => None,
     }
-}
-
-fn is_name(text: &str) -> bool {
-    let is_allowed = |b: u8| b.is_ascii_alphanumeric() || matches!(b, b'-' | b'_' | b'.');
-    let is_valid_end = |c: char| c.is_ascii_alphanumeric();
-    text.bytes().all(is_allowed) && text.starts_with(is_valid_end) && text.ends_with(is_valid_end)
 }

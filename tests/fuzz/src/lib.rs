@@ -18,9 +18,9 @@ mod field_terms;
 mod json;
 #[path = "../../../host/schema/src/table/jsonpath.rs"]
 mod jsonpath;
-#[path = "../../../host/apiserver/src/labels.rs"]
+#[path = "../../../host/schema/src/labels.rs"]
 mod labels;
-#[path = "../../../host/apiserver/src/names.rs"]
+#[path = "../../../host/schema/src/names.rs"]
 mod names;
 #[path = "../../../host/schema/src/quantity.rs"]
 mod quantity;

@@ -2,25 +2,29 @@
 
 /// The required format of an object's name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum NameRule {
+pub enum NameRule {
+    /// A DNS subdomain.
     Subdomain,
+    /// A DNS label.
     Label,
+    /// Any text that can be one segment of a path.
     PathSegment,
 }
 
-const LABEL: &str = "a lowercase RFC 1123 label must consist of lower case alphanumeric characters or '-', and must start and end with an \
+pub(crate) const LABEL: &str = "a lowercase RFC 1123 label must consist of lower case alphanumeric characters or '-', and must start and end with an \
                      alphanumeric character (e.g. 'my-name',  or '123-abc', regex used for validation is '[a-z0-9]([-a-z0-9]*[a-z0-9])?')";
-const SUBDOMAIN: &str = "a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '-' or '.', and must start and end with \
+pub(crate) const SUBDOMAIN: &str = "a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '-' or '.', and must start and end with \
                          an alphanumeric character (e.g. 'example.com', regex used for validation is \
                          '[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*')";
-const QUALIFIED: &str = "name part must consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character \
+pub(crate) const QUALIFIED: &str = "name part must consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character \
                          (e.g. 'MyName',  or 'my.name',  or '123-abc', regex used for validation is '([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]')";
 const LABEL_VALUE: &str = "a valid label must be an empty string or consist of alphanumeric characters, '-', '_' or '.', and must start and end \
                            with an alphanumeric character (e.g. 'MyValue',  or 'my_value',  or '12345', regex used for validation is \
                            '(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?')";
 
 /// Returns the reason why a name is invalid, if any.
-pub(crate) fn name_error(rule: NameRule, name: &str) -> Option<String> {
+#[must_use]
+pub fn name_error(rule: NameRule, name: &str) -> Option<String> {
     match rule {
         NameRule::Subdomain if name.len() > 253 => {
             Some("must be no more than 253 characters".to_owned())
@@ -39,7 +43,8 @@ pub(crate) fn name_error(rule: NameRule, name: &str) -> Option<String> {
 }
 
 /// Returns the reason why a label or annotation key is invalid, if any.
-pub(crate) fn label_key_error(key: &str) -> Option<String> {
+#[must_use]
+pub fn label_key_error(key: &str) -> Option<String> {
     let (prefix, name) = match key.split_once('/') {
         Some((prefix, name)) => (Some(prefix), name),
         None => (None, key),
@@ -68,13 +73,15 @@ pub(crate) fn label_key_error(key: &str) -> Option<String> {
 }
 
 /// Returns the reasons why a qualified name, such as `example.com/name`, is invalid. Kubernetes gives two reasons for an empty name.
-pub(crate) fn qualified_name_errors(name: &str) -> Vec<String> {
+#[must_use]
+pub fn qualified_name_errors(name: &str) -> Vec<String> {
     let mismatch = name.is_empty().then(|| QUALIFIED.to_owned());
     label_key_error(name).into_iter().chain(mismatch).collect()
 }
 
 /// Returns the reason why a label value is invalid, if any.
-pub(crate) fn label_value_error(value: &str) -> Option<String> {
+#[must_use]
+pub fn label_value_error(value: &str) -> Option<String> {
     if value.len() > 63 {
         return Some("must be no more than 63 bytes".to_owned());
     }

@@ -5,19 +5,25 @@ use serde_json::{Value, json};
 use crate::names::{label_key_error, label_value_error};
 
 /// One part of a label selector.
-#[derive(Debug, Clone, PartialEq)]
-pub(crate) enum LabelRequirement {
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum LabelRequirement {
+    /// `key in (a,b)` or `key=a`
     In(String, Vec<String>),
+    /// `key notin (a,b)` or `key!=a`
     NotIn(String, Vec<String>),
+    /// `key`
     Exists(String),
+    /// `!key`
     Absent(String),
+    /// `key>1`
     Greater(String, i64),
+    /// `key<1`
     Less(String, i64),
 }
 
 impl LabelRequirement {
     /// Returns whether an object meets the requirement. `label` looks up the object's labels.
-    pub(crate) fn matches<'a>(&self, label: impl Fn(&str) -> Option<&'a str>) -> bool {
+    pub fn matches<'a>(&self, label: impl Fn(&str) -> Option<&'a str>) -> bool {
         let number = |key: &str| label(key).and_then(|value| value.parse::<i64>().ok());
         match self {
             Self::In(key, values) => {
@@ -61,8 +67,11 @@ pub fn label_selector(text: &str) -> Result<Value, String> {
     Ok(json!({"matchExpressions": expressions}))
 }
 
-/// Parses a selector. Error messages match those of a Kubernetes server.
-pub(crate) fn parse(text: &str) -> Result<Vec<LabelRequirement>, String> {
+/// Parses a selector.
+///
+/// # Errors
+/// Fails with the message of a Kubernetes server if the text is invalid.
+pub fn parse(text: &str) -> Result<Vec<LabelRequirement>, String> {
     let mut parser = Parser {
         tokens: tokens(text)?,
         next: 0,
