@@ -19,7 +19,7 @@ use crate::sinks::kubernetes::DEFAULT_TIMEOUT;
 #[derive(Default)]
 pub(super) struct Absences(HashMap<ObjectRef, RunAbsences>);
 
-#[derive(Default, Clone)]
+#[derive(Default)]
 struct RunAbsences {
     /// The cached reads that imply an absence, with the objects that they did return.
     reads: HashMap<Arc<Query>, Arc<HashSet<u64>>>,
@@ -46,6 +46,24 @@ impl Absences {
         if let Some(run) = self.0.get_mut(writer) {
             run.written.insert(id(target, &target.key));
         }
+    }
+
+    /// Combines the absences of a batch. An object counts as seen only if every member that made the read saw it.
+    fn of_batch<'a>(&self, members: impl Iterator<Item = &'a ObjectRef>) -> RunAbsences {
+        let mut all = RunAbsences::default();
+        for member in members.filter_map(|key| self.0.get(key)) {
+            all.written.extend(&member.written);
+            for (query, found) in &member.reads {
+                let common = all
+                    .reads
+                    .entry(query.clone())
+                    .or_insert_with(|| found.clone());
+                if !Arc::ptr_eq(common, found) {
+                    *common = Arc::new(common.intersection(found).copied().collect());
+                }
+            }
+        }
+        all
     }
 
     pub(super) fn clear(&mut self, reader: &ObjectRef) {
@@ -80,13 +98,10 @@ impl ReadCache {
         let Some(cache) = self.active() else {
             return Ok(());
         };
-        let mut all = RunAbsences::default();
-        for member in run.members() {
-            if let Some(absences) = cache.state().absences.0.get(&member.key).cloned() {
-                all.reads.extend(absences.reads);
-                all.written.extend(absences.written);
-            }
-        }
+        let all = cache
+            .state()
+            .absences
+            .of_batch(run.members().iter().map(|member| &member.key));
         let mut outcome = Ok(());
         for (query, found) in &all.reads {
             let subject = format!("confirming a cached read of {}", query.resource.plural);
@@ -119,6 +134,38 @@ impl ReadCache {
             for member in run.members() {
                 state.absences.clear(&member.key);
             }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use k8s_openapi::api::core::v1::Pod;
+    use kube::api::ApiResource;
+
+    use super::*;
+    use crate::cache::query::Part;
+
+    #[test]
+    fn a_batch_has_not_seen_an_object_that_one_member_missed() {
+        let key = |name: &str| ObjectRef {
+            namespace: "shop".into(),
+            name: name.into(),
+        };
+        let list = Arc::new(Query {
+            resource: Arc::new(ApiResource::erase::<Pod>(&())),
+            key: key(""),
+            selector: None,
+            part: Part::Whole,
+        });
+        let mut absences = Absences::default();
+        for (member, found) in [("early", vec![1]), ("late", vec![1, 2])] {
+            let reads = &mut absences.0.entry(key(member)).or_default().reads;
+            reads.insert(list.clone(), Arc::new(HashSet::from_iter(found)));
+        }
+        for order in [["early", "late"], ["late", "early"]] {
+            let all = absences.of_batch(order.map(key).iter());
+            assert_eq!(*all.reads[&list], HashSet::from([1]));
         }
     }
 }
