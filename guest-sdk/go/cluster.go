@@ -21,6 +21,7 @@ type Cluster struct {
 	// Fake answers in place of the host. The package configuratortest sets it.
 	Fake func(Request) (RequestResult, error)
 
+	answers    Results
 	uses       map[string]int
 	suspension *Output
 }
@@ -32,7 +33,7 @@ func Reconciler[T any](function func(*T, *Cluster) (*Output, error)) func(*Input
 		if err := input.Object(&object); err != nil {
 			return nil, err
 		}
-		cluster := &Cluster{Input: input}
+		cluster := newCluster(*input)
 		defer func() {
 			if cluster.suspension != nil {
 				// A function that ignores the suspension may panic on the missing value.
@@ -45,6 +46,26 @@ func Reconciler[T any](function func(*T, *Cluster) (*Output, error)) func(*Input
 		}
 		return output, err
 	}
+}
+
+// newCluster removes the answers from its copy of the input, so that the function sees the same Last in every round.
+func newCluster(input Input) *Cluster {
+	cluster := &Cluster{Input: &input}
+	if input.Last == nil {
+		return cluster
+	}
+	last := *input.Last
+	first := slices.IndexFunc(last.Results, func(entry ResultEntry) bool {
+		return strings.HasPrefix(entry.Key, "read#") || strings.HasPrefix(entry.Key, "send#")
+	})
+	if first >= 0 {
+		last.Results, cluster.answers = last.Results[:first:first], last.Results[first:]
+		input.Last = &last
+	}
+	if first == 0 && last.StartTime == "" {
+		input.Last = nil
+	}
+	return cluster
 }
 
 // Get decodes the object that an operation reads, and reports whether it exists.
@@ -170,7 +191,7 @@ func (c *Cluster) answer(requests []Request, add func(*Output, ...Request) *Outp
 				return nil, err
 			}
 			answers = append(answers, answer)
-		} else if answer := c.Input.Answer(request.Name); answer != nil {
+		} else if answer := c.answers.One(request.Name); answer != nil {
 			answers = append(answers, *answer)
 		} else {
 			open = append(open, request)

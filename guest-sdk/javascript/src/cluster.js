@@ -26,7 +26,7 @@ export class Cluster {
    * @param {(request: Request) => Result | undefined} answerTo
    */
   constructor(input, answerTo = answersIn(input)) {
-    this.input = input;
+    this.input = /** @type {Input & { withoutAnswers(): Input }} */ (input).withoutAnswers();
     this.#answerTo = answerTo;
   }
 

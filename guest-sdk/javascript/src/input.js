@@ -189,6 +189,16 @@ export class Input {
     return this.#plan;
   }
 
+  /** Returns the input of a straight-line handler's first round, so that the function sees the same `last` in every round. */
+  withoutAnswers() {
+    const { last } = this.#wire;
+    if (!last?.requestResults.length) {
+      return this;
+    }
+    const requestResults = last.requestResults.filter(([name]) => !name.startsWith('read#') && !name.startsWith('send#'));
+    return new Input({ ...this.#wire, last: requestResults.length || last.startTime ? { ...last, requestResults } : undefined });
+  }
+
   /**
    * Creates a test input for one object, or for a batch of `objects`.
    *

@@ -44,7 +44,7 @@ class Cluster:
     """
 
     def __init__(self, input: Input) -> None:
-        self.input = input
+        self.input = _without_answers(input)
         """The input of the call, with the parameters and the time."""
         self.sent: _Requests = []
         """The requests of `send` so far, for tests."""
@@ -119,6 +119,15 @@ class Cluster:
     def _answer_to(self, request: wire.ResourceRequest) -> Result | None:
         answer = self._answers.get(request.request_name)
         return answer if isinstance(answer, Result) else None
+
+
+def _without_answers(input: Input) -> Input:
+    """Returns the input of the first round, so that the function sees the same `last` in every round."""
+    last = input._wire.last
+    if last is None or not last.request_results:
+        return input
+    rest = [entry for entry in last.request_results if not entry[0].startswith(("read#", "send#"))]
+    return Input(replace(input._wire, last=replace(last, request_results=rest) if rest or last.start_time else None))
 
 
 Function = Callable[[Object, Cluster], Output | None]

@@ -17,7 +17,7 @@ use crate::kubernetes::{Kubernetes, List, Location, Resource};
 use crate::secretstore::Secret;
 use crate::{
     Content, DesiredEntry, DesiredSet, HandlerError, HttpResponse, Input, Operation, Output,
-    Request, RequestResult, json,
+    Request, RequestResult, ResultEntry, json,
 };
 
 /// Creates the [`Handler`](crate::Handler) for a function of an object and a [`Cluster`]. The handler has the function's name, unless you
@@ -60,6 +60,7 @@ macro_rules! reconciler {
 #[derive(Debug)]
 pub struct Cluster {
     input: Input,
+    answers: BTreeMap<String, ResultEntry>,
     /// The function is a pointer, so that modules do not contain its code.
     fake: Option<(FakeCluster, FakeAnswer)>,
     state: RefCell<State>,
@@ -82,12 +83,14 @@ impl Cluster {
         input: &Input,
         function: impl FnOnce(T, &Cluster) -> Result<Output, HandlerError>,
     ) -> Result<Output, HandlerError> {
+        let mut input = input.clone();
         let cluster = Cluster {
-            input: input.clone(),
+            answers: take_answers(&mut input),
+            input,
             fake: None,
             state: RefCell::default(),
         };
-        let result = function(input.object()?, &cluster);
+        let result = function(cluster.input.object()?, &cluster);
         cluster.state.into_inner().suspension.map_or(result, Ok)
     }
 
@@ -238,17 +241,24 @@ impl Cluster {
         if state.suspension.is_none() {
             let answers: Option<Vec<_>> = requests
                 .iter()
-                .map(|request| self.input.answer(&request.request_name).cloned())
+                .map(|request| self.answer_to(request).cloned())
                 .collect();
             if let Some(answers) = answers {
                 return Ok(answers);
             }
             let open = requests
                 .into_iter()
-                .filter(|request| self.input.answer(&request.request_name).is_none());
+                .filter(|request| self.answer_to(request).is_none());
             state.suspension = Some(open.fold(Output::new(), add).again());
         }
         Err(suspended())
+    }
+
+    fn answer_to(&self, request: &Request) -> Option<&RequestResult> {
+        match self.answers.get(&request.request_name)? {
+            ResultEntry::One(result) => Some(result),
+            ResultEntry::Group(_) => None,
+        }
     }
 }
 
@@ -267,6 +277,22 @@ pub fn member(entry: &str) -> Operation {
     Extension::new("configurator.dev/member")
         .request("get", entry)
         .into()
+}
+
+/// Removes the answers from an input, so that the function sees the same `last` in every round.
+fn take_answers(input: &mut Input) -> BTreeMap<String, ResultEntry> {
+    let Some(last) = &mut input.last else {
+        return BTreeMap::new();
+    };
+    let (answers, rest): (Vec<_>, Vec<_>) = std::mem::take(&mut last.request_results)
+        .into_iter()
+        .partition(|(name, _)| name.starts_with("read#") || name.starts_with("send#"));
+    if !answers.is_empty() && rest.is_empty() && last.start_time.is_none() {
+        input.last = None;
+    } else {
+        last.request_results = rest;
+    }
+    answers.into_iter().collect()
 }
 
 fn suspended() -> HandlerError {

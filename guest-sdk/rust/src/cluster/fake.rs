@@ -80,6 +80,7 @@ impl FakeCluster {
         let answer: super::FakeAnswer = FakeCluster::answer;
         Cluster {
             input,
+            answers: BTreeMap::new(),
             fake: Some((self, answer)),
             state: RefCell::default(),
         }

@@ -19,6 +19,7 @@ func init() {
 		configurator.Handler{Name: "straight-account", Run: configurator.Reconciler(straightAccount)},
 		configurator.Handler{Name: "straight-cleanup", Run: configurator.Reconciler(straightCleanup)},
 		configurator.Handler{Name: "straight-edges", Run: configurator.Reconciler(straightEdges)},
+		configurator.Handler{Name: "straight-step", Run: configurator.Reconciler(straightStep)},
 	)
 }
 
@@ -87,4 +88,18 @@ func straightEdges(_ *configurator.JSON, cluster *configurator.Cluster) (*config
 	}
 	log.Info("after the reads")
 	return configurator.NewOutput().Status(object{"found": found, "listed": len(listed)}), nil
+}
+
+func straightStep(_ *configurator.JSON, cluster *configurator.Cluster) (*configurator.Output, error) {
+	last := cluster.Input.Last
+	if last == nil {
+		_, err := cluster.Send("start", http.Post(userURL))
+		note := configurator.Request{Name: "note", Operation: configstore.Basic("zone").Get()}
+		return configurator.NewOutput().Request(note).End(configurator.Again{After: time.Minute}), err
+	}
+	user, err := cluster.Fetch(userURL)
+	if err != nil {
+		return nil, err
+	}
+	return configurator.NewOutput().Status(object{"earlier": len(last.Results), "polled": user.Status}), nil
 }

@@ -62,4 +62,5 @@ export default handlers({
   'straight-account': straight.account,
   'straight-cleanup': straight.cleanup,
   'straight-edges': straight.edges,
+  'straight-step': straight.step,
 });

@@ -1,6 +1,6 @@
 // Straight-line handlers.
 
-import { desired, http, log, Output, reconciler } from 'configurator-sdk';
+import { desired, http, log, Output, reconciler, request } from 'configurator-sdk';
 import { Basic, Entry, TwoLayers } from 'configurator-sdk/configstore';
 import { CONFIG_MAP, DEPLOYMENT, SECRET } from 'configurator-sdk/kubernetes';
 
@@ -51,4 +51,13 @@ export const edges = reconciler((_, cluster) => {
   const listed = cluster.list(SECRET, 'default', { labels: 'app=web' });
   log.info('after the reads');
   return new Output().status({ found, listed: listed.length });
+});
+
+export const step = reconciler((_, cluster) => {
+  const { last } = cluster.input;
+  if (!last) {
+    cluster.send('start', http.post(USER));
+    return new Output(request('note', new Basic('zone').get())).again(60_000);
+  }
+  return new Output().status({ earlier: last.results.all().length, polled: cluster.fetch(USER).status });
 });

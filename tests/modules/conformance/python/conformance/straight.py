@@ -3,7 +3,7 @@
 from contextlib import suppress
 from datetime import timedelta
 
-from configurator_sdk import Output, http, log
+from configurator_sdk import Output, http, log, request
 from configurator_sdk.cluster import Cluster, Object, desired, reconciler
 from configurator_sdk.configstore import Basic, Entry, TwoLayers
 from configurator_sdk.kubernetes import CONFIG_MAP, DEPLOYMENT, SECRET
@@ -55,3 +55,12 @@ def edges(_: Object, cluster: Cluster) -> Output:
     listed = cluster.list(SECRET, "default", labels="app=web")
     log.info("after the reads")
     return Output().status({"found": found, "listed": len(listed)})
+
+
+@reconciler("straight-step")
+def step(_: Object, cluster: Cluster) -> Output:
+    last = cluster.input.last
+    if last is None:
+        cluster.send("start", http.post(USER))
+        return Output(request("note", Basic("zone").get())).again(timedelta(minutes=1))
+    return Output().status({"earlier": len(last.results.all()), "polled": cluster.fetch(USER).status})

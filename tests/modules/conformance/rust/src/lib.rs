@@ -69,6 +69,7 @@ configurator_sdk::module! {
         reconciler!("straight-account", straight::account),
         reconciler!("straight-cleanup", straight::cleanup),
         reconciler!("straight-edges", straight::edges),
+        reconciler!("straight-step", straight::step),
     ],
 }
 

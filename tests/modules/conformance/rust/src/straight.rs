@@ -5,7 +5,7 @@ use std::time::Duration;
 use configurator_sdk::configstore::{Basic, Entry, TwoLayers};
 use configurator_sdk::http::Http;
 use configurator_sdk::kubernetes::{CONFIG_MAP, DEPLOYMENT, SECRET};
-use configurator_sdk::{Cluster, HandlerError, Operation, Output, desired, log};
+use configurator_sdk::{Cluster, HandlerError, Operation, Output, Request, desired, log};
 use serde_json::{Value, json};
 
 const USER: &str = "https://api.example/users/ada";
@@ -68,4 +68,15 @@ pub fn edges(_: Value, cluster: &Cluster) -> Result<Output, HandlerError> {
     let listed: Vec<Value> = cluster.list(SECRET.list("default").labels("app=web"))?;
     log::info("after the reads");
     Ok(Output::new().status(json!({"found": found, "listed": listed.len()})))
+}
+
+pub fn step(_: Value, cluster: &Cluster) -> Result<Output, HandlerError> {
+    let Some(last) = &cluster.input().last else {
+        cluster.send("start", Http::post(USER))?;
+        let output = Output::new().request(Request::new("note", Basic::new("zone").get()));
+        return Ok(output.again_after(Duration::from_secs(60)));
+    };
+    let status =
+        json!({"earlier": last.request_results.len(), "polled": cluster.fetch(USER)?.status});
+    Ok(Output::new().status(status))
 }
