@@ -145,6 +145,8 @@ pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, Bu
     let mut command = Command::new(go);
     command
         .args(["build", "-buildmode=c-shared", "-trimpath"])
+        // A module has no files, so the package `time` must carry the time zones.
+        .arg("-tags=timetzdata")
         .args(["-ldflags=-s -w -checklinkname=0", "-o"])
         .arg(&core)
         .arg(".")

@@ -1,8 +1,8 @@
 //! Pre-initializes a module. The module runs at build time up to the point of the host's first call. The build then takes a snapshot of the
 //! module's memory.
 //!
-//! The language's runtime sees the same environment at every start, so that the same sources yield the same module. It gets no arguments,
-//! environment variables or files. Its clock reads the start of 1970, and its random bytes are deterministic.
+//! The language's runtime sees the same environment at every start, so that the same sources yield the same module. It gets a program name,
+//! but no environment variables or files. Its clock reads the start of 1970, and its random bytes are deterministic.
 
 use std::pin::pin;
 use std::sync::mpsc;
@@ -26,6 +26,10 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 const MAX_OUTPUT: usize = 64 << 10;
 /// The WASI error code for a bad file descriptor.
 const BAD_FILE: i32 = 8;
+/// The only argument. Libraries such as klog read the program's name while they initialize.
+const PROGRAM: &[u8] = b"module\0";
+/// The offset of the timeout in a WASI subscription to a clock.
+const TIMEOUT_OFFSET: usize = 24;
 
 /// The host state of a module during its initialization.
 #[derive(Default)]
@@ -34,6 +38,8 @@ struct HostState {
     output: Vec<u8>,
     /// The state of the deterministic random generator.
     rng: u64,
+    /// The total time that the module has asked to sleep, in nanoseconds.
+    slept: u64,
 }
 
 /// Starts a core module, and returns its snapshot and its output. The module confirms that a snapshot is safe by returning 1 from the
@@ -66,7 +72,7 @@ pub(crate) fn preinitialize(
     });
     let output = String::from_utf8_lossy(&store.data().output).into_owned();
     if let Err(error) = started {
-        return Err(format!("initialization failed: {error:#}\n{output}")
+        return Err(format!("initialization failed: {}\n{output}", error.root_cause())
             .trim_end()
             .to_owned());
     }
@@ -159,15 +165,32 @@ fn call_import(
         Some(Val::I32(value)) => value.cast_unsigned() as usize,
         _ => 0,
     };
+    let word = |value: usize| u32::try_from(value).unwrap_or(u32::MAX).to_le_bytes();
     match name {
-        "args_get" | "environ_get" | "sched_yield" => {}
-        "args_sizes_get" | "environ_sizes_get" => {
+        "environ_get" | "sched_yield" => {}
+        "args_sizes_get" => {
+            memory.write(&mut *caller, argument(0), &word(1))?;
+            memory.write(caller, argument(1), &word(PROGRAM.len()))?;
+        }
+        "args_get" => {
+            memory.write(&mut *caller, argument(0), &word(argument(1)))?;
+            memory.write(caller, argument(1), PROGRAM)?;
+        }
+        // Go sleeps before it prints a panic. Without files, a module can wait only for the clock, which advances at once.
+        "poll_oneoff" => {
+            let mut timeout = [0; 8];
+            memory.read(&mut *caller, argument(0) + TIMEOUT_OFFSET, &mut timeout)?;
+            let state = caller.data_mut();
+            state.slept = state.slept.saturating_add(u64::from_le_bytes(timeout));
+            memory.write(caller, argument(3), &word(0))?;
+        }
+        "environ_sizes_get" => {
             memory.write(&mut *caller, argument(0), &[0; 4])?;
             memory.write(caller, argument(1), &[0; 4])?;
         }
         "clock_time_get" => {
             // The runtime treats a monotonic clock that reads zero as broken.
-            let time = u64::from(argument(0) != 0);
+            let time = u64::from(argument(0) != 0).saturating_add(caller.data().slept);
             memory.write(caller, argument(2), &time.to_le_bytes())?;
         }
         "random_get" => {
