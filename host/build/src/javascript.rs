@@ -41,7 +41,14 @@ pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, Bu
     let text = fs::read_to_string(&path).map_err(BuildError::file("read", &path))?;
     let manifest: Manifest = serde_json::from_str(text.trim_start_matches('\u{feff}'))
         .map_err(|error| BuildError::manifest(&path, error))?;
+    let is_named = manifest.main.is_some();
     let main = main_of(&folder, manifest.main)?;
+    let ignored = main.with_extension("js");
+    if !is_named && ignored != main && ignored.is_file() {
+        context.report_line(
+            "warning: the build uses index.ts and ignores index.js: remove one, or set `main` in package.json",
+        );
+    }
     let node = tool::require(
         Language::JavaScript,
         "Node.js",

@@ -72,9 +72,11 @@ pub(crate) fn preinitialize(
     });
     let output = String::from_utf8_lossy(&store.data().output).into_owned();
     if let Err(error) = started {
-        return Err(format!("initialization failed: {}\n{output}", error.root_cause())
-            .trim_end()
-            .to_owned());
+        return Err(
+            format!("initialization failed: {}\n{output}", error.root_cause())
+                .trim_end()
+                .to_owned(),
+        );
     }
     let readiness = instance
         .get_typed_func::<(), i32>(&mut store, ready_export)

@@ -51,6 +51,8 @@ const COMPILER_SETTINGS: [&str; 2] = ["compile_flags.txt", "tsconfig.json"];
 pub struct Scaffold {
     /// The language of the module.
     pub language: Language,
+    /// Whether a module in [`Language::JavaScript`] starts as TypeScript. Default: false.
+    pub typescript: bool,
     /// The template to copy.
     pub template: Template,
     /// The name: lower-case letters, digits and hyphens, starting with a letter.
@@ -65,6 +67,7 @@ impl Scaffold {
     pub fn within(folder: &Path, language: Language, name: &str) -> Self {
         Self {
             language,
+            typescript: false,
             template: Template::Chain,
             name: name.to_owned(),
             folder: folder.join(name),
@@ -121,14 +124,22 @@ impl Scaffold {
         }
     }
 
+    /// Returns the name of the language in the folders of examples and templates.
+    fn dialect(&self) -> &'static str {
+        match self.language == Language::JavaScript && self.typescript {
+            true => "typescript",
+            false => self.language.name(),
+        }
+    }
+
     fn module_files(&self) -> Vec<(String, Vec<u8>)> {
-        let example = format!("{}-hello", self.language.name());
+        let example = format!("{}-hello", self.dialect());
         let mut files = self.renamed(embedded::<Examples>(&example), &example);
         if self.template != Template::Chain {
             files.retain(|(name, _)| {
                 name == self.language.manifest() || COMPILER_SETTINGS.contains(&name.as_str())
             });
-            for part in ["common", self.language.name()] {
+            for part in ["common", self.dialect()] {
                 let folder = format!("templates/{}/{part}", self.template.name());
                 files.extend(self.renamed(embedded::<Sdks>(&folder), PLACEHOLDER));
             }

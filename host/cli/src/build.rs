@@ -34,7 +34,8 @@ pub struct BuildArgs {
 #[derive(Args)]
 pub struct NewArgs {
     /// Language: rust, go, javascript, typescript, python or c.
-    language: Language,
+    #[arg(value_parser = parse_dialect)]
+    language: Dialect,
     /// Name of the module: lower-case letters, digits and hyphens.
     name: String,
     /// Starting point: chain (one handler), machine (steps with an approval), batch (many objects per call) or graph (dependent objects).
@@ -43,6 +44,20 @@ pub struct NewArgs {
     /// Folder to create. Default: the name of the module.
     #[arg(long, value_name = "DIR")]
     folder: Option<PathBuf>,
+}
+
+/// The language of a new module. JavaScript and TypeScript build alike, but start from different files.
+#[derive(Clone, Copy)]
+struct Dialect {
+    language: Language,
+    typescript: bool,
+}
+
+fn parse_dialect(text: &str) -> anyhow::Result<Dialect> {
+    Ok(Dialect {
+        language: text.parse()?,
+        typescript: matches!(text, "typescript" | "ts"),
+    })
 }
 
 /// Builds a module and prints the compiler output.
@@ -123,12 +138,16 @@ pub(super) fn print_built(built: &BuiltModule, started_at: Instant) {
 /// Fails if the destination is already in use or is not writable.
 pub fn new(args: &NewArgs) -> anyhow::Result<ExitCode> {
     let NewArgs {
-        language,
+        language: Dialect {
+            language,
+            typescript,
+        },
         name,
         template,
         folder,
     } = args;
     let mut scaffold = Scaffold::within(Path::new(""), *language, name);
+    scaffold.typescript = *typescript;
     scaffold.template = *template;
     if let Some(folder) = folder {
         scaffold.folder.clone_from(folder);

@@ -47,6 +47,11 @@ fn javascript() -> Result<()> {
 }
 
 #[test]
+fn typescript() -> Result<()> {
+    check("typescript", "npm install; npm test", BUILD_EACH)
+}
+
+#[test]
 fn python() -> Result<()> {
     let test = "python3 -m venv .venv; PYTHONPATH=sdk python3 -m unittest";
     check("python", test, BUILD_PYTHON_ONCE)
