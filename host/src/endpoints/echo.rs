@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 use std::ops::Range;
+use std::sync::Arc;
 
-use aho_corasick::{AhoCorasick, AhoCorasickKind, MatchKind};
 use configurator_background::pause::pause_if_due;
 use configurator_core::result::HttpResponse;
+use memchr::memmem;
 
 use super::escapes::Escaping;
 use crate::redaction::{REDACTED, base64_encodings};
@@ -13,25 +14,42 @@ use crate::redaction::{REDACTED, base64_encodings};
 /// The number of nested escapings that the filter sees through, such as a URL in a JSON string.
 const MAX_DEPTH: usize = 2;
 
-/// Finds confidential texts verbatim and in base64, in any letter case and with any of their characters [escaped](Escaping).
-#[derive(Default)]
-pub(super) struct EchoFilter(Option<AhoCorasick>);
+/// The texts that reveal one credential, in lower case. An automaton for them would take megabytes for a long token.
+#[derive(PartialEq, Eq)]
+pub(super) struct Spellings(Vec<String>);
+
+impl Spellings {
+    /// Returns these texts, which must not be empty, verbatim and in base64.
+    pub(super) fn of(texts: &[String]) -> Self {
+        let mut all = BTreeSet::new();
+        for text in texts {
+            all.extend([text.clone(), text.replace(' ', "+")]);
+            all.extend(base64_encodings(text.as_bytes()));
+        }
+        Self(all.iter().map(|text| text.to_ascii_lowercase()).collect())
+    }
+
+    pub(super) fn size(&self) -> usize {
+        self.0.iter().map(String::len).sum()
+    }
+}
+
+/// Finds credentials in any letter case, and with any of their characters [escaped](Escaping).
+pub(super) struct EchoFilter(pub(super) Vec<Arc<Spellings>>);
 
 impl EchoFilter {
-    /// Creates a filter for these texts, which must not be empty.
-    pub(super) fn new(texts: &[String]) -> Result<Self, String> {
-        let mut needles = BTreeSet::new();
-        for text in texts {
-            needles.extend([text.clone(), text.replace(' ', "+")]);
-            needles.extend(base64_encodings(text.as_bytes()));
-        }
-        // A DFA for a long token would take megabytes.
-        let finder = AhoCorasick::builder()
-            .kind(Some(AhoCorasickKind::NoncontiguousNFA))
-            .match_kind(MatchKind::LeftmostLongest)
-            .ascii_case_insensitive(true)
-            .build(&needles);
-        Ok(Self(Some(finder.map_err(|error| error.to_string())?)))
+    pub(super) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Returns the number of bytes to search in a response without escapes.
+    pub(super) fn cost_of(&self, response: &HttpResponse) -> usize {
+        let headers = response.headers.iter().map(|(name, value)| name.len() + value.len());
+        (response.body.len() + headers.sum::<usize>()) * self.needles().count()
+    }
+
+    fn needles(&self) -> impl Iterator<Item = &String> {
+        self.0.iter().flat_map(|spellings| &spellings.0)
     }
 
     /// Redacts the headers and the body. Fails if the body is compressed.
@@ -39,7 +57,7 @@ impl EchoFilter {
         &self,
         mut response: HttpResponse,
     ) -> Result<HttpResponse, &'static str> {
-        if self.0.is_none() {
+        if self.is_empty() {
             return Ok(response);
         }
         let body = self.redact(&response.body);
@@ -69,38 +87,47 @@ impl EchoFilter {
     fn redact(&self, text: &[u8]) -> Vec<u8> {
         let (mut clean, mut end) = (Vec::with_capacity(text.len()), 0);
         for found in self.find(text, MAX_DEPTH) {
-            // A match that overlaps the previous one only extends it.
-            if let Some(between) = text.get(end..found.start) {
-                clean.extend_from_slice(between);
-                clean.extend_from_slice(REDACTED.as_bytes());
-            }
-            end = end.max(found.end);
+            clean.extend_from_slice(text.get(end..found.start).unwrap_or_default());
+            clean.extend_from_slice(REDACTED.as_bytes());
+            end = found.end;
         }
         clean.extend_from_slice(text.get(end..).unwrap_or_default());
         clean
     }
 
-    /// Returns the matches, ordered by their start.
+    /// Returns the matches in order, without overlaps.
     fn find(&self, text: &[u8], depth: usize) -> Vec<Range<usize>> {
-        let Some(finder) = &self.0 else {
-            return Vec::new();
-        };
-        pause_if_due();
-        let mut all: Vec<_> = finder.find_iter(text).map(|found| found.range()).collect();
+        let (mut all, lower) = (Vec::new(), text.to_ascii_lowercase());
+        for needle in self.needles().filter(|needle| needle.len() <= text.len()) {
+            pause_if_due();
+            let starts = memmem::find_iter(&lower, needle.as_bytes());
+            merge(&mut all, starts.map(|start| start..start + needle.len()));
+        }
         for escaping in Escaping::ALL {
             if depth > 0
                 && let Some(decoded) = escaping.decode(text)
             {
-                all.extend(
-                    self.find(&decoded.text, depth - 1)
-                        .into_iter()
-                        .map(|found| decoded.source(found.start)..decoded.source(found.end)),
-                );
-                all.sort_by_key(|found| (found.start, found.end));
-                all.dedup();
+                let found = self.find(&decoded.text, depth - 1).into_iter();
+                merge(&mut all, found.map(|found| decoded.source(found.start)..decoded.source(found.end)));
             }
         }
         all
+    }
+}
+
+/// Adds matches, and joins those that overlap.
+fn merge(all: &mut Vec<Range<usize>>, more: impl Iterator<Item = Range<usize>>) {
+    let before = all.len();
+    all.extend(more);
+    if all.len() > before {
+        all.sort_by_key(|found| found.start);
+        all.dedup_by(|next, kept| {
+            let overlaps = next.start < kept.end;
+            if overlaps {
+                kept.end = kept.end.max(next.end);
+            }
+            overlaps
+        });
     }
 }
 
@@ -109,7 +136,7 @@ mod tests {
     use super::*;
 
     fn filter() -> EchoFilter {
-        EchoFilter::new(&["/a+b&c d=".to_owned(), "50%41\\n\u{1f511}".to_owned()]).unwrap()
+        EchoFilter(vec![Arc::new(Spellings::of(&["/a+b&c d=".to_owned(), "50%41\\n\u{1f511}".to_owned()]))])
     }
 
     #[test]
@@ -149,6 +176,6 @@ mod tests {
         );
         let compressed = response("content-encoding", "gzip", b"x");
         assert!(filter().redact_response(compressed.clone()).is_err());
-        assert!(EchoFilter::default().redact_response(compressed).is_ok());
+        assert!(EchoFilter(Vec::new()).redact_response(compressed).is_ok());
     }
 }

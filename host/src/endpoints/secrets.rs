@@ -13,7 +13,7 @@ use http::{HeaderName, HeaderValue};
 use k8s_openapi::api::core::v1::Secret;
 use kube::{Api, Client};
 
-use super::echo::EchoFilter;
+use super::echo::Spellings;
 use crate::objects::describe_error;
 use crate::redaction::MIN_LENGTH;
 use crate::sinks::credentials::Credentials;
@@ -22,10 +22,10 @@ const READ_TIMEOUT: Duration = Duration::from_secs(10);
 /// The maximum size of a token, user name or password, in bytes. Common servers accept less for all headers together.
 const MAX_VALUE: usize = 32 << 10;
 
-/// The credentials of an endpoint, and the filter for their echoes.
+/// The credentials of an endpoint, and the texts that would reveal its login.
 pub(super) struct LoadedCredentials {
     pub(super) credentials: Arc<Credentials>,
-    pub(super) echoes: EchoFilter,
+    pub(super) spellings: Option<Arc<Spellings>>,
     is_refused: AtomicBool,
 }
 
@@ -46,7 +46,7 @@ impl LoadedCredentials {
                 secrets.text(secret, "tls.key")?.to_owned(),
             ));
         }
-        let mut echoes = EchoFilter::default();
+        let mut spellings = None;
         if let Some(login) = &endpoint.login {
             let (name, text, mut confidential) = secrets.header(login)?;
             let name =
@@ -57,11 +57,11 @@ impl LoadedCredentials {
             // A short part would match everywhere, so it is redacted only within the whole value.
             confidential.retain(|part| part.len() >= MIN_LENGTH);
             confidential.push(text);
-            echoes = EchoFilter::new(&confidential)?;
+            spellings = Some(Arc::new(Spellings::of(&confidential)));
         }
         Ok(Self {
             credentials: Arc::new(credentials),
-            echoes,
+            spellings,
             is_refused: AtomicBool::new(false),
         })
     }

@@ -59,7 +59,7 @@ impl Server {
         Ok(server)
     }
 
-    /// Responds with the status that ends the path.
+    /// Responds with the status that ends the path. The path `/log/…` returns all requests so far.
     async fn serve(self: Arc<Self>, socket: TcpStream) -> Result<()> {
         let stream = self.tls.accept(socket).await?;
         let presented = stream.get_ref().1.peer_certificates().unwrap_or_default();
@@ -79,10 +79,14 @@ impl Server {
                     login.map_or("-", |login| login.to_str().unwrap())
                 );
                 self.requests.send_modify(|all| all.push(line.clone()));
+                let body = match path.contains("/log/") {
+                    true => self.requests.borrow().join(", "),
+                    false => line,
+                };
                 let response = http::Response::builder()
                     .status(path.rsplit('/').next().unwrap())
                     .header("location", "/moved/200")
-                    .body(line);
+                    .body(body);
                 std::future::ready(Ok::<_, Infallible>(response.unwrap()))
             });
         Ok(hyper::server::conn::http1::Builder::new()
@@ -229,6 +233,30 @@ async fn a_run_waits_for_a_missing_secret_and_a_changed_one_is_reloaded() -> Res
                 Ok(server.requests.borrow().contains(&expected))
             })
             .await?;
+    }
+    world.stop().await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_rotated_credential_is_redacted_in_every_response_of_its_server() -> Result<()> {
+    let server = Server::start().await?;
+    let world = server.world().await?;
+    let mut caller = server.caller(&["key/log/401", "open/log/200"], "fail");
+    caller["spec"]["parameters"]["store"]["againAfterMs"] = json!(200);
+    for object in [server.secret(0), object("web"), caller] {
+        world.apply(&object).await?;
+    }
+    results(&world).await?;
+    world.apply(&server.secret(1)).await?;
+    world
+        .until("the results of the new token", || async {
+            let first = server.requests.borrow().iter().position(|line| line.contains("hunter22-1"));
+            let logs = results(&world).await?;
+            Ok(first.is_some_and(|first| logs.iter().all(|log| log.split(", ").count() > first)))
+        })
+        .await?;
+    for log in results(&world).await? {
+        assert!(log.starts_with("/v1/log/401 [redacted]") && !log.contains("hunter22"), "{log}");
     }
     world.stop().await
 }
