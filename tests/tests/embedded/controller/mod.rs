@@ -2,6 +2,7 @@
 
 mod access;
 mod endpoints;
+mod straight_line;
 mod failures;
 mod finalizers;
 mod fixture;
