@@ -2,7 +2,7 @@ apiVersion: configurator.dev/v1alpha1
 kind: Configurator
 metadata: {name: accounts, namespace: default}
 spec:
-  watch: {apiVersion: example.com/v1, kind: Account, fields: [.spec]}
+  watch: {apiVersion: example.com/v1, kind: Account}
   module: {file: accounts.wasm}
   serviceAccountName: accounts
   chain: {phases: [{name: reconcile}]}

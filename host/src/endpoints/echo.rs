@@ -44,7 +44,10 @@ impl EchoFilter {
 
     /// Returns the number of bytes to search in a response without escapes.
     pub(super) fn cost_of(&self, response: &HttpResponse) -> usize {
-        let headers = response.headers.iter().map(|(name, value)| name.len() + value.len());
+        let headers = response
+            .headers
+            .iter()
+            .map(|(name, value)| name.len() + value.len());
         (response.body.len() + headers.sum::<usize>()) * self.needles().count()
     }
 
@@ -108,7 +111,10 @@ impl EchoFilter {
                 && let Some(decoded) = escaping.decode(text)
             {
                 let found = self.find(&decoded.text, depth - 1).into_iter();
-                merge(&mut all, found.map(|found| decoded.source(found.start)..decoded.source(found.end)));
+                merge(
+                    &mut all,
+                    found.map(|found| decoded.source(found.start)..decoded.source(found.end)),
+                );
             }
         }
         all
@@ -136,7 +142,10 @@ mod tests {
     use super::*;
 
     fn filter() -> EchoFilter {
-        EchoFilter(vec![Arc::new(Spellings::of(&["/a+b&c d=".to_owned(), "50%41\\n\u{1f511}".to_owned()]))])
+        EchoFilter(vec![Arc::new(Spellings::of(&[
+            "/a+b&c d=".to_owned(),
+            "50%41\\n\u{1f511}".to_owned(),
+        ]))])
     }
 
     #[test]

@@ -45,7 +45,8 @@ impl CredentialHistory {
         let host = host_of(url);
         let mut partitions = self.0.lock();
         if !partitions.contains_key(&scope.partition) {
-            partitions.retain(|_, entries| entries.iter().any(|entry| entry.used.elapsed() < MAX_IDLE));
+            partitions
+                .retain(|_, entries| entries.iter().any(|entry| entry.used.elapsed() < MAX_IDLE));
         }
         let entries = partitions.entry(scope.partition.clone()).or_default();
         let mut size = spellings.size();
@@ -66,7 +67,12 @@ impl CredentialHistory {
 
     /// Returns the filter for a response from this URL. It always has the request's `own` credential. It has none of another Configurator,
     /// because a redaction would confirm a guess.
-    pub(super) fn filter(&self, scope: &Scope, url: &str, own: Option<&Arc<Spellings>>) -> EchoFilter {
+    pub(super) fn filter(
+        &self,
+        scope: &Scope,
+        url: &str,
+        own: Option<&Arc<Spellings>>,
+    ) -> EchoFilter {
         let mut credentials = Vec::from_iter(own.cloned());
         if let Some(entries) = self.0.lock().get(&scope.partition) {
             let host = host_of(url);
@@ -93,7 +99,10 @@ mod tests {
 
     fn scope(namespace: &str, name: &str) -> Scope {
         Scope {
-            configurator: ObjectRef { namespace: namespace.into(), name: name.into() },
+            configurator: ObjectRef {
+                namespace: namespace.into(),
+                name: name.into(),
+            },
             partition: Partition::of_namespace(namespace, "uid"),
             ..Scope::default()
         }
@@ -119,14 +128,19 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn the_memory_of_each_namespace_is_bounded_and_freed() {
         let (history, token) = (CredentialHistory::default(), spellings("token"));
-        let is_known = |namespace: &str| !history.filter(&scope(namespace, "a"), URL, None).is_empty();
+        let is_known =
+            |namespace: &str| !history.filter(&scope(namespace, "a"), URL, None).is_empty();
         history.record(&scope("shop", "a"), URL, &token);
         history.record(&scope("bank", "a"), URL, &token);
         for index in 0..=MAX_SIZE / ENTRY_SIZE {
             history.record(&scope("shop", &index.to_string()), URL, &token);
         }
         assert_eq!([is_known("shop"), is_known("bank")], [false, true]);
-        assert!(!history.filter(&scope("shop", "a"), URL, Some(&token)).is_empty());
+        assert!(
+            !history
+                .filter(&scope("shop", "a"), URL, Some(&token))
+                .is_empty()
+        );
         tokio::time::advance(MAX_IDLE).await;
         history.record(&scope("new", "a"), URL, &token);
         assert!(!is_known("bank"));

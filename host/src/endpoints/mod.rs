@@ -49,7 +49,12 @@ pub(crate) fn with_credentials(
 
 impl EndpointSink {
     /// Sends a request with the credentials of its endpoint.
-    async fn call(&self, call: &EndpointCall, operation: &AuthorizedOperation, scope: &Scope) -> Result<SinkResponse, Fault> {
+    async fn call(
+        &self,
+        call: &EndpointCall,
+        operation: &AuthorizedOperation,
+        scope: &Scope,
+    ) -> Result<SinkResponse, Fault> {
         // A run waits for a Secret as it waits for a server, because no change of its object can help.
         let loaded = self
             .cache
@@ -64,15 +69,25 @@ impl EndpointSink {
             ..scope.clone()
         };
         let result = self.sink.execute(operation, &scope).await;
-        let http = result.as_ref().ok().and_then(|response| response.http_response.as_ref());
+        let http = result
+            .as_ref()
+            .ok()
+            .and_then(|response| response.http_response.as_ref());
         if http.is_none_or(|http| matches!(http.status, 401 | 403)) {
             loaded.mark_refused();
         }
-        let filter = self.history.filter(&scope, &call.url, loaded.spellings.as_ref());
+        let filter = self
+            .history
+            .filter(&scope, &call.url, loaded.spellings.as_ref());
         self.redact(result, filter, &scope).await
     }
 
-    async fn redact(&self, result: Result<SinkResponse, Fault>, filter: EchoFilter, scope: &Scope) -> Result<SinkResponse, Fault> {
+    async fn redact(
+        &self,
+        result: Result<SinkResponse, Fault>,
+        filter: EchoFilter,
+        scope: &Scope,
+    ) -> Result<SinkResponse, Fault> {
         if filter.is_empty() {
             return result;
         }
@@ -82,9 +97,14 @@ impl EndpointSink {
         })?;
         if let Some(http) = response.http_response.take() {
             let cost = filter.cost_of(&http);
-            let redacting = self.background.run_for(cost, scope.owner, move || filter.redact_response(http));
-            let generic = |message: &str| Fault::new(FaultKind::ResourceGeneric, message.to_owned());
-            let redacted = redacting.await.map_err(|error| generic(&error.to_string()))?;
+            let redacting = self
+                .background
+                .run_for(cost, scope.owner, move || filter.redact_response(http));
+            let generic =
+                |message: &str| Fault::new(FaultKind::ResourceGeneric, message.to_owned());
+            let redacted = redacting
+                .await
+                .map_err(|error| generic(&error.to_string()))?;
             response.http_response = Some(redacted.map_err(generic)?);
         }
         Ok(response)

@@ -55,6 +55,9 @@ fn a_refused_round_names_its_cause_and_keeps_the_log() -> Result<()> {
 fn a_failed_read_does_not_show_the_secret_in_its_name() -> Result<()> {
     let edit = "s/prefixes: ..../prefixes: [two]/; s/limits: .*/parametersFrom: [{secret: {namespace: default, name: login, key: key}}]/";
     let output = run(edit, "")?;
-    assert!(output.contains("[redacted]") && !output.contains("aHVudGVyMjJodW50ZXIy"), "{output}");
+    assert!(
+        output.contains("[redacted]") && !output.contains("aHVudGVyMjJodW50ZXIy"),
+        "{output}"
+    );
     Ok(())
 }

@@ -135,8 +135,13 @@ impl Driver {
     /// Redacts the failure of a suspended call's read. The SDK names a read after its target, which may come from a secret.
     pub(super) fn redact_failed_read(&self, step: &mut Step) {
         if let Step::Pause(Pause::Resend { failure, .. } | Pause::Park { failure, .. })
-        | Step::Finish(Finish::Restart { failure, .. } | Finish::Failed { failure, .. } | Finish::Split { failure }) = step
-            && (failure.request_name.starts_with(READ_PREFIX) || failure.fault.message.contains(READ_PREFIX))
+        | Step::Finish(
+            Finish::Restart { failure, .. }
+            | Finish::Failed { failure, .. }
+            | Finish::Split { failure },
+        ) = step
+            && (failure.request_name.starts_with(READ_PREFIX)
+                || failure.fault.message.contains(READ_PREFIX))
         {
             failure.request_name = self.redactor.redact(&failure.request_name);
             failure.fault.message = self.redactor.redact(&failure.fault.message);

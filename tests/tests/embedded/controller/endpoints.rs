@@ -250,13 +250,20 @@ async fn a_rotated_credential_is_redacted_in_every_response_of_its_server() -> R
     world.apply(&server.secret(1)).await?;
     world
         .until("the results of the new token", || async {
-            let first = server.requests.borrow().iter().position(|line| line.contains("hunter22-1"));
+            let first = server
+                .requests
+                .borrow()
+                .iter()
+                .position(|line| line.contains("hunter22-1"));
             let logs = results(&world).await?;
             Ok(first.is_some_and(|first| logs.iter().all(|log| log.split(", ").count() > first)))
         })
         .await?;
     for log in results(&world).await? {
-        assert!(log.starts_with("/v1/log/401 [redacted]") && !log.contains("hunter22"), "{log}");
+        assert!(
+            log.starts_with("/v1/log/401 [redacted]") && !log.contains("hunter22"),
+            "{log}"
+        );
     }
     world.stop().await
 }

@@ -2,7 +2,6 @@
 
 mod access;
 mod endpoints;
-mod straight_line;
 mod failures;
 mod finalizers;
 mod fixture;
@@ -12,5 +11,6 @@ mod readiness;
 mod response_memory;
 mod selection;
 mod shutdown;
+mod straight_line;
 mod throttling;
 mod watches;

@@ -13,7 +13,10 @@ fn file(name: &str) -> Result<String> {
 }
 
 async fn plan(world: &World, name: &str) -> Result<Preview> {
-    let key = ObjectRef { namespace: String::new(), name: name.into() };
+    let key = ObjectRef {
+        namespace: String::new(),
+        name: name.into(),
+    };
     let request = PreviewRequest {
         declaration: Some(configurator_yaml::from_str::<Value>(&file(name)?)?),
         ..PreviewRequest::new(key, Subject::All)
@@ -31,7 +34,10 @@ async fn a_preview_answers_reads_and_members_and_ends_at_an_http_request() -> Re
     for (name, expected) in [
         ("members", "Deployment.apps default/web"),
         ("edges", "/status/listed"),
-        ("account", "needs the response to a request that was not sent"),
+        (
+            "account",
+            "needs the response to a request that was not sent",
+        ),
     ] {
         let preview = format!("{:#?}", plan(&world, name).await?);
         assert!(preview.contains(expected), "{preview}");
@@ -41,12 +47,26 @@ async fn a_preview_answers_reads_and_members_and_ends_at_an_http_request() -> Re
 
     world.apply_yaml(&file("members")?).await?;
     let apps = world.objects("test.example/v1", "App", "default").await?;
-    world.until("the member", || async { Ok(deployments.get_opt("web").await?.is_some()) }).await?;
+    world
+        .until("the member", || async {
+            Ok(deployments.get_opt("web").await?.is_some())
+        })
+        .await?;
     let status = Patch::Merge(json!({"status": {"replicas": 3, "readyReplicas": 2}}));
-    deployments.patch_status("web", &PatchParams::default(), &status).await?;
-    world.until("the status", || async { Ok(apps.get("shop").await?.data["status"]["ready"] == 2) }).await?;
+    deployments
+        .patch_status("web", &PatchParams::default(), &status)
+        .await?;
+    world
+        .until("the status", || async {
+            Ok(apps.get("shop").await?.data["status"]["ready"] == 2)
+        })
+        .await?;
     // A preview that missed the member would reset the status.
     let preview = plan(&world, "members").await?;
-    assert_eq!((preview.owners.len(), preview.writes().count()), (1, 0), "{preview:#?}");
+    assert_eq!(
+        (preview.owners.len(), preview.writes().count()),
+        (1, 0),
+        "{preview:#?}"
+    );
     world.stop().await
 }

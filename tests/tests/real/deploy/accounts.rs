@@ -148,8 +148,20 @@ async fn the_account_operator_runs_under_the_printed_roles_without_seeing_its_to
     host.signal("TERM")?;
     assert!(host.wait_for_exit()?.success());
 
-    let mut refused = account.audited_requests(&cluster);
-    refused.retain(|(code, _)| *code == 403);
+    let audited = account.audited_requests(&cluster).into_iter();
+    let (refused, allowed): (Vec<_>, Vec<_>) = audited.partition(|(code, _)| *code == 403);
+    let for_the_account = allowed
+        .iter()
+        .map(|(_, request)| request.as_str())
+        .filter(|request| {
+            (request.contains(" accounts") || request.contains(" secrets"))
+                && !request.starts_with("list")
+                && !request.starts_with("watch")
+        });
+    expect_test::expect![
+        "patch accounts example.com, get secrets, patch secrets, patch accounts/status example.com"
+    ]
+    .assert_eq(&Vec::from_iter(for_the_account.take(4)).join(", "));
     assert_eq!(
         refused,
         [(403, "get secrets".to_owned())],
