@@ -26,7 +26,7 @@ A handler receives `Input` and `Result`. It produces `Output`, `request` and `Ha
 `configstore`, `secretstore`, `http` and `extension`, and sets with `desired_set`. `handler` adds it to a module.
 """
 
-from . import configstore, document, extension, http, kubernetes, log, metrics, secretstore, wire
+from . import conditions, configstore, document, extension, http, kubernetes, log, metrics, owners, quantities, secretstore, wire
 from .context import Cause, Context, ObjectKey, Signal
 from .desired import (
     OnConflict,
@@ -79,6 +79,7 @@ __all__ = [
     "WatchEvent",
     "WatchedObject",
     "call",
+    "conditions",
     "configstore",
     "desired_entry",
     "desired_set",
@@ -89,6 +90,8 @@ __all__ = [
     "kubernetes",
     "log",
     "metrics",
+    "owners",
+    "quantities",
     "request",
     "secretstore",
     "wire",

@@ -90,6 +90,11 @@ impl fmt::Display for Json {
     }
 }
 
+/// Converts an object of any type, so that the SDK can read its fields.
+pub(crate) fn to_value(object: &impl Serialize) -> Result<serde_json::Value, HandlerError> {
+    read(Json::of(object)?.as_str(), "the object")
+}
+
 /// Reads a document of the input.
 ///
 /// `description` names the document in the error.

@@ -41,6 +41,7 @@
 //! - Input: [`Input`], [`RequestResult`].
 //! - Output: [`Output`], [`Request`], [`HandlerError`].
 //! - Requests: [`kubernetes`], [`configstore`], [`secretstore`], [`http`], [`extension`], and a [`DesiredSet`].
+//! - Parts of objects: [`conditions`], [`owners`], [`quantities`].
 //! - Modules: [`module!`], [`Handler`], [`Registry`].
 //!
 //! # Two modes
@@ -125,6 +126,10 @@ pub mod http;
 pub mod kubernetes;
 pub mod metrics;
 pub mod secretstore;
+
+pub mod conditions;
+pub mod owners;
+pub mod quantities;
 
 mod json;
 pub mod log;
