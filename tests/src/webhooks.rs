@@ -4,6 +4,7 @@ use std::net::{SocketAddr, TcpListener};
 use std::path::{Path, PathBuf};
 
 use anyhow::Result;
+use configurator_host::objects;
 use serde_json::{Value, json};
 
 use crate::program::Program;
@@ -74,8 +75,21 @@ pub fn widget(version: &str, namespace: &str, name: &str, spec: Value) -> Value 
     json!({"apiVersion": format!("example.com/{version}"), "kind": "Widget", "metadata": {"namespace": namespace, "name": name}, "spec": spec})
 }
 
-/// Sends the creation of a Widget to the defaulting webhook of the ClusterConfigurator `widgets`. Fails unless it responds with a patch.
-pub async fn review(client: &reqwest::Client, address: SocketAddr) -> Result<()> {
+/// Returns the URL of the defaulting webhook of the ClusterConfigurator `widgets`.
+pub async fn url(cluster: &kube::Client, address: SocketAddr) -> Result<String> {
+    let api = objects::api(
+        cluster,
+        "configurator.dev/v1alpha1",
+        "ClusterConfigurator",
+        "",
+    )
+    .await?;
+    let uid = api.get("widgets").await?.metadata.uid.unwrap_or_default();
+    Ok(format!("https://{address}/default/widgets/{uid}"))
+}
+
+/// Sends the creation of a Widget to a defaulting webhook. Fails unless it responds with a patch.
+pub async fn review(client: &reqwest::Client, url: &str) -> Result<()> {
     let object = widget(
         "v2",
         "default",
@@ -85,9 +99,7 @@ pub async fn review(client: &reqwest::Client, address: SocketAddr) -> Result<()>
     let request = json!({"uid": "1", "operation": "CREATE", "userInfo": {"username": "test"}, "object": object});
     let review =
         json!({"apiVersion": "admission.k8s.io/v1", "kind": "AdmissionReview", "request": request});
-    let request = client
-        .post(format!("https://{address}/default/widgets"))
-        .header("content-type", "application/json");
+    let request = client.post(url).header("content-type", "application/json");
     let text = request
         .body(review.to_string())
         .send()

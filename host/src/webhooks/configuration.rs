@@ -5,6 +5,7 @@ use serde_json::{Value, json};
 
 use super::handlers::Hook;
 use super::registry::State;
+use super::route::Route;
 use super::{WebhookOptions, matching};
 use crate::objects;
 
@@ -16,22 +17,8 @@ pub(super) fn webhook_name(ObjectRef { namespace, name }: &ObjectRef) -> String 
     }
 }
 
-/// Parses `/HOOK/NAME` or `/HOOK/NAMESPACE/NAME`.
-pub(super) fn parse_path(path: &str) -> Option<(Hook, ObjectRef)> {
-    let (hook, key) = path.strip_prefix('/')?.split_once('/')?;
-    let hook = Hook::ALL.into_iter().find(|known| known.name() == hook)?;
-    let (namespace, name) = key.split_once('/').unwrap_or(("", key));
-    Some((
-        hook,
-        ObjectRef {
-            namespace: namespace.to_owned(),
-            name: name.to_owned(),
-        },
-    ))
-}
-
-fn client_config(options: &WebhookOptions, bundle: &str, hook: Hook, key: &ObjectRef) -> Value {
-    let path = format!("/{}/{key}", hook.name());
+fn client_config(options: &WebhookOptions, bundle: &str, route: &Route) -> Value {
+    let path = route.to_string();
     match &options.authority {
         Some(authority) => json!({"caBundle": bundle, "url": format!("https://{authority}{path}")}),
         None => {
@@ -41,8 +28,8 @@ fn client_config(options: &WebhookOptions, bundle: &str, hook: Hook, key: &Objec
 }
 
 /// Returns `spec.conversion` of a CustomResourceDefinition.
-pub(super) fn conversion(options: &WebhookOptions, bundle: &str, key: &ObjectRef) -> Value {
-    let client = client_config(options, bundle, Hook::Convert, key);
+pub(super) fn conversion(options: &WebhookOptions, bundle: &str, route: &Route) -> Value {
+    let client = client_config(options, bundle, route);
     json!({"strategy": "Webhook", "webhook": {"conversionReviewVersions": ["v1"], "clientConfig": client}})
 }
 
@@ -82,7 +69,7 @@ pub(super) fn admission(
             }),
         };
         let fields = webhook.as_object_mut()?;
-        fields.insert("clientConfig".to_owned(), client_config(options, bundle, hook, key));
+        fields.insert("clientConfig".to_owned(), client_config(options, bundle, &Route::new(hook, &entry.declared)));
         if hook == Hook::Default {
             fields.insert("reinvocationPolicy".to_owned(), json!("Never"));
         }

@@ -5,6 +5,7 @@
 
 mod certificate;
 mod configuration;
+mod connections;
 #[cfg(feature = "test-support")]
 mod embedded;
 pub(crate) mod handlers;
@@ -13,6 +14,7 @@ mod mutation;
 mod registrar;
 pub(crate) mod registry;
 mod reviews;
+mod route;
 mod server;
 
 use std::net::TcpListener;
@@ -22,9 +24,12 @@ use std::time::Duration;
 use configurator_core::request::ObjectRef;
 use kube::Client;
 
+use self::handlers::Hook;
 use self::registrar::Registrar;
 use self::registry::Registry;
+use self::route::Route;
 use crate::clock::SharedClock;
+use crate::resource;
 use crate::shards::Shards;
 use crate::tasks::{TaskKind, Tasks};
 
@@ -132,10 +137,14 @@ impl Webhooks {
     pub(crate) async fn register_conversion(
         &self,
         definition: &str,
-        configurator: &ObjectRef,
+        declared: &resource::Configurator,
     ) -> Result<(), String> {
         match &self.registrar {
-            Some(registrar) => registrar.prepare_conversion(definition, configurator).await,
+            Some(registrar) => {
+                registrar
+                    .prepare_conversion(definition, &Route::new(Hook::Convert, declared))
+                    .await
+            }
             None => Ok(()),
         }
     }

@@ -3,7 +3,6 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use configurator_core::request::ObjectRef;
 use futures::{FutureExt as _, StreamExt as _};
 use k8s_openapi::api::admissionregistration::v1::{
     MutatingWebhookConfiguration, ValidatingWebhookConfiguration,
@@ -18,6 +17,7 @@ use tower::BoxError;
 use super::certificate::{self, Certificate};
 use super::handlers::Hook;
 use super::registry::Registry;
+use super::route::Route;
 use super::{WebhookOptions, configuration};
 use crate::clock::SharedClock;
 use crate::informers::Watch;
@@ -119,21 +119,29 @@ impl Registrar {
                 errors.push(describe(&kind_of(hook).kind, &self.options.name, &error));
             }
         }
-        for (definition, key) in self.conversions() {
-            errors.extend(self.sync_conversion(&definition, &key, &bundle).await.err());
+        for (definition, route) in self.conversions() {
+            errors.extend(
+                self.sync_conversion(&definition, &route, &bundle)
+                    .await
+                    .err(),
+            );
         }
         errors
     }
 
-    /// Returns the name of each converted CustomResourceDefinition, with its ClusterConfigurator.
-    fn conversions(&self) -> Vec<(String, ObjectRef)> {
+    /// Returns the name of each converted CustomResourceDefinition, with its webhook.
+    fn conversions(&self) -> Vec<(String, Route)> {
         let entries = self.registry.0.borrow().entries.clone();
         let conversions = entries.into_iter().filter_map(|(key, entry)| {
             let handlers = entry.handlers?;
             let watch = &handlers.configurator.watch;
             let converter = self.registry.converter(&watch.group, &watch.kind)?;
-            (converter.declared.key() == key)
-                .then(|| (format!("{}.{}", handlers.watched.plural, watch.group), key))
+            (converter.declared.key() == key).then(|| {
+                (
+                    format!("{}.{}", handlers.watched.plural, watch.group),
+                    Route::new(Hook::Convert, &handlers.declared),
+                )
+            })
         });
         conversions.collect()
     }
@@ -207,7 +215,7 @@ impl Registrar {
     pub(super) async fn prepare_conversion(
         &self,
         definition: &str,
-        key: &ObjectRef,
+        route: &Route,
     ) -> Result<(), String> {
         let bundle = tokio::time::timeout(RETRY_DELAY, self.certificate.bundle()).await;
         let bundle = bundle.map_err(|_| {
@@ -216,7 +224,7 @@ impl Registrar {
                 self.secret_name()
             )
         })?;
-        self.sync_conversion(definition, key, &bundle).await?;
+        self.sync_conversion(definition, route, &bundle).await?;
         self.clock.sleep(PROPAGATION_DELAY).await;
         Ok(())
     }
@@ -224,7 +232,7 @@ impl Registrar {
     async fn sync_conversion(
         &self,
         definition: &str,
-        key: &ObjectRef,
+        route: &Route,
         bundle: &str,
     ) -> Result<(), String> {
         let kind = kind_of(Hook::Convert);
@@ -234,7 +242,7 @@ impl Registrar {
             .await
             .map_err(failed)?;
         let current = current.ok_or_else(|| format!("there is no CustomResourceDefinition {definition}; only custom resources can be converted"))?;
-        let conversion = configuration::conversion(&self.options, bundle, key);
+        let conversion = configuration::conversion(&self.options, bundle, route);
         if current.pointer("/spec/conversion") != Some(&conversion) {
             let patch = json!([{"op": "add", "path": "/spec/conversion", "value": conversion}]);
             objects::json_patch(&api, definition, &patch)

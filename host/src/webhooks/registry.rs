@@ -7,6 +7,7 @@ use configurator_core::request::ObjectRef;
 use tokio::sync::watch;
 
 use super::handlers::{Hook, WebhookHandlers};
+use super::route::Route;
 use crate::resource;
 
 /// The number of removed webhooks that the registry remembers.
@@ -51,10 +52,16 @@ pub(super) struct State {
     has_started: bool,
     pub(super) entries: BTreeMap<ObjectRef, Entry>,
     /// The webhooks that the API server may still call, because it learns of their removal later.
-    removed: VecDeque<(ObjectRef, Hook)>,
+    removed: VecDeque<Route>,
 }
 
 impl State {
+    fn entry(&self, route: &Route) -> Option<&Entry> {
+        self.entries
+            .get(&route.key)
+            .filter(|entry| entry.declared.metadata.uid.as_ref() == Some(&route.uid))
+    }
+
     fn update_started(&mut self) {
         self.has_started |= self.is_listed
             && self
@@ -90,10 +97,12 @@ impl Registry {
                 _ => {}
             }
             for hook in Hook::ALL {
-                let has =
-                    |entry: &Option<Entry>| entry.as_ref().is_some_and(|entry| entry.has(hook));
-                if has(&before) && !has(&entry) {
-                    state.removed.push_front((key.clone(), hook));
+                let route =
+                    |entry: &Entry| entry.has(hook).then(|| Route::new(hook, &entry.declared));
+                if let Some(earlier) = before.as_ref().and_then(route)
+                    && entry.as_ref().and_then(route).as_ref() != Some(&earlier)
+                {
+                    state.removed.push_front(earlier);
                 }
             }
             state.removed.truncate(MAX_REMOVED);
@@ -129,23 +138,24 @@ impl Registry {
             .await;
     }
 
-    /// Returns the handlers for a webhook, or `None` if it was removed. Waits for an unknown webhook, because another replica may have
-    /// loaded and registered it first.
-    pub(super) async fn find(
-        &self,
-        key: &ObjectRef,
-        hook: Hook,
-    ) -> Result<Option<Arc<WebhookHandlers>>, String> {
-        self.wait_for(|state| match state.entries.get(key) {
+    /// Waits until this replica has seen the Configurator of a route.
+    pub(super) async fn known(&self, route: &Route) {
+        self.wait_for(|state| {
+            (state.entry(route).is_some() || state.removed.contains(route)).then_some(())
+        })
+        .await;
+    }
+
+    /// Returns the handlers for a webhook, or `None` if it was removed. Waits for a load, which another replica may have finished first.
+    pub(super) async fn find(&self, route: &Route) -> Result<Option<Arc<WebhookHandlers>>, String> {
+        let (key, hook) = (&route.key, route.hook);
+        self.wait_for(|state| match state.entry(route) {
             Some(entry) if entry.has(hook) && entry.handlers.is_some() => {
                 Some(Ok(entry.handlers.clone()))
             }
             Some(entry) if entry.is_loading => None,
             Some(entry) if hook.handler(&entry.declared).is_some() => Some(Err(not_running(key))),
-            _ => state
-                .removed
-                .contains(&(key.clone(), hook))
-                .then_some(Ok(None)),
+            _ => state.removed.contains(route).then_some(Ok(None)),
         })
         .await
     }

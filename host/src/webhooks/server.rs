@@ -19,11 +19,12 @@ use tokio::time::timeout;
 use tokio_rustls::TlsAcceptor;
 use tokio_util::sync::CancellationToken;
 
-use super::configuration::parse_path;
+use super::connections::Connections;
 use super::handlers::{Hook, MAX_TIMEOUT, REVIEW_BYTES};
 use super::registrar::Registrar;
 use super::registry::{Registry, not_running};
 use super::reviews::{self, Failure, internal};
+use super::route::Route;
 use crate::tasks::{TaskKind, Tasks};
 
 const MAX_CONNECTIONS: usize = 4096;
@@ -31,9 +32,21 @@ const MAX_CONNECTIONS: usize = 4096;
 const MAX_ADMISSION_BYTES: usize = 7 << 20;
 /// The least that a review counts toward [`REVIEW_BYTES`]. A Configurator can therefore occupy at most 512 connections.
 const MIN_REVIEW_BYTES: usize = 64 << 10;
+/// The limit on the read buffer of a connection, and so on the headers of a request.
+const MAX_BUFFER_BYTES: usize = 32 << 10;
+/// The time that a replica gets to learn of a Configurator that another replica has registered.
+const UNKNOWN_TIMEOUT: Duration = Duration::from_secs(3);
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 /// The timeout for idle connections. It exceeds the API server's, so that the host does not close a connection that is about to be used.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(120);
+
+/// The state that all reviews share.
+#[derive(Clone)]
+struct Reviewer {
+    registry: Registry,
+    /// The unused part of [`REVIEW_BYTES`] for all removed webhooks together.
+    removed_bytes: Arc<Semaphore>,
+}
 
 pub(super) async fn run(registrar: Arc<Registrar>, tasks: Tasks) {
     let listener = registrar.options.listener.try_clone().and_then(|listener| {
@@ -44,22 +57,27 @@ pub(super) async fn run(registrar: Arc<Registrar>, tasks: Tasks) {
         Ok(listener) => listener,
         Err(error) => return tracing::error!(%error, "cannot serve webhooks"),
     };
-    let connections = Arc::new(Semaphore::new(MAX_CONNECTIONS));
+    let mut connections = Connections::new(MAX_CONNECTIONS);
+    let reviewer = Reviewer {
+        registry: registrar.registry.clone(),
+        removed_bytes: Arc::new(Semaphore::new(REVIEW_BYTES)),
+    };
     // A replica without a certificate leaves connections in the backlog.
     registrar.certificate.bundle().await;
-    while let Ok(permit) = connections.clone().acquire_owned().await {
+    loop {
         match listener.accept().await {
-            Ok((stream, _)) => {
+            Ok((stream, peer)) => {
+                let closed = connections.add(peer.ip());
                 let acceptor = TlsAcceptor::from(registrar.certificate.server_config().await);
                 let serving = serve(
                     stream,
                     acceptor,
-                    registrar.registry.clone(),
+                    reviewer.clone(),
                     tasks.drain_token().clone(),
                 );
                 tasks.spawn(TaskKind::Worker, async move {
-                    serving.await;
-                    drop(permit);
+                    closed.run_until_cancelled(serving).await;
+                    closed.cancel();
                 });
             }
             Err(error) => {
@@ -73,16 +91,17 @@ pub(super) async fn run(registrar: Arc<Registrar>, tasks: Tasks) {
 async fn serve(
     stream: TcpStream,
     acceptor: TlsAcceptor,
-    registry: Registry,
+    reviewer: Reviewer,
     drain: CancellationToken,
 ) {
     let _ = stream.set_nodelay(true);
     let Ok(Ok(stream)) = timeout(HANDSHAKE_TIMEOUT, acceptor.accept(stream)).await else {
         return tracing::debug!("a TLS handshake for webhooks failed");
     };
-    let service = service_fn(move |request| respond(registry.clone(), request));
+    let service = service_fn(move |request| respond(reviewer.clone(), request));
     let mut builder = http1::Builder::new();
     builder
+        .max_buf_size(MAX_BUFFER_BYTES)
         .timer(TokioTimer::new())
         .header_read_timeout(IDLE_TIMEOUT);
     let mut connection = pin!(builder.serve_connection(TokioIo::new(stream), service));
@@ -97,11 +116,11 @@ async fn serve(
 }
 
 async fn respond(
-    registry: Registry,
+    reviewer: Reviewer,
     request: Request<Incoming>,
 ) -> Result<Response<Full<Bytes>>, Infallible> {
     // An API server with a shorter timeout closes the connection, which cancels the review.
-    let (status, media_type, body) = match timeout(MAX_TIMEOUT, review(&registry, request)).await {
+    let (status, media_type, body) = match timeout(MAX_TIMEOUT, review(&reviewer, request)).await {
         Ok(Ok(review)) => (StatusCode::OK, "application/json", review),
         Ok(Err((status, message))) => (status, "text/plain", message),
         Err(_) => (
@@ -118,9 +137,20 @@ async fn respond(
     Ok(response)
 }
 
-async fn review(registry: &Registry, request: Request<Incoming>) -> Result<String, Failure> {
-    let route = parse_path(request.uri().path()).filter(|_| request.method() == Method::POST);
-    let (hook, key) = route.ok_or_else(|| (StatusCode::NOT_FOUND, "unknown webhook".to_owned()))?;
+async fn review(reviewer: &Reviewer, request: Request<Incoming>) -> Result<String, Failure> {
+    let unknown = || {
+        (
+            StatusCode::NOT_FOUND,
+            "unknown webhook; check that its Configurator exists".to_owned(),
+        )
+    };
+    let route = Route::parse(request.uri().path())
+        .filter(|_| request.method() == Method::POST)
+        .ok_or_else(unknown)?;
+    timeout(UNKNOWN_TIMEOUT, reviewer.registry.known(&route))
+        .await
+        .map_err(|_| unknown())?;
+    let (hook, key) = (route.hook, &route.key);
     let limit = if hook == Hook::Convert {
         REVIEW_BYTES
     } else {
@@ -136,12 +166,12 @@ async fn review(registry: &Registry, request: Request<Incoming>) -> Result<Strin
     if size > limit as u64 {
         return Err(too_large());
     }
-    let handlers = registry.find(&key, hook).await.map_err(internal)?;
+    let handlers = reviewer.registry.find(&route).await.map_err(internal)?;
     let size = u32::try_from(size.max(MIN_REVIEW_BYTES as u64)).map_err(internal)?;
-    let reserved = handlers
+    let unused = handlers
         .as_ref()
-        .map(|handlers| handlers.review_bytes.clone().try_acquire_many_owned(size));
-    let _reserved = reserved.transpose().map_err(|_| {
+        .map_or(&reviewer.removed_bytes, |handlers| &handlers.review_bytes);
+    let _reserved = unused.try_acquire_many(size).map_err(|_| {
         internal(format!(
             "the Configurator {key} has too many reviews in progress; try again"
         ))
@@ -158,7 +188,7 @@ async fn review(registry: &Registry, request: Request<Incoming>) -> Result<Strin
     };
     match (hook, handlers.as_deref()) {
         (Hook::Convert, Some(handlers)) => reviews::convert(handlers, &body).await,
-        (Hook::Convert, None) => Err(internal(not_running(&key))),
+        (Hook::Convert, None) => Err(internal(not_running(key))),
         (_, handlers) => reviews::admit(handlers, hook, &body).await,
     }
 }

@@ -66,10 +66,7 @@ pub(super) async fn prepare(
         ))),
         Some(own) if own.handlers.is_some() => Ok(()),
         _ => webhooks
-            .register_conversion(
-                &format!("{}.{}", watched.plural, watch.group),
-                &configurator.key,
-            )
+            .register_conversion(&format!("{}.{}", watched.plural, watch.group), declared)
             .await
             .map_err(refusal),
     }

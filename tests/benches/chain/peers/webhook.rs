@@ -1,6 +1,5 @@
 //! The latency of a defaulting webhook. The benchmark sends the reviews itself, because an API server's own latency would hide it.
 
-use std::net::SocketAddr;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
@@ -56,20 +55,25 @@ pub async fn measure(peers: &[String], reviews: usize, rounds: usize) -> Result<
             }
             _ => continue,
         };
+        let url = async || match peer.as_str() {
+            "configurator" => webhooks::url(&cluster, address).await.unwrap_or_default(),
+            _ => format!("https://{address}/default/widgets"),
+        };
         let started = polling::until(peer, WAIT_TIMEOUT, async || {
-            Ok(review(&client, address).await.is_ok())
+            Ok(review(&client, &url().await).await.is_ok())
         })
         .await;
         started.with_context(|| running.stderr())?;
+        let url = url().await;
         // Opens the connections, and warms the server up.
-        latencies(&client, address, 16, 320).await?;
-        servers.push((peer, address, running));
+        latencies(&client, &url, 16, 320).await?;
+        servers.push((peer, url, running));
     }
     for connections in [1, 16] {
         let mut samples = vec![Vec::new(); servers.len()];
         for _ in 0..rounds {
-            for ((_, address, _), samples) in servers.iter().zip(&mut samples) {
-                samples.push(latencies(&client, *address, connections, reviews).await?);
+            for ((_, url, _), samples) in servers.iter().zip(&mut samples) {
+                samples.push(latencies(&client, url, connections, reviews).await?);
             }
         }
         for ((peer, ..), samples) in servers.iter().zip(&samples) {
@@ -93,7 +97,7 @@ pub async fn measure(peers: &[String], reviews: usize, rounds: usize) -> Result<
 
 async fn latencies(
     client: &reqwest::Client,
-    address: SocketAddr,
+    url: &str,
     connections: usize,
     reviews: usize,
 ) -> Result<Vec<Duration>> {
@@ -101,7 +105,7 @@ async fn latencies(
         let mut latencies = Vec::new();
         for _ in 0..reviews.div_ceil(connections) {
             let started_at = Instant::now();
-            review(client, address).await?;
+            review(client, url).await?;
             latencies.push(started_at.elapsed());
         }
         anyhow::Ok(latencies)

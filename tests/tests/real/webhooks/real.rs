@@ -73,11 +73,9 @@ impl Installation {
     }
 }
 
-async fn until_responding(client: &reqwest::Client, address: SocketAddr) -> Result<()> {
+async fn until_responding(client: &reqwest::Client, url: &str) -> Result<()> {
     until_contains("responds", async || {
-        review(client, address)
-            .await
-            .map(|()| "responds".to_owned())
+        review(client, url).await.map(|()| "responds".to_owned())
     })
     .await
 }
@@ -102,7 +100,16 @@ async fn the_api_server_calls_the_handlers() -> Result<()> {
     let direct = installation
         .trusting("configurator-webhooks", "tls.crt")
         .await?;
-    let post = || direct.post(format!("https://{address}/validate/widgets"));
+    let url = webhooks::url(client, address).await?;
+    review(&direct, &url).await?;
+    for uid in ["", "/another-uid"] {
+        let response = direct
+            .post(format!("https://{address}/default/widgets{uid}"))
+            .send()
+            .await?;
+        assert_eq!(response.status(), 404);
+    }
+    let post = || direct.post(&url);
     // The length is unknown in advance, and only the last byte exceeds the limit.
     let oversized = futures::stream::iter([std::io::Result::Ok(vec![b' '; (7 << 20) + 1])]);
     assert_eq!(
@@ -176,14 +183,18 @@ async fn every_replica_responds_during_a_swap_and_a_rotation() -> Result<()> {
     let next = installation
         .trusting("configurator-webhooks", "next.crt")
         .await?;
-    ensure!(review(&next, addresses[0]).await.is_err());
-    until_responding(&direct, addresses[1]).await?;
+    let urls = [
+        webhooks::url(client, addresses[0]).await?,
+        webhooks::url(client, addresses[1]).await?,
+    ];
+    ensure!(review(&next, &urls[0]).await.is_err());
+    until_responding(&direct, &urls[1]).await?;
 
     let is_done = Cell::new(false);
     let calling = async {
         while !is_done.get() {
-            for address in addresses {
-                review(&direct, address).await?;
+            for url in &urls {
+                review(&direct, url).await?;
             }
             contains(
                 &attempt(client, "default", json!({"size": 1})).await?,
@@ -204,8 +215,8 @@ async fn every_replica_responds_during_a_swap_and_a_rotation() -> Result<()> {
             &format!("patch secret configurator-webhooks -n {NAMESPACE} -p {patch}"),
             "",
         );
-        for address in addresses {
-            until_responding(&next, address).await?;
+        for url in &urls {
+            until_responding(&next, url).await?;
         }
         is_done.set(true);
         anyhow::Ok(())

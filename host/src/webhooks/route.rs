@@ -1,0 +1,48 @@
+//! The path of a webhook: `/HOOK/NAME/UID` or `/HOOK/NAMESPACE/NAME/UID`.
+//!
+//! An API server sends no credentials to a webhook by default. The Configurator's random uid keeps out clients that can only reach the port.
+
+use std::fmt;
+
+use configurator_core::request::ObjectRef;
+
+use super::handlers::Hook;
+use crate::resource;
+
+/// One webhook of one Configurator.
+#[derive(PartialEq, Eq)]
+pub(super) struct Route {
+    pub(super) hook: Hook,
+    pub(super) key: ObjectRef,
+    pub(super) uid: String,
+}
+
+impl Route {
+    pub(super) fn new(hook: Hook, declared: &resource::Configurator) -> Self {
+        Self {
+            hook,
+            key: declared.key(),
+            uid: declared.metadata.uid.clone().unwrap_or_default(),
+        }
+    }
+
+    pub(super) fn parse(path: &str) -> Option<Self> {
+        let (hook, rest) = path.strip_prefix('/')?.split_once('/')?;
+        let (key, uid) = rest.rsplit_once('/')?;
+        let (namespace, name) = key.split_once('/').unwrap_or(("", key));
+        Some(Self {
+            hook: Hook::ALL.into_iter().find(|known| known.name() == hook)?,
+            key: ObjectRef {
+                namespace: namespace.to_owned(),
+                name: name.to_owned(),
+            },
+            uid: uid.to_owned(),
+        })
+    }
+}
+
+impl fmt::Display for Route {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "/{}/{}/{}", self.hook.name(), self.key, self.uid)
+    }
+}
