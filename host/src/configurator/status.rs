@@ -66,6 +66,8 @@ pub struct ObservedState {
     pub lacks_access: bool,
     /// True if the Configurator has rules for a config store that is lost with the host.
     pub has_volatile_keys: bool,
+    /// The reason and the message, while the cluster may not call the webhooks.
+    pub unregistered: Option<(&'static str, String)>,
     /// True if the Configurator is being deleted.
     pub is_deleting: bool,
     /// The reason why finalizers remain that the host should remove.
@@ -282,13 +284,12 @@ fn ready(state: &ObservedState, others: &[HostStatus]) -> (bool, &'static str, S
     }
 }
 
-/// Converts the `Ready` condition like [`boolean_condition`], but returns `Unknown` while the module is loading or the objects are being
-/// listed.
+/// Converts the `Ready` condition like [`boolean_condition`], but returns `Unknown` while the Configurator is starting.
 fn ready_condition(
     (is_ready, reason, message): (bool, &'static str, String),
 ) -> (&'static str, &'static str, String) {
     match reason {
-        "Loading" | "Listing" => ("Unknown", reason, message),
+        "Loading" | "Listing" | "Registering" => ("Unknown", reason, message),
         _ => boolean_condition((is_ready, reason, message)),
     }
 }
@@ -368,6 +369,9 @@ fn degraded(state: &ObservedState, others: &[HostStatus]) -> (bool, &'static str
     }
     if let Some(rolled_back) = &state.rolled_back {
         return (true, "RolledBack", rolled_back.message.clone());
+    }
+    if let Some((reason @ "RegistrationFailed", message)) = state.unregistered.clone() {
+        return (true, reason, message);
     }
     if let Some((sink, cause)) = report.parked.first_key_value() {
         return (

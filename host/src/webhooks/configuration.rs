@@ -4,7 +4,7 @@ use configurator_core::request::ObjectRef;
 use serde_json::{Value, json};
 
 use super::handlers::Hook;
-use super::registry::State;
+use super::registry::Entries;
 use super::route::Route;
 use super::{WebhookOptions, matching};
 use crate::objects;
@@ -39,12 +39,12 @@ pub(super) fn admission(
     options: &WebhookOptions,
     bundle: &str,
     hook: Hook,
-    state: &State,
+    entries: &Entries,
     current: &[Value],
 ) -> Vec<Value> {
     let mut excluded = options.exclude_namespaces.clone();
     excluded.push(options.namespace.clone());
-    let webhooks = state.entries.iter().filter_map(|(key, entry)| {
+    let webhooks = entries.iter().filter_map(|(key, entry)| {
         let spec = hook.admission(entry.effective())?;
         let name = webhook_name(key);
         let mut webhook = match &entry.handlers {

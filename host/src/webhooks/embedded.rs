@@ -85,11 +85,16 @@ impl Registry {
             .entries
             .values()
             .filter_map(|entry| entry.handlers.as_ref());
-        all.filter(|handlers| {
-            handlers.configurator.watch.group == group && handlers.configurator.watch.kind == kind
-        })
-        .cloned()
-        .collect()
+        let mut found = Vec::from_iter(
+            all.filter(|handlers| {
+                handlers.configurator.watch.group == group
+                    && handlers.configurator.watch.kind == kind
+            })
+            .cloned(),
+        );
+        // A cluster calls them in this order.
+        found.sort_by_cached_key(|handlers| webhook_name(&handlers.configurator.key));
+        found
     }
 
     /// Calls a handler with the objects in its watched version.

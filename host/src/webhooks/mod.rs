@@ -12,6 +12,7 @@ pub(crate) mod handlers;
 mod matching;
 mod mutation;
 mod registrar;
+pub(crate) mod registration;
 pub(crate) mod registry;
 mod reviews;
 mod route;
@@ -23,9 +24,11 @@ use std::time::Duration;
 
 use configurator_core::request::ObjectRef;
 use kube::Client;
+use tokio::sync::watch;
 
 use self::handlers::Hook;
 use self::registrar::Registrar;
+use self::registration::Registration;
 use self::registry::Registry;
 use self::route::Route;
 use crate::clock::SharedClock;
@@ -131,6 +134,11 @@ impl Webhooks {
     /// Waits until the host serves the webhooks of a Configurator. A cluster starts to call them a moment later.
     pub async fn serving(&self, configurator: &ObjectRef) {
         self.registry.serving(configurator).await;
+    }
+
+    /// Subscribes to the state of the cluster's webhook configurations. Returns `None` on an embedded API, which needs none.
+    pub(crate) fn registration(&self) -> Option<watch::Receiver<Registration>> {
+        Some(self.registrar.as_ref()?.registration.subscribe())
     }
 
     /// Makes a CustomResourceDefinition use the conversion webhook of a ClusterConfigurator.

@@ -12,11 +12,13 @@ use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomRe
 use kube::Client;
 use kube::api::{Api, ApiResource, DynamicObject, PostParams};
 use serde_json::{Value, json};
+use tokio::sync::watch;
 use tower::BoxError;
 
 use super::certificate::{self, Certificate};
 use super::handlers::Hook;
-use super::registry::Registry;
+use super::registration::Registration;
+use super::registry::{Entries, Registry};
 use super::route::Route;
 use super::{WebhookOptions, configuration};
 use crate::clock::SharedClock;
@@ -35,6 +37,7 @@ pub(super) struct Registrar {
     pub(super) options: WebhookOptions,
     pub(super) registry: Registry,
     pub(super) certificate: Certificate,
+    pub(super) registration: watch::Sender<Registration>,
     client: Client,
     clock: SharedClock,
 }
@@ -50,6 +53,7 @@ impl Registrar {
             options,
             registry,
             certificate: Certificate::default(),
+            registration: watch::Sender::default(),
             client,
             clock,
         }
@@ -72,23 +76,28 @@ impl Registrar {
         ]);
         let mut entries = self.registry.0.subscribe();
         let mut shard_changes = shards.as_ref().map(|shards| shards.changes());
-        let mut reported = Vec::new();
         loop {
             // Replicas load a change at different times, so only one of them writes the configurations.
             let is_writer = entries.borrow_and_update().is_listed
                 && shards
                     .as_ref()
                     .is_none_or(|shards| shards.holds_shard_of("webhooks"));
-            let errors = self.sync(is_writer).await;
-            for error in errors.iter().filter(|error| !reported.contains(*error)) {
-                tracing::warn!("{error}");
-            }
-            let delay = if errors.is_empty() {
-                RESYNC_INTERVAL
-            } else {
-                RETRY_DELAY
-            };
-            reported = errors;
+            let pass = self.sync(is_writer).await;
+            let delay = pass
+                .errors()
+                .next()
+                .map_or(RESYNC_INTERVAL, |_| RETRY_DELAY);
+            self.registration.send_if_modified(|last| {
+                for error in pass
+                    .errors()
+                    .filter(|error| last.errors().all(|known| known != *error))
+                {
+                    tracing::warn!("{error}");
+                }
+                let has_changed = *last != pass;
+                *last = pass;
+                has_changed
+            });
             self.clock.sleep(DEBOUNCE).await;
             tokio::select! {
                 Some(_) = events.next() => {}
@@ -100,38 +109,39 @@ impl Registrar {
         }
     }
 
-    /// Makes one pass, and returns its errors.
-    async fn sync(&self, is_writer: bool) -> Vec<String> {
-        let mut errors = Vec::new();
+    /// Makes one pass. A replica that is not the writer only compares the configurations.
+    async fn sync(&self, is_writer: bool) -> Registration {
+        let entries = self.registry.0.borrow().entries.clone();
+        let mut pass = Registration::new(&entries);
         if let Err(error) = self.sync_certificate().await {
-            errors.push(describe("Secret", &self.secret_name(), &*error));
+            pass.failures
+                .push(describe("Secret", &self.secret_name(), &*error));
         }
-        let Some(bundle) = self
-            .certificate
-            .bundle()
-            .now_or_never()
-            .filter(|_| is_writer)
-        else {
-            return errors;
+        let Some(bundle) = self.certificate.bundle().now_or_never() else {
+            return pass;
         };
         for hook in [Hook::Default, Hook::Validate] {
-            if let Err(error) = self.sync_admission(hook, &bundle).await {
-                errors.push(describe(&kind_of(hook).kind, &self.options.name, &error));
+            if let Err(error) = self
+                .sync_admission(hook, &bundle, &entries, is_writer, &mut pass)
+                .await
+            {
+                pass.failures
+                    .push(describe(&kind_of(hook).kind, &self.options.name, &error));
             }
         }
-        for (definition, route) in self.conversions() {
-            errors.extend(
-                self.sync_conversion(&definition, &route, &bundle)
-                    .await
-                    .err(),
-            );
+        if is_writer {
+            for (definition, route) in self.conversions(entries) {
+                if let Err(error) = self.sync_conversion(&definition, &route, &bundle).await {
+                    pass.refused
+                        .insert(configuration::webhook_name(&route.key), error);
+                }
+            }
         }
-        errors
+        pass
     }
 
     /// Returns the name of each converted CustomResourceDefinition, with its webhook.
-    fn conversions(&self) -> Vec<(String, Route)> {
-        let entries = self.registry.0.borrow().entries.clone();
+    fn conversions(&self, entries: Entries) -> Vec<(String, Route)> {
         let conversions = entries.into_iter().filter_map(|(key, entry)| {
             let handlers = entry.handlers?;
             let watch = &handlers.configurator.watch;
@@ -185,29 +195,30 @@ impl Registrar {
         self.certificate.load(&secret.data.unwrap_or_default())
     }
 
-    async fn sync_admission(&self, hook: Hook, bundle: &str) -> kube::Result<()> {
+    async fn sync_admission(
+        &self,
+        hook: Hook,
+        bundle: &str,
+        entries: &Entries,
+        is_writer: bool,
+        pass: &mut Registration,
+    ) -> kube::Result<()> {
         let (kind, name) = (kind_of(hook), &self.options.name);
         let api = objects::api_for(self.client.clone(), &kind, "");
-        let object = api
+        let mut object = api
             .get_opt(name)
             .await?
             .unwrap_or_else(|| DynamicObject::new(name, &kind));
         let current = objects::items(&object.data, "/webhooks");
-        let webhooks = configuration::admission(
-            &self.options,
-            bundle,
-            hook,
-            &self.registry.0.borrow(),
-            current,
-        );
-        if webhooks == current {
-            return Ok(());
+        let webhooks = configuration::admission(&self.options, bundle, hook, entries, current);
+        if is_writer {
+            match pass.write(&api, &mut object, &webhooks).await {
+                // The change that caused the conflict starts the next pass.
+                Err(kube::Error::Api(status)) if status.code == 409 => {}
+                written => return written,
+            }
         }
-        let object = object.data(json!({"webhooks": webhooks}));
-        match object.metadata.resource_version {
-            Some(_) => api.replace(name, &PostParams::default(), &object).await?,
-            None => api.create(&PostParams::default(), &object).await?,
-        };
+        pass.compare(&object, &webhooks);
         Ok(())
     }
 

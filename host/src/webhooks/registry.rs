@@ -13,6 +13,8 @@ use crate::resource;
 /// The number of removed webhooks that the registry remembers.
 const MAX_REMOVED: usize = 1024;
 
+pub(super) type Entries = BTreeMap<ObjectRef, Entry>;
+
 /// A Configurator that has webhooks.
 #[derive(Clone)]
 pub(crate) struct Entry {
@@ -50,7 +52,7 @@ impl Entry {
 pub(super) struct State {
     pub(super) is_listed: bool,
     has_started: bool,
-    pub(super) entries: BTreeMap<ObjectRef, Entry>,
+    pub(super) entries: Entries,
     /// The webhooks that the API server may still call, because it learns of their removal later.
     removed: VecDeque<Route>,
 }

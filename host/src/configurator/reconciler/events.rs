@@ -29,6 +29,8 @@ pub(super) enum ReconcilerEvent {
     Policies,
     /// A source of the Configurator's parameters has changed.
     Parameters,
+    /// The registration of webhooks has changed.
+    Registration,
     /// The quota usage in the Configurator's namespace has changed.
     Usage,
     /// The permissions of the Configurator's ServiceAccount may have changed.
@@ -185,6 +187,7 @@ impl Reconciler {
                     self.load(&resource);
                 }
             }
+            ReconcilerEvent::Registration => self.status_reporter.schedule_write(),
             ReconcilerEvent::Usage => self.on_usage(),
             ReconcilerEvent::Rbac => {
                 self.permissions.schedule_review();

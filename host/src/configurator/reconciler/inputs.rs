@@ -13,12 +13,15 @@ use crate::parameters::ParameterSources;
 use crate::resource;
 use crate::rollout::canary::ROLLBACK_ANNOTATION;
 use crate::tasks::if_some;
+use crate::webhooks::registration::Registration;
 
 pub(super) struct Inputs {
     flows: watch::Receiver<Option<Arc<FlowSet>>>,
     /// The change count of the flows at the last check.
     flow_changes: u64,
     parameters: Option<ParameterSources>,
+    /// `None` unless the Configurator serves webhooks to a cluster.
+    pub(super) registration: Option<watch::Receiver<Registration>>,
     last_retry_request: Option<String>,
     /// The digest of the last requested rollback.
     requested_rollback: Option<String>,
@@ -30,6 +33,7 @@ impl Inputs {
             flows: host.flows.subscribe(),
             flow_changes: 0,
             parameters: None,
+            registration: None,
             last_retry_request: None,
             requested_rollback: None,
         }
@@ -44,6 +48,7 @@ impl Inputs {
             biased;
             Ok(()) = self.flows.changed() => ReconcilerEvent::Flows,
             () = if_some(self.parameters.as_mut().map(ParameterSources::changed)) => ReconcilerEvent::Parameters,
+            Ok(()) = if_some(self.registration.as_mut().map(|changes| Box::pin(changes.changed()))) => ReconcilerEvent::Registration,
         }
     }
 }

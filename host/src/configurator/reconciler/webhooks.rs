@@ -20,6 +20,7 @@ use crate::redaction::Redactor;
 use crate::resource;
 use crate::tenancy::permissions::PermissionVerdict;
 use crate::tenancy::policies::NamespacePolicy;
+use crate::webhooks::Webhooks;
 use crate::webhooks::handlers::{Hook, REVIEW_BYTES, WebhookHandlers};
 use crate::webhooks::registry::Entry;
 
@@ -165,7 +166,26 @@ impl Reconciler {
                 review_bytes: Arc::new(Semaphore::new(REVIEW_BYTES)),
             })
         });
+        let serving = self
+            .host
+            .webhooks
+            .as_ref()
+            .filter(|_| self.webhooks.is_some());
+        self.inputs.registration = serving.and_then(Webhooks::registration);
         self.publish_webhooks(false);
+    }
+
+    /// Returns the reason why the cluster may not call the webhooks that the host serves.
+    pub(super) fn unregistered_webhooks(&self) -> Option<(&'static str, String)> {
+        let registration = self.inputs.registration.as_ref()?.borrow();
+        match registration.includes(&self.webhooks.as_ref()?.declared) {
+            Ok(true) => None,
+            Ok(false) => Some((
+                "Registering",
+                "the hosts are registering the webhooks".to_owned(),
+            )),
+            Err(error) => Some(("RegistrationFailed", error.to_owned())),
+        }
     }
 
     /// Loads the conversion of a Configurator that was already being deleted when the host started. Removing its finalizers may need it.

@@ -22,6 +22,9 @@ pub(super) fn to_readiness(state: &ObservedState) -> Option<(&'static str, Strin
     if state.running.is_none() || state.blocking_refusal().is_some() || state.is_suspended {
         return None;
     }
+    if state.unregistered.is_some() {
+        return state.unregistered.clone();
+    }
     if let Some(error) = &state.report.watch_error
         && WATCH_REFUSALS.iter().any(|part| error.contains(part))
     {

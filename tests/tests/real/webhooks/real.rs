@@ -12,13 +12,15 @@ use configurator_tests::webhooks::{self, NAMESPACE, file, free_address, manifest
 use configurator_tests::world::apply;
 use k8s_openapi::api::core::v1::Secret;
 use kube::Api;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::{
     attempt, check_finalizers, check_handlers, check_removal, check_tenant, contains, namespace,
     policy, until_attempt, until_contains, until_status,
 };
 use crate::deploy::cluster::{Cluster, rbac};
+
+const READY: &str = r#""status":"True","type":"Ready""#;
 
 /// A cluster with the objects that the chart creates.
 struct Installation {
@@ -32,7 +34,6 @@ impl Installation {
         for definition in definitions() {
             apply(&cluster.client, &definition).await?;
         }
-        let configuration = |kind: &str| json!({"apiVersion": "admissionregistration.k8s.io/v1", "kind": kind, "metadata": {"name": "configurator"}});
         for object in [
             manifest("crd.yaml")?,
             namespace(NAMESPACE),
@@ -71,6 +72,15 @@ impl Installation {
             .await?;
         webhooks::client(&secret.data.context("the Secret is empty")?[key].0)
     }
+}
+
+fn configuration(kind: &str) -> Value {
+    json!({"apiVersion": "admissionregistration.k8s.io/v1", "kind": kind, "metadata": {"name": "configurator"}})
+}
+
+async fn until_unregistered(cluster: &Cluster) -> Result<()> {
+    let names = "get mutatingwebhookconfigurations,validatingwebhookconfigurations -o jsonpath=<{..webhooks[*].name}>";
+    until_contains("<>", async || Ok(cluster.kubectl(names, ""))).await
 }
 
 async fn until_responding(client: &reqwest::Client, url: &str) -> Result<()> {
@@ -141,8 +151,7 @@ async fn the_api_server_calls_the_handlers() -> Result<()> {
 
     let host = installation.host(address)?.start()?;
     check_removal(client).await.with_context(|| host.stderr())?;
-    let names = "get mutatingwebhookconfigurations,validatingwebhookconfigurations -o jsonpath=<{..webhooks[*].name}>";
-    until_contains("<>", async || Ok(cluster.kubectl(names, ""))).await
+    until_unregistered(cluster).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -222,6 +231,7 @@ async fn every_replica_responds_during_a_swap_and_a_rotation() -> Result<()> {
         anyhow::Ok(())
     };
     tokio::try_join!(calling, changing)?;
+    until_status(client, &configurator, READY).await?;
     contains(
         &attempt(client, "default", json!({"size": 1})).await?,
         "blue",
@@ -260,4 +270,43 @@ async fn a_tenant_needs_its_grants_on_a_host_with_an_issued_certificate() -> Res
     );
     until_status(client, &tenant, "ServiceAccountForbidden").await?;
     until_attempt(client, "shop", json!({"size": 1}), r#"{"size":1}"#).await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_failed_registration_shows_in_the_status_and_spares_the_neighbors() -> Result<()> {
+    let installation = Installation::new("tenant.yaml", "--webhooks").await?;
+    let (cluster, client) = (&installation.cluster, &installation.cluster.client);
+    cluster.kubectl("delete mutatingwebhookconfiguration configurator", "");
+    let _host = installation.host(installation.address)?.start()?;
+    let tenant = manifest("tenant.yaml")?;
+    let mut invalid = tenant.clone();
+    invalid["metadata"]["name"] = json!("invalid");
+    invalid["spec"]["watch"]["labelSelector"] = json!({"matchLabels": {"a": "-"}});
+    for object in [&policy(true, &["watch", "patch"]), &invalid, &tenant] {
+        apply(client, object).await?;
+    }
+    until_status(
+        client,
+        &tenant,
+        r#""RegistrationFailed","status":"False","type":"Ready""#,
+    )
+    .await?;
+    until_status(
+        client,
+        &invalid,
+        "cannot use the MutatingWebhookConfiguration",
+    )
+    .await?;
+
+    apply(client, &configuration("MutatingWebhookConfiguration")).await?;
+    until_status(
+        client,
+        &invalid,
+        "the cluster refuses the webhook invalid.shop",
+    )
+    .await?;
+    until_status(client, &tenant, READY).await?;
+    until_attempt(client, "shop", json!({"size": 1}), "blue").await?;
+    cluster.kubectl("delete configurator widgets -n shop", "");
+    until_unregistered(cluster).await
 }
