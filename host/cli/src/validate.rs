@@ -13,7 +13,9 @@ use clap::Args;
 use configurator_core::count::counted;
 use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::GuestRuntime;
-use configurator_host::configurator::reconciler::{check_memory, check_module};
+use configurator_host::configurator::reconciler::{
+    check_memory, check_module, check_webhook_handlers,
+};
 use configurator_host::declaration::{self, FlowSet};
 use configurator_host::modules::{ModuleDirectory, ModulePolicies, ModuleSource as _};
 use configurator_host::objects::text;
@@ -187,6 +189,10 @@ async fn load_errors(
         };
         errors.extend(match loading.await {
             Ok(module) => check_module(declared, &configurator, &module)
+                .and_then(|()| match declared.key {
+                    None => check_webhook_handlers(&resource, &module),
+                    Some(_) => Ok(()),
+                })
                 .err()
                 .map(|refusal| refusal.message),
             Err(error) => Some(format!("{}: {error}", declared.path())),

@@ -42,6 +42,7 @@ use self::reload::Loads;
 use self::rollout::CanaryState;
 use self::source::SourcePoll;
 use self::terminating::Terminating;
+pub use self::webhooks::check_webhook_handlers;
 use super::status::ObservedState;
 use super::status_reporter::{HostStatuses, StatusReporter};
 use crate::deletion::sweep::{remove_records, retire_records};

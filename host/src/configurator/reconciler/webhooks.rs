@@ -49,7 +49,7 @@ pub(super) async fn prepare(
         );
         check_permissions(host, configurator, &permissions).await?;
     }
-    check_handlers(declared, module)?;
+    check_webhook_handlers(declared, module)?;
     if spec.convert.is_none() {
         return Ok(());
     }
@@ -111,7 +111,11 @@ fn check_write_grant(
     }
 }
 
-fn check_handlers(declared: &resource::Configurator, module: &Module) -> Result<(), Refusal> {
+/// Checks that the main module has the handlers that `spec.webhooks` names.
+pub fn check_webhook_handlers(
+    declared: &resource::Configurator,
+    module: &Module,
+) -> Result<(), Refusal> {
     for hook in Hook::ALL {
         let Some(handler) = hook.handler(declared) else {
             continue;
@@ -149,7 +153,7 @@ impl Reconciler {
             let stable = loaded
                 .stable
                 .as_ref()
-                .filter(|stable| check_handlers(declared, stable).is_ok());
+                .filter(|stable| check_webhook_handlers(declared, stable).is_ok());
             let module = stable.unwrap_or(&loaded.module).clone();
             let mut redactor = Redactor::default();
             redactor.learn(&loaded.configurator.secrets);
@@ -236,7 +240,7 @@ impl Reconciler {
                 self.webhooks = None;
             } else if let Some(module) = self.worker.as_ref().map(|worker| worker.stable().clone())
                 && module.digest() != handlers.module.digest()
-                && check_handlers(&handlers.declared, &module).is_ok()
+                && check_webhook_handlers(&handlers.declared, &module).is_ok()
             {
                 let needs_random_key = self.host.handlers.random_keys.apply_to(&module);
                 self.webhooks = Some(Arc::new(WebhookHandlers {

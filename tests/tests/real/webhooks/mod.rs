@@ -4,9 +4,10 @@ mod real;
 
 use anyhow::{Result, ensure};
 use configurator_host::objects;
-use configurator_tests::polling;
+use configurator_tests::program::Program;
 use configurator_tests::webhooks::{manifest, widget};
 use configurator_tests::world::{WAIT_TIMEOUT, World, apply};
+use configurator_tests::{guests, polling};
 use kube::Client;
 use kube::api::{Api, DeleteParams, DynamicObject, Patch, PatchParams, PostParams};
 use serde_json::{Value, json};
@@ -273,4 +274,24 @@ async fn a_failure_hides_secret_parameters() -> Result<()> {
     let message = attempt(&world.client, "default", json!({"mode": "leak"})).await?;
     ensure!(!message.contains("hunter22"), "{message}");
     world.stop().await
+}
+
+#[test]
+fn validate_checks_the_names_of_the_handlers() -> Result<()> {
+    let folder = tempfile::TempDir::new()?;
+    let path = folder.path().join("configurator.yaml");
+    let mut configurator = manifest("configurator.yaml")?;
+    for (handler, part) in [
+        ("convert", "✓"),
+        ("typo", r#"spec.webhooks.convert names the handler "typo""#),
+    ] {
+        configurator["spec"]["webhooks"]["convert"]["handler"] = json!(handler);
+        std::fs::write(&path, configurator.to_string())?;
+        let program = Program::new("validate")
+            .arg(&path)
+            .arg("--modules")
+            .arg(guests::folder()?);
+        contains(&String::from_utf8(program.output()?.stdout)?, part)?;
+    }
+    Ok(())
 }

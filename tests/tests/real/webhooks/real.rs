@@ -158,12 +158,7 @@ async fn the_api_server_calls_the_handlers() -> Result<()> {
 async fn every_replica_responds_during_a_swap_and_a_rotation() -> Result<()> {
     let installation = Installation::new("configurator.yaml", "--webhooks --cluster-store").await?;
     let (cluster, client) = (&installation.cluster, &installation.cluster.client);
-    // A custom section gives the module another digest.
-    let module = [
-        std::fs::read(guests::folder()?.join("webhooks.wasm"))?,
-        vec![0, 2, 1, b'x'],
-    ]
-    .concat();
+    let module = guests::variant(&std::fs::read(guests::folder()?.join("webhooks.wasm"))?, 1);
     std::fs::write(cluster.info.dir.join("next.wasm"), module)?;
     let addresses = [installation.address, free_address()?];
     let mut hosts = Vec::new();
