@@ -1,5 +1,7 @@
 //! The bindings of `configurator:handler@0.1`. Their types stay in this module, and the rest of the crate uses the core's types.
 
+mod compat;
+
 mod from_guest;
 
 mod to_guest;
@@ -53,7 +55,16 @@ pub(crate) const VERSION: &str = "0.1";
 pub(crate) struct PreparedModule {
     instance: InstancePre<CallState>,
     describe: Export<(), (wit::ModuleDescription,)>,
-    handle: Export<(String, wit::HandlerInput), (Result<wit::HandlerOutput, wit::HandlerError>,)>,
+    handle: HandleExport,
+}
+
+type HandleParams = (String, wit::HandlerInput);
+type HandleReturn = (Result<wit::HandlerOutput, wit::HandlerError>,);
+
+/// The function `handle`, in the contract that the module was built for.
+enum HandleExport {
+    Current(Export<HandleParams, HandleReturn>),
+    Old(Export<compat::Params, compat::Return>),
 }
 
 /// A type-checked function of a component.
@@ -65,9 +76,9 @@ struct Export<Params, Return> {
 }
 
 /// An instance that is ready for calls.
-pub(crate) struct LiveInstance {
-    handle:
-        TypedFunc<(String, wit::HandlerInput), (Result<wit::HandlerOutput, wit::HandlerError>,)>,
+pub(crate) enum LiveInstance {
+    Current(TypedFunc<HandleParams, HandleReturn>),
+    Old(TypedFunc<compat::Params, compat::Return>),
 }
 
 /// The reason why [`LiveInstance::handle`] produced no output.
@@ -91,7 +102,13 @@ impl PreparedModule {
     pub(crate) fn new(instance: InstancePre<CallState>) -> wasmtime::Result<Self> {
         Ok(Self {
             describe: Export::type_checked(&instance, "describe")?,
-            handle: Export::type_checked(&instance, "handle")?,
+            handle: match Export::type_checked(&instance, "handle") {
+                Ok(export) => HandleExport::Current(export),
+                // If neither contract fits, report the difference from the current one.
+                Err(error) => {
+                    HandleExport::Old(Export::type_checked(&instance, "handle").map_err(|_| error)?)
+                }
+            },
             instance,
         })
     }
@@ -114,8 +131,10 @@ impl PreparedModule {
         store: &mut Store<CallState>,
     ) -> Result<LiveInstance, HandleError> {
         let instance = self.instance.instantiate_async(&mut *store).await?;
-        let handle = self.handle.get(&mut *store, &instance)?;
-        Ok(LiveInstance { handle })
+        Ok(match &self.handle {
+            HandleExport::Current(export) => LiveInstance::Current(export.get(store, &instance)?),
+            HandleExport::Old(export) => LiveInstance::Old(export.get(store, &instance)?),
+        })
     }
 }
 
@@ -129,10 +148,17 @@ impl LiveInstance {
         limits: &CallLimits,
     ) -> Result<HandlerOutput, HandleError> {
         let input = to_guest::handler_input(input);
-        let (output,) = self
-            .handle
-            .call_async(&mut *store, (handler.into(), input))
-            .await?;
+        let output = match self {
+            Self::Current(function) => {
+                let params = (handler.into(), input);
+                function.call_async(&mut *store, params).await?.0
+            }
+            Self::Old(function) => {
+                let params = (handler.into(), input.into());
+                let (output,) = function.call_async(&mut *store, params).await?;
+                output.map(Into::into)
+            }
+        };
         Ok(from_guest::handler_output(output, limits)?)
     }
 }
