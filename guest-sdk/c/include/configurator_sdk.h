@@ -53,6 +53,7 @@
 #include "configurator/kubernetes.h"
 #include "configurator/secretstore.h"
 
+#include "configurator/compat.h"
 #include "configurator/json.h"
 #include "configurator/log.h"
 #include "configurator/memory.h"

@@ -25,6 +25,8 @@ pub mod template;
 #[cfg(feature = "languages")]
 mod c;
 #[cfg(feature = "languages")]
+mod compat;
+#[cfg(feature = "languages")]
 mod contract;
 #[cfg(feature = "languages")]
 mod git;
