@@ -48,6 +48,7 @@ pub mod unchanged;
 pub mod webhooks;
 pub mod worker;
 
+pub mod compat;
 pub mod events;
 pub mod manifest_files;
 pub mod metrics;
@@ -61,3 +62,9 @@ pub mod workloads;
     note = "import from `configurator`, `deletion`, `machine`, `run`, `tenancy` or the root"
 )]
 pub mod controller;
+
+/// The earlier path of [`modules`].
+#[deprecated(note = "use `modules`")]
+pub mod module_source {
+    pub use configurator_modules::*;
+}

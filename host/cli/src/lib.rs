@@ -8,6 +8,7 @@ mod build;
 mod builtin_modules;
 mod cache;
 mod cluster_store;
+mod compat;
 mod configurators;
 mod connection;
 mod dev;
@@ -103,6 +104,7 @@ enum Command {
     /// Pull a module from an OCI registry.
     Pull(registry::PullArgs),
     /// Fetch and list recorded runs, and turn them into tests.
+    #[command(alias = "record")]
     Recordings(recordings::RecordingsArgs),
     /// Replay the handler calls of recorded runs, with the recorded module or a different one.
     Replay(replay::ReplayArgs),

@@ -75,7 +75,8 @@ pub fn read(paths: &[PathBuf]) -> anyhow::Result<Vec<Manifest>> {
             .iter()
             .for_each(input::warn);
     }
-    let manifests = read_in_parallel(&files)?;
+    let mut manifests = read_in_parallel(&files)?;
+    crate::compat::files::upgrade(&mut manifests)?;
     if manifests.is_empty() && !paths.is_empty() {
         let names = Vec::from_iter(
             paths

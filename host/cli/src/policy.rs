@@ -35,6 +35,7 @@ pub fn read(file: &Path) -> anyhow::Result<Policy> {
     };
     let mut value: Value =
         configurator_yaml::from_slice(&bytes).map_err(|error| invalid(&error))?;
+    crate::compat::files::upgrade_policy(file, &mut value);
     let modules = value
         .as_object_mut()
         .and_then(|value| value.remove("modules"));

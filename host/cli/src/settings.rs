@@ -333,7 +333,7 @@ impl Settings {
                 "the configuration file {} does not exist",
                 file.display()
             );
-            figment = figment.merge(Toml::file(file));
+            figment = figment.merge(crate::compat::settings::Renamed(Toml::file(file)));
         }
         let variables = std::env::vars_os().map(|(name, _)| name.to_string_lossy().into_owned());
         let unknown = names::unknown(variables)?;

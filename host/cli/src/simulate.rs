@@ -217,6 +217,7 @@ impl ScenarioRunner {
         let mut scenario = Scenario::read(file)?;
         scenario.modules.extend(self.modules.iter().cloned());
         scenario.warnings().iter().for_each(crate::input::warn);
+        crate::compat::files::warn_if_old(&scenario);
         result.description.clone_from(&scenario.description);
         if scenario.workloads {
             result.description += &format!(" (seed {})", scenario.seed);

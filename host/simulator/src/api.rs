@@ -37,6 +37,10 @@ impl Random {
         Self::new(*self.0.lock())
     }
 
+    pub(crate) fn reseed(&self, seed: u64) {
+        *self.0.lock() = seed;
+    }
+
     fn fill(&self, buffer: &mut [u8]) {
         let mut state = self.0.lock();
         for byte in buffer {

@@ -17,6 +17,7 @@
 //! ```
 
 pub mod api;
+pub mod compat;
 mod discovery;
 pub mod explore;
 mod extensions;

@@ -10,6 +10,7 @@ use serde_json::{Map, Value, json};
 use similar::TextDiff;
 
 use crate::SimulatorError;
+use crate::compat::{Converter, golden::is_equivalent};
 use crate::scenario::Scenario;
 
 /// The outcome of a scenario.
@@ -77,7 +78,12 @@ impl Outcome {
         let file = scenario.golden_file();
         let path = file.display().to_string();
         match std::fs::read(&file) {
-            Ok(accepted) => problems.extend(difference(&path, &accepted, &self.golden()?)),
+            Ok(accepted) => {
+                let actual = self.golden()?;
+                let is_reworded =
+                    || Converter::of(scenario).is_old() && is_equivalent(&accepted, &actual);
+                problems.extend(difference(&path, &accepted, &actual).filter(|_| !is_reworded()));
+            }
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
                 problems.push(format!("{path} does not exist; create it with --update"));
             }

@@ -30,6 +30,7 @@ use tokio_util::sync::CancellationToken;
 
 use self::template::Template;
 use crate::SimulatorError;
+use crate::compat::Converter;
 use crate::extensions::ScriptedExtensions;
 use crate::faults::{FaultScript, ScriptedHttp, SeenRequest};
 use crate::modules::PreparedModules;
@@ -145,6 +146,7 @@ struct World<'a> {
     http: ScriptedHttp,
     extensions: ScriptedExtensions,
     configurator: Value,
+    converter: Converter,
     key: ObjectRef,
     modules: PreparedModules,
 }
@@ -221,6 +223,8 @@ impl<'a> World<'a> {
                 (file, manifest)
             }
         };
+        let converter = template.converter.clone();
+        let configurator = converter.object(configurator)?;
         let declared = resource::read(configurator.clone())?;
         let modules = PreparedModules::fetch(scenario, &declared.spec, &file).await?;
         Ok(Self {
@@ -242,6 +246,7 @@ impl<'a> World<'a> {
             extensions: ScriptedExtensions::new(&scenario.extensions),
             key: declared.key(),
             configurator,
+            converter,
             modules,
         })
     }

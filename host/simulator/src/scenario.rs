@@ -227,7 +227,7 @@ pub enum Step {
     /// Stops the host, executes the `whileStopped` steps, and starts a new host on the same stores.
     Restart {
         /// The steps to execute while no host is running.
-        #[serde(default, rename = "whileStopped")]
+        #[serde(default, rename = "whileStopped", alias = "meanwhile")]
         while_stopped: Vec<Step>,
     },
 }
@@ -316,6 +316,7 @@ impl Scenario {
                 });
             }
         }
+        crate::compat::upgrade(&mut scenario);
         Ok(scenario)
     }
 

@@ -56,7 +56,7 @@ pub struct Object {
 pub struct RequesterArgs {
     /// User to record as the requester. Default: the user that the API server authenticates, or else the current shell user. The admission
     /// policy for Commands accepts only the authenticated user.
-    #[arg(long, value_name = "USER")]
+    #[arg(long, alias = "by", value_name = "USER")]
     requested_by: Option<String>,
     /// Do not wait for the host to respond.
     #[arg(long)]

@@ -29,7 +29,8 @@ impl World<'_> {
         for file in &self.scenario.manifests {
             let file = self.scenario.resolve_path(file);
             for object in files::objects(&file, &mut Vec::new())? {
-                self.apply(&resource_of(object)).await?;
+                self.apply(&self.converter.object(resource_of(object))?)
+                    .await?;
             }
         }
         for document in &self.scenario.objects {
@@ -93,7 +94,7 @@ impl World<'_> {
             return Err("an object of the scenario is empty; check its indentation".into());
         }
         for object in configurator_yaml::list::objects(document.clone()) {
-            self.apply(&object).await?;
+            self.apply(&self.converter.object(object)?).await?;
         }
         Ok(())
     }

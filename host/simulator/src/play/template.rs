@@ -14,12 +14,14 @@ use tokio::sync::OnceCell;
 use super::BoxError;
 use super::inputs::MANAGER;
 use crate::api::{Random, options_with};
+use crate::compat::{self, Converter};
 use crate::scenario::Scenario;
 
 /// An API with the host's CustomResourceDefinitions. Applying them is slow, and an [exploration](crate::explore) runs one scenario many
 /// times.
 pub(crate) struct Template<'a> {
     pub(crate) scenario: &'a Scenario,
+    pub(super) converter: Converter,
     /// The API, and the generator of its uids. The first fork creates them.
     prepared: OnceCell<(ApiServer, Arc<Random>)>,
 }
@@ -28,6 +30,7 @@ impl<'a> Template<'a> {
     pub(crate) fn new(scenario: &'a Scenario) -> Self {
         Self {
             scenario,
+            converter: Converter::of(scenario),
             prepared: OnceCell::new(),
         }
     }
@@ -45,10 +48,16 @@ impl<'a> Template<'a> {
         let random = Random::new(self.scenario.seed);
         let api = ApiServer::open(Store::memory(), self.options(clock, random.clone())).await?;
         let client = Client::new(api.clone(), "default");
-        for definition in definitions() {
+        let mut sequence = random.clone();
+        for (index, definition) in definitions().into_iter().enumerate() {
+            // The objects of an old scenario keep their uids, so the later definitions draw theirs from another sequence.
+            if index == compat::DEFINITIONS && self.converter.is_old() {
+                sequence = random.fork();
+                random.reseed(!self.scenario.seed);
+            }
             objects::apply(&client, &definition, &PatchParams::apply(MANAGER)).await?;
         }
-        Ok((api, random))
+        Ok((api, sequence))
     }
 
     fn options(&self, clock: VirtualClock, random: Arc<Random>) -> ApiServerOptions {

@@ -58,7 +58,9 @@ fn check_capabilities(
         return Ok(());
     };
     let name = &handler.name;
-    let requested = serde_json::from_value(declared.to_value())
+    let mut declared = declared.to_value();
+    crate::compat::upgrade_capabilities(&mut declared);
+    let requested = serde_json::from_value(declared)
         .map_err(|error| error.to_string())
         .and_then(|spec| declaration::capabilities(&spec).map_err(|error| error.to_string()));
     let mut requested = requested.map_err(|error| {

@@ -1,0 +1,4 @@
+//! Accepts what users wrote or stored for commit 18dd30a.
+
+pub(crate) mod files;
+pub(crate) mod settings;
