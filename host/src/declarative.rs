@@ -159,6 +159,7 @@ impl DeclarativeRequests {
         let mut attempts = Attempts::default();
         loop {
             let sink = job.operation.sink();
+            let started_at = self.inner.clock.now();
             let Some(response) = self.send(&job).await else {
                 // Another host now handles the object, and the handler will issue the same request there.
                 let mut targets = self.targets();
@@ -170,9 +171,11 @@ impl DeclarativeRequests {
                 attempts = Attempts::default();
                 continue;
             };
-            self.inner
-                .metrics
-                .request(sink, response.as_ref().err().map(|fault| fault.kind));
+            self.inner.metrics.request_sent(
+                sink,
+                response.as_ref().err(),
+                self.inner.clock.now().since(started_at),
+            );
             if let Some(next) = self.take_next(&name) {
                 job = next;
                 attempts = Attempts::default();

@@ -307,8 +307,11 @@ impl Executor {
                 if let Err(fault) = &response {
                     span.record("fault", fault.kind.name());
                 }
-                self.metrics
-                    .request(sink, response.as_ref().err().map(|fault| fault.kind));
+                self.metrics.request_sent(
+                    sink,
+                    response.as_ref().err(),
+                    self.clock.now().since(started_at),
+                );
                 if yields {
                     tokio::task::yield_now().await;
                 }

@@ -2,53 +2,51 @@
 
 mod budgets;
 mod cache;
+mod definitions;
 mod handlers;
+mod machines;
+mod series;
 mod sets;
+mod table;
 #[cfg(test)]
 mod tests;
 
 use std::time::Duration;
 
 use configurator_background::work::Background;
-use configurator_core::fault::FaultKind;
-use configurator_core::machine::action::MachineNotice;
-use configurator_core::queue::Counts;
+use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::request::{ObjectRef, SinkName};
 use configurator_guest::runtime::GuestRuntime;
 use prometheus_client::encoding::{EncodeLabelSet, text};
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
-use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
+use prometheus_client::metrics::histogram::Histogram;
 use prometheus_client::registry::Registry;
 
 use self::budgets::Budgets;
+use self::cache::CacheMemory;
 pub(crate) use self::cache::CacheMetrics;
-use self::cache::{CacheFamilies, CacheMemory};
+use self::definitions::{Metric, SHORT_BUCKETS};
 use self::handlers::HandlerCollector;
 pub(crate) use self::handlers::HandlerMetrics;
-use self::sets::SetFamilies;
+pub(crate) use self::series::Series;
+use self::series::{Exported, SeriesCollector};
 pub(crate) use self::sets::{IdleGuard, MemberCounts, SetCounts, SetMetrics};
+use crate::clock::SharedClock;
 use crate::sinks::response_budget::ResponseBudget;
 
 /// The metrics of one host. Every name starts with `configurator_`.
 #[derive(Debug)]
 pub struct Metrics {
     registry: Registry,
-    runs: Family<RunLabels, Counter>,
-    calls: Family<CallLabels, Counter>,
-    call_cpu: Family<ConfiguratorLabels, Histogram, fn() -> Histogram>,
+    exported: Exported,
     requests: Family<RequestLabels, Counter>,
-    objects: Family<StateLabels, Gauge>,
+    request_duration: Family<SinkLabels, Histogram>,
     parked: Family<SinkLabels, Gauge>,
-    phases: Family<PhaseLabels, Counter>,
-    flows: Family<FlowLabels, Counter>,
-    steps: Family<RunLabels, Counter>,
-    sets: SetFamilies,
-    cache: CacheFamilies,
     handlers: HandlerCollector,
     events_dropped: Counter,
-    recordings_dropped: Counter,
+    recordings: RecordingMetrics,
     declarative_failed: Counter,
     declarative_refused: Counter,
     log_lines_dropped: Counter,
@@ -57,61 +55,17 @@ pub struct Metrics {
     lease_rollbacks: Counter,
 }
 
-/// A Configurator, as two labels. The namespace of a ClusterConfigurator is empty.
-#[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct ConfiguratorLabels {
-    configurator_namespace: String,
-    configurator: String,
-}
-
-impl From<&ObjectRef> for ConfiguratorLabels {
-    fn from(configurator: &ObjectRef) -> Self {
-        Self {
-            configurator_namespace: configurator.namespace.clone(),
-            configurator: configurator.name.clone(),
-        }
-    }
-}
-
-#[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct RunLabels {
-    #[prometheus(flatten)]
-    configurator: ConfiguratorLabels,
-    outcome: &'static str,
-}
-
-#[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct CallLabels {
-    #[prometheus(flatten)]
-    configurator: ConfiguratorLabels,
-    outcome: &'static str,
+/// The metrics of the folder of recordings.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct RecordingMetrics {
+    pub(crate) dropped: Counter,
+    pub(crate) failed: Counter,
+    pub(crate) bytes: Gauge,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct RequestLabels {
     sink: &'static str,
-    outcome: &'static str,
-}
-
-#[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct StateLabels {
-    #[prometheus(flatten)]
-    configurator: ConfiguratorLabels,
-    state: &'static str,
-}
-
-#[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct PhaseLabels {
-    #[prometheus(flatten)]
-    configurator: ConfiguratorLabels,
-    phase: String,
-}
-
-#[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct FlowLabels {
-    #[prometheus(flatten)]
-    configurator: ConfiguratorLabels,
-    flow: String,
     outcome: &'static str,
 }
 
@@ -129,23 +83,15 @@ impl Metrics {
         background: Background,
     ) -> Self {
         let mut registry = Registry::with_prefix("configurator");
-        let call_buckets: fn() -> Histogram =
-            || Histogram::new(exponential_buckets(10e-6, 2.5, 14));
+        let request_buckets: fn() -> Histogram = || Histogram::new(SHORT_BUCKETS);
         let metrics = Self {
-            runs: Family::default(),
-            calls: Family::default(),
-            call_cpu: Family::new_with_constructor(call_buckets),
+            exported: Exported::default(),
             requests: Family::default(),
-            objects: Family::default(),
+            request_duration: Family::new_with_constructor(request_buckets),
             parked: Family::default(),
-            phases: Family::default(),
-            flows: Family::default(),
-            steps: Family::default(),
-            sets: SetFamilies::default(),
-            cache: CacheFamilies::default(),
             handlers: HandlerCollector::default(),
             events_dropped: Counter::default(),
-            recordings_dropped: Counter::default(),
+            recordings: RecordingMetrics::default(),
             declarative_failed: Counter::default(),
             declarative_refused: Counter::default(),
             log_lines_dropped: Counter::default(),
@@ -154,20 +100,14 @@ impl Metrics {
             lease_rollbacks: Counter::default(),
             registry: Registry::default(),
         };
+        let build = Family::<[(&str, &str); 1], Gauge>::default();
+        build
+            .get_or_create(&[("version", env!("CARGO_PKG_VERSION"))])
+            .set(1);
         registry.register(
-            "runs",
-            "Runs that ended or paused, by outcome: `succeeded`, `resend`, `restart`, `parked`, `split`, `waiting`, `idle`, `failed`",
-            metrics.runs.clone(),
-        );
-        registry.register(
-            "calls",
-            "Calls of handlers, by outcome: `ok`, `error`, `trap`, `deadline`, `memory`, `stack`, `input_too_large`, `output_too_large`, `status_too_large`, `invalid_output`, `unknown_handler`, `host`",
-            metrics.calls.clone(),
-        );
-        registry.register(
-            "call_cpu_seconds",
-            "CPU time of a call, including instantiation",
-            metrics.call_cpu.clone(),
+            "build_info",
+            "Always 1. The label holds the version of the host",
+            build,
         );
         registry.register(
             "requests",
@@ -176,30 +116,19 @@ impl Metrics {
             metrics.requests.clone(),
         );
         registry.register(
-            "objects",
-            "Watched objects, by state: `existing`, `queued`, `running`, `waiting` for a retry, `failed`, `delayed` by a server that temporarily refused their requests. All states except the first also count deleted objects",
-            metrics.objects.clone(),
+            "request_duration_seconds",
+            "Time that a request took, including waits for memory and rate limits. Includes reads that the cache answered",
+            metrics.request_duration.clone(),
+        );
+        registry.register(
+            "watch_restarts",
+            "Watches of this process that failed or expired, and that it opened again",
+            Counter::clone(&crate::informers::RESTARTS),
         );
         registry.register(
             "sink_parked",
             "1 while a server of the sink is unavailable",
             metrics.parked.clone(),
-        );
-        registry.register(
-            "phases_entered",
-            "Times that an object entered a phase of a machine",
-            metrics.phases.clone(),
-        );
-        registry.register(
-            "flows",
-            "Flows, by outcome: `started`, `completed`, `failed` (interrupted), `resumed`, `refused` (another flow is unfinished)",
-            metrics.flows.clone(),
-        );
-        registry.register(
-            "steps",
-            "Executions of leaves (a machine's handlers and pipelines), by outcome: `done`, `retried` (after a failure), \
-             `failed` (permanently), `unknown`",
-            metrics.steps.clone(),
         );
         registry.register(
             "events_dropped",
@@ -209,11 +138,26 @@ impl Metrics {
         registry.register(
             "recordings_dropped",
             "Recordings that the host removed or did not write because of the recording limits",
-            metrics.recordings_dropped.clone(),
+            metrics.recordings.dropped.clone(),
+        );
+        registry.register(
+            "recordings_failed",
+            "Recordings and their modules that the host could not write",
+            metrics.recordings.failed.clone(),
+        );
+        registry.register(
+            "recordings_bytes",
+            "Size of the recordings and their modules",
+            metrics.recordings.bytes.clone(),
         );
         registry.register(
             "declarative_failed",
             "Declarative requests that failed permanently",
+            metrics.declarative_failed.clone(),
+        );
+        registry.register(
+            "declarative_given_up",
+            "Deprecated name of `configurator_declarative_failed_total`",
             metrics.declarative_failed.clone(),
         );
         registry.register(
@@ -241,8 +185,6 @@ impl Metrics {
             "Leases that reverted to an older state, because the control plane was restored or a Lease was deleted",
             metrics.lease_rollbacks.clone(),
         );
-        metrics.sets.register(&mut registry);
-        metrics.cache.register(&mut registry);
         registry.register_collector(Box::new(metrics.handlers.clone()));
         registry.register_collector(Box::new(Budgets {
             guest,
@@ -264,75 +206,26 @@ impl Metrics {
         text
     }
 
-    pub(crate) fn run(&self, configurator: &ObjectRef, outcome: &'static str) {
-        self.runs
-            .get_or_create(&RunLabels {
-                configurator: configurator.into(),
-                outcome,
-            })
-            .inc();
+    /// Returns empty metrics for a Configurator.
+    pub(crate) fn new_series(&self) -> Series {
+        Series::new(self.log_lines_dropped.clone())
     }
 
-    pub(crate) fn call(
-        &self,
-        configurator: &ObjectRef,
-        outcome: &'static str,
-        cpu: Duration,
-        lines_dropped: u64,
-    ) {
-        self.calls
-            .get_or_create(&CallLabels {
-                configurator: configurator.into(),
-                outcome,
-            })
-            .inc();
-        self.call_cpu
-            .get_or_create(&configurator.into())
-            .observe(cpu.as_secs_f64());
-        self.log_lines_dropped.inc_by(lines_dropped);
+    /// Includes the metrics of a Configurator in scrapes.
+    pub(crate) fn export(&self, configurator: ObjectRef, series: Series) {
+        self.exported.lock().insert(configurator, series);
     }
 
-    /// Counts a notice from a machine.
-    pub(crate) fn count_notice(&self, configurator: &ObjectRef, notice: &MachineNotice) {
-        let configurator = ConfiguratorLabels::from(configurator);
-        let (flow, outcome) = match notice {
-            MachineNotice::PhaseEntered { to, .. } => {
-                let phase = to.clone();
-                let labels = PhaseLabels {
-                    configurator,
-                    phase,
-                };
-                self.phases.get_or_create(&labels).inc();
-                return;
-            }
-            MachineNotice::FlowStarted { flow } => (Some(flow), "started"),
-            MachineNotice::FlowCompleted { flow } => (Some(flow), "completed"),
-            MachineNotice::FlowFailed { flow, .. } => (Some(flow), "failed"),
-            MachineNotice::FlowResumed { flow, .. } => (Some(flow), "resumed"),
-            MachineNotice::FlowRefused { flow, .. } => (Some(flow), "refused"),
-            MachineNotice::StepEnded { error: None, .. } => (None, "done"),
-            MachineNotice::StepEnded { error: Some(_), .. } => (None, "failed"),
-            MachineNotice::StepFailed { .. } => (None, "retried"),
-            MachineNotice::OutcomeUnknown { .. } => (None, "unknown"),
-            MachineNotice::StepStarted { .. }
-            | MachineNotice::ActionNeeded { .. }
-            | MachineNotice::CommandDone { .. }
-            | MachineNotice::CommandRefused { .. }
-            | MachineNotice::UnknownPhase { .. }
-            | MachineNotice::PhaseLoop { .. } => return,
-        };
-        let counter = match flow.cloned() {
-            Some(flow) => self.flows.get_or_create_owned(&FlowLabels {
-                configurator,
-                flow,
-                outcome,
-            }),
-            None => self.steps.get_or_create_owned(&RunLabels {
-                configurator,
-                outcome,
-            }),
-        };
-        counter.inc();
+    pub(crate) fn unexport(&self, configurator: &ObjectRef) {
+        self.exported.lock().remove(configurator);
+    }
+
+    /// Counts and times a request that a sink has executed.
+    pub(crate) fn request_sent(&self, sink: SinkName, fault: Option<&Fault>, elapsed: Duration) {
+        self.request(sink, fault.map(|fault| fault.kind));
+        self.request_duration
+            .get_or_create(&SinkLabels { sink: sink.name() })
+            .observe(elapsed.as_secs_f64());
     }
 
     pub(crate) fn request(&self, sink: SinkName, fault: Option<FaultKind>) {
@@ -345,38 +238,26 @@ impl Metrics {
             .inc();
     }
 
-    pub(crate) fn counts(&self, configurator: &ObjectRef, counts: Counts) {
-        let states = [
-            ("existing", counts.objects),
-            ("queued", counts.queued),
-            ("running", counts.running),
-            ("waiting", counts.waiting),
-            ("failed", counts.failed),
-            ("delayed", counts.delayed),
-        ];
-        for (state, number) in states {
-            let labels = StateLabels {
-                configurator: configurator.into(),
-                state,
-            };
-            self.objects
-                .get_or_create(&labels)
-                .set(i64::try_from(number).unwrap_or(i64::MAX));
-        }
-    }
-
-    /// Returns the number of objects that wait for a run. `None` if the host has never run the Configurator.
+    /// Returns the number of objects that wait for a run. `None` if the host does not run the Configurator.
     #[must_use]
     pub fn queue_depth(&self, configurator: &ObjectRef) -> Option<i64> {
-        let labels = StateLabels {
-            configurator: configurator.into(),
-            state: "queued",
-        };
-        self.objects.get(&labels).map(|gauge| gauge.get())
+        self.exported
+            .lock()
+            .get(configurator)?
+            .table()
+            .get(Metric::Objects, &["queued"])
     }
 
-    pub(crate) fn recordings_dropped(&self) -> Counter {
-        self.recordings_dropped.clone()
+    pub(crate) fn recordings(&self) -> RecordingMetrics {
+        self.recordings.clone()
+    }
+
+    /// Adds the metrics of Configurators. The clock determines the age of waits.
+    pub(crate) fn with_configurators(mut self, clock: SharedClock) -> Self {
+        let exported = self.exported.clone();
+        self.registry
+            .register_collector(Box::new(SeriesCollector { exported, clock }));
+        self
     }
 
     /// Adds the gauges of the read caches' memory.
@@ -390,19 +271,9 @@ impl Metrics {
         self
     }
 
-    /// Returns the metrics for the read cache of a Configurator.
-    pub(crate) fn cache_of(&self, configurator: &ObjectRef) -> CacheMetrics {
-        self.cache.of(configurator)
-    }
-
     /// Returns an empty store for the metrics that the handlers of a Configurator report.
     pub(crate) fn handlers_of(&self, configurator: &ObjectRef) -> HandlerMetrics {
         self.handlers.register(configurator)
-    }
-
-    /// Returns the metrics for the desired sets of a Configurator.
-    pub(crate) fn sets_of(&self, configurator: &ObjectRef) -> SetMetrics {
-        self.sets.of(configurator)
     }
 
     pub(crate) fn parked(&self, sink: SinkName, is_parked: bool) {

@@ -233,6 +233,7 @@ impl Worker {
         // Finish the cleanups in progress, so that the host does not repeat them after a restart.
         std::mem::take(&mut self.cleaning).finish().await;
         self.report();
+        self.parts.context.series.worker_stopped();
     }
 
     /// Handles the deadlines that have passed.

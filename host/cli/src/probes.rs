@@ -1,5 +1,7 @@
 //! `/metrics`, `/livez` and `/readyz`.
 
+mod process;
+
 use std::future::ready;
 use std::net::SocketAddr;
 use std::sync::{Arc, OnceLock};
@@ -8,6 +10,7 @@ use axum::Router;
 use axum::extract::State;
 use axum::http::{StatusCode, header};
 use axum::routing::get;
+use configurator_host::clock::{Clock as _, SystemClock};
 use configurator_host::host::Host;
 use configurator_host::metrics::Metrics;
 use configurator_host::report::HostReport;
@@ -49,8 +52,10 @@ pub async fn serve(
             )
         })?;
     let bound = listener.local_addr()?;
-    let metrics = |State(probes): State<Arc<Probes>>| {
-        ready(([(header::CONTENT_TYPE, METRICS_TYPE)], probes.metrics()))
+    let started_at = SystemClock.now();
+    let metrics = move |State(probes): State<Arc<Probes>>| {
+        let text = process::encode(started_at) + probes.metrics().as_str();
+        ready(([(header::CONTENT_TYPE, METRICS_TYPE)], text))
     };
     let liveness = |State(probes): State<Arc<Probes>>| ready(probes.liveness());
     let readiness = |State(probes): State<Arc<Probes>>| ready(probes.readiness());

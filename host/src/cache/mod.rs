@@ -43,7 +43,7 @@ pub(crate) use self::sink::{CachingSink, has_answered};
 use self::watches::{Coverage, Watches};
 use crate::clock::SharedClock;
 use crate::informers::{Budget, Informer, Informers, Listener, Subject};
-use crate::metrics::{CacheMetrics, Metrics};
+use crate::metrics::{CacheMetrics, Series};
 use crate::resource::DegradedStatus;
 use crate::tasks::{TaskKind, Tasks, if_some};
 
@@ -58,7 +58,7 @@ pub(crate) struct CacheParts {
     pub client: Client,
     pub informers: Informers,
     pub budgets: Arc<CacheBudgets>,
-    pub metrics: Arc<Metrics>,
+    pub series: Series,
     pub clock: SharedClock,
     pub tasks: Tasks,
     pub seed: u64,
@@ -199,7 +199,7 @@ impl Cache {
                 absences: Absences::default(),
                 sweep_at: Timestamp::default(),
                 fallback: None,
-                metrics: self.parts.metrics.cache_of(&self.parts.configurator.key),
+                metrics: CacheMetrics::new(self.parts.series.clone()),
             }))
         };
         self.state.get_or_init(activate).lock()

@@ -48,6 +48,7 @@ use super::status_reporter::{HostStatuses, StatusReporter};
 use crate::deletion::sweep::{remove_records, retire_records};
 use crate::events::{HostEvent, Subject};
 use crate::host_context::HostContext;
+use crate::metrics::Series;
 use crate::observer::Notice;
 use crate::report::Reporter;
 use crate::resource;
@@ -89,6 +90,7 @@ pub(crate) struct Reconciler {
     /// The signal that the resource has left the scope of the host.
     leaving: CancellationToken,
     reporter: Reporter,
+    series: Series,
     worker: Option<WorkerHandle>,
     permissions: PermissionReview,
     observed: ObservedState,
@@ -131,12 +133,14 @@ impl Reconciler {
             host.seed,
         );
         let claim = host.shards.as_ref().map(Shards::configurator_claim);
+        let series = host.metrics.new_series();
         let status_reporter = StatusReporter::new(
             &host,
             &tasks,
             &desired.borrow(),
             host_statuses,
             claim.clone(),
+            series.clone(),
         );
         let namespace = desired.borrow().key().namespace;
         Self {
@@ -149,6 +153,7 @@ impl Reconciler {
             desired,
             leaving,
             reporter,
+            series,
             worker: None,
             webhooks: None,
             permissions,
@@ -168,6 +173,9 @@ impl Reconciler {
     pub(crate) async fn run(mut self: Box<Self>) {
         let name = format!("the reconciler of {}", self.desired.borrow().key());
         let heartbeat = self.tasks.liveness().heartbeat(name);
+        self.host
+            .metrics
+            .export(self.desired.borrow().key(), self.series.clone());
         heartbeat.step(self.initialize()).await;
         let shards = self.host.shards.as_ref();
         let mut changes = shards.map(|shards| shards.changes());
@@ -183,6 +191,7 @@ impl Reconciler {
         };
         if !matches!(reason, StopReason::Drained) {
             self.remove_webhooks();
+            self.host.metrics.unexport(&self.desired.borrow().key());
         }
         match reason {
             StopReason::Deleted => Box::pin(self.end()).await,

@@ -13,6 +13,7 @@ use super::status::{self, ObservedState, PublishedStatus, transitions};
 use crate::clock::SharedClock;
 use crate::host_context::HostContext;
 use crate::mailbox::take_output;
+use crate::metrics::Series;
 use crate::resource::{Configurator, HostStatus};
 use crate::shards::{ConfiguratorClaim, Shards};
 use crate::tasks::liveness::Heartbeat;
@@ -45,6 +46,7 @@ pub(crate) struct StatusReporter {
 
 #[derive(Clone)]
 struct Writer {
+    series: Series,
     client: Client,
     clock: SharedClock,
     shards: Option<Arc<Shards>>,
@@ -67,8 +69,10 @@ impl StatusReporter {
         configurator: &Configurator,
         host_statuses: HostStatuses,
         claim: Option<ConfiguratorClaim>,
+        series: Series,
     ) -> Self {
         let writer = Writer {
+            series,
             client: host.client.clone(),
             clock: host.clock.clone(),
             shards: host.shards.clone(),
@@ -183,7 +187,16 @@ impl Writer {
     /// Writes the status if it has changed, and schedules a retry if the write fails. `configurator` is the newest known version of the
     /// resource.
     async fn publish(&mut self, configurator: &Configurator, state: &ObservedState) {
+        self.series.modules([
+            ("stable", state.running.as_ref().map(|(_, digest)| digest)),
+            ("canary", state.canary.as_ref().map(|canary| &canary.digest)),
+            (
+                "rolled_back",
+                state.rolled_back.as_ref().map(|canary| &canary.digest),
+            ),
+        ]);
         if self.claim.as_ref().is_some_and(|claim| !claim.is_open()) {
+            self.series.conditions(&[]);
             return self.remove_host_entry().await;
         }
         if let Some(shards) = self.shards.clone().filter(|_| !state.is_deleting) {
@@ -191,6 +204,7 @@ impl Writer {
         }
         if !self.is_status_writer() {
             self.written = None;
+            self.series.conditions(&[]);
             return;
         }
         let others = self.other_hosts();
@@ -202,6 +216,7 @@ impl Writer {
                 status::status_of(state, &others, &before.unwrap_or_default(), now)
             }
         };
+        self.series.conditions(&status.conditions);
         if self
             .written
             .as_ref()

@@ -522,7 +522,8 @@ impl HostBuilder {
         let cache_budgets = Arc::new(CacheBudgets::new(cache_memory));
         let metrics = Arc::new(
             Metrics::new(guest.clone(), response_budget.clone(), background)
-                .with_cache_memory(cache_budgets.total(), cache_memory),
+                .with_cache_memory(cache_budgets.total(), cache_memory)
+                .with_configurators(clock.clone()),
         );
         let seed = self
             .seed
@@ -622,9 +623,8 @@ impl HostBuilder {
             outputs: Outputs {
                 publisher,
                 observer: self.observer.unwrap_or_else(|| Arc::new(NoObserver)),
-                recorder: (self.recorder).map(|recorder| {
-                    Arc::new(recorder.with_drop_counter(metrics.recordings_dropped()))
-                }),
+                recorder: (self.recorder)
+                    .map(|recorder| Arc::new(recorder.with_metrics(metrics.recordings()))),
             },
             metrics,
             settings: Settings {

@@ -31,7 +31,7 @@ pub(crate) use self::connection::relisting_after_denial;
 pub(crate) use self::informer::{Change, Informer, Listener, SyncState};
 use self::shared::SharedWatch;
 pub(crate) use self::store::{Budget, CachedObject, Store};
-pub(crate) use self::watch::{Events, Watch, WatchError, WatchEvent, try_map};
+pub(crate) use self::watch::{Events, RESTARTS, Watch, WatchError, WatchEvent, try_map};
 use crate::objects;
 use crate::tasks::Tasks;
 use crate::watched::LazyObject;

@@ -1,6 +1,7 @@
 //! Lists and watches objects for a single reader.
 
 use std::fmt::Debug;
+use std::sync::LazyLock;
 
 use futures::stream::{self, BoxStream};
 use futures::{StreamExt as _, TryStreamExt as _};
@@ -8,6 +9,7 @@ use kube::Resource;
 use kube::api::{Api, ListParams, ObjectList};
 use kube::runtime::WatchStreamExt as _;
 use kube::runtime::watcher::{self, Event};
+use prometheus_client::metrics::counter::Counter;
 use serde::de::DeserializeOwned;
 
 use crate::cluster::faults::watch_status;
@@ -16,6 +18,9 @@ use crate::objects;
 
 /// The number of objects per page of a listing that is not streamed.
 const PAGE_SIZE: u32 = 500;
+
+/// The number of errors after which a watch of this process started again.
+pub(crate) static RESTARTS: LazyLock<Counter> = LazyLock::new(Counter::default);
 
 /// An event of a watch. After an error, the watch retries.
 pub(crate) type WatchEvent<K> = Result<Event<K>, WatchError>;
@@ -66,6 +71,9 @@ impl<K: Resource + Clone + DeserializeOwned + Debug + Send + 'static> Watch<K> {
         };
         events
             .backoff(WatchBackoff::new(seed))
+            .inspect_err(|_| {
+                RESTARTS.inc();
+            })
             .map_err(WatchError::from)
             .boxed()
     }

@@ -21,6 +21,7 @@ use super::state_store::StateStore;
 use crate::clock::SharedClock;
 use crate::informers::updates::{self, Update, Updates};
 use crate::informers::{Events, WatchError, try_map};
+use crate::metrics::Series;
 use crate::resource::Stored;
 use crate::resource::command::{
     Command, CommandPhase, CommandStatus, CommandVerb, ConfiguratorKind, ConfiguratorReference,
@@ -63,6 +64,7 @@ pub(crate) struct CommandRef {
     pub(crate) key: ObjectRef,
     /// The Command's uid.
     pub(crate) uid: String,
+    pub(crate) verb: CommandVerb,
     /// True if the API server verified the requester.
     pub(crate) is_verified: bool,
 }
@@ -184,6 +186,7 @@ pub(crate) enum CommandOutcome<'a> {
 /// Writes the outcome of a Command to its status. If the write fails, the host repeats it when it next sees the Command.
 pub(crate) async fn report_outcome(
     client: &Client,
+    series: &Series,
     command: &CommandRef,
     outcome: CommandOutcome<'_>,
     now: Timestamp,
@@ -193,6 +196,11 @@ pub(crate) async fn report_outcome(
         CommandOutcome::Refused(reason) => (CommandPhase::Refused, reason),
         CommandOutcome::Pending(reason) => (CommandPhase::Pending, reason),
     };
+    match outcome {
+        CommandOutcome::Done => series.command(command.verb, "done"),
+        CommandOutcome::Refused(_) => series.command(command.verb, "refused"),
+        CommandOutcome::Pending(_) => {}
+    }
     let status = CommandStatus {
         phase: Some(phase),
         message: message.to_owned(),
@@ -244,16 +252,23 @@ pub(crate) struct CommandTasks {
     client: Client,
     store: Option<Arc<StateStore>>,
     clock: SharedClock,
+    series: Series,
     waiting: VecDeque<CommandTask>,
     in_flight: FuturesUnordered<BoxFuture<'static, Option<(String, bool)>>>,
 }
 
 impl CommandTasks {
-    pub(crate) fn new(client: Client, store: Option<Arc<StateStore>>, clock: SharedClock) -> Self {
+    pub(crate) fn new(
+        client: Client,
+        store: Option<Arc<StateStore>>,
+        clock: SharedClock,
+        series: Series,
+    ) -> Self {
         Self {
             client,
             store,
             clock,
+            series,
             waiting: VecDeque::new(),
             in_flight: FuturesUnordered::new(),
         }
@@ -295,6 +310,7 @@ impl CommandTasks {
                 self.client.clone(),
                 self.store.clone(),
                 self.clock.clone(),
+                self.series.clone(),
             );
             self.in_flight.push(run.boxed());
         }
@@ -306,6 +322,7 @@ async fn run(
     client: Client,
     store: Option<Arc<StateStore>>,
     clock: SharedClock,
+    series: Series,
 ) -> Option<(String, bool)> {
     match task {
         CommandTask::CheckTarget(command, target, uid) => {
@@ -323,6 +340,7 @@ async fn run(
         CommandTask::Refuse(command, reason) => {
             report_outcome(
                 &client,
+                &series,
                 &command,
                 CommandOutcome::Refused(&reason),
                 clock.now(),
@@ -332,6 +350,7 @@ async fn run(
         CommandTask::MarkPending(command, reason) => {
             report_outcome(
                 &client,
+                &series,
                 &command,
                 CommandOutcome::Pending(&reason),
                 clock.now(),
@@ -353,6 +372,7 @@ async fn run(
                 let reason = format!("there is no {} {target}", store.kind());
                 report_outcome(
                     &client,
+                    &series,
                     &command,
                     CommandOutcome::Refused(&reason),
                     clock.now(),

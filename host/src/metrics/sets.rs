@@ -3,40 +3,20 @@
 //! A *set* consists of the objects, keys and secrets (its *members*) that should exist for one watched object (its *owner*). An *entry*
 //! describes one member.
 
-use configurator_core::request::ObjectRef;
-use prometheus_client::encoding::EncodeLabelSet;
-use prometheus_client::metrics::counter::Counter;
-use prometheus_client::metrics::family::Family;
-use prometheus_client::metrics::gauge::Gauge;
-use prometheus_client::registry::Registry;
-
-use super::ConfiguratorLabels;
-
-/// The metrics of all sets of a host.
-#[derive(Debug, Clone, Default)]
-pub(super) struct SetFamilies {
-    sets: Family<SetLabels, Gauge>,
-    members: Family<MemberLabels, Gauge>,
-    idle: Family<ConfiguratorLabels, Gauge>,
-    repairs: Family<ConfiguratorLabels, Counter>,
-    contentions: Family<ConfiguratorLabels, Counter>,
-    prunes_refused: Family<ConfiguratorLabels, Counter>,
-}
+use super::Series;
+use super::definitions::Metric;
 
 /// The metrics of the sets of one Configurator.
-#[derive(Debug)]
-pub(crate) struct SetMetrics {
-    families: SetFamilies,
-    configurator: ConfiguratorLabels,
-}
+#[derive(Debug, Default)]
+pub(crate) struct SetMetrics(Series);
 
 /// A guard that counts a set as idle until the guard is dropped.
 #[derive(Debug)]
-pub(crate) struct IdleGuard(Gauge);
+pub(crate) struct IdleGuard(Series);
 
 impl Drop for IdleGuard {
     fn drop(&mut self) {
-        self.0.dec();
+        self.0.table().add(Metric::IdleSets, &[], -1);
     }
 }
 
@@ -73,108 +53,41 @@ impl MemberCounts {
     }
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct SetLabels {
-    #[prometheus(flatten)]
-    configurator: ConfiguratorLabels,
-    state: String,
-}
-
-#[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct MemberLabels {
-    #[prometheus(flatten)]
-    configurator: ConfiguratorLabels,
-    state: &'static str,
-}
-
-impl SetFamilies {
-    pub(super) fn register(&self, registry: &mut Registry) {
-        registry.register(
-            "sets",
-            "Desired sets, by state: `Ready`, `Progressing`, `Failed`, `Unconfirmed`, `Suspended`, `Drifted`, `Deleting`, `Kept`",
-            self.sets.clone(),
-        );
-        registry.register(
-            "set_members",
-            "Members of desired sets, by state: `ready`, `waiting` until they are ready, `blocked` by others, `failed`, `deleting`",
-            self.members.clone(),
-        );
-        registry.register(
-            "idle_sets",
-            "Desired sets that were idle for `sets.idleAfter`. The host keeps only their summaries in memory",
-            self.idle.clone(),
-        );
-        registry.register(
-            "set_repairs",
-            "Members that the host repaired after an external change",
-            self.repairs.clone(),
-        );
-        registry.register(
-            "set_contentions",
-            "Members that other clients changed repeatedly, so that the host slowed down its repairs",
-            self.contentions.clone(),
-        );
-        registry.register(
-            "set_prunes_refused",
-            "Changes of sets that would have deleted more than `sets.maxPrunePercent` allows",
-            self.prunes_refused.clone(),
-        );
-    }
-
-    pub(super) fn of(&self, configurator: &ObjectRef) -> SetMetrics {
-        SetMetrics {
-            families: self.clone(),
-            configurator: configurator.into(),
-        }
-    }
-}
-
 impl SetMetrics {
+    pub(crate) const fn new(series: Series) -> Self {
+        Self(series)
+    }
+
     /// Replaces the counts of a set in the metrics.
     pub(crate) fn count(&self, before: Option<&SetCounts>, after: Option<&SetCounts>) {
+        let mut table = self.0.table();
         for (counts, sign) in [(before, -1), (after, 1)] {
             let Some(counts) = counts else { continue };
-            let labels = SetLabels {
-                configurator: self.configurator.clone(),
-                state: counts.state.clone(),
-            };
-            self.families.sets.get_or_create(&labels).inc_by(sign);
+            table.add(Metric::Sets, &[&counts.state], sign);
             for (state, number) in counts.members.by_state() {
-                let labels = MemberLabels {
-                    configurator: self.configurator.clone(),
-                    state,
-                };
-                let members = self.families.members.get_or_create(&labels);
-                members.inc_by(sign * i64::from(number));
+                table.add(Metric::Members, &[state], sign * i64::from(number));
             }
         }
     }
 
     /// Counts an idle set, for which the host keeps only a summary in memory.
     pub(crate) fn idle(&self) -> IdleGuard {
-        let idle = self.families.idle.get_or_create_owned(&self.configurator);
-        idle.inc();
-        IdleGuard(idle)
+        self.0.table().add(Metric::IdleSets, &[], 1);
+        IdleGuard(self.0.clone())
     }
 
     /// Counts a change that would have deleted too many members.
     pub(crate) fn prune_refused(&self) {
-        let refused = self
-            .families
-            .prunes_refused
-            .get_or_create(&self.configurator);
-        refused.inc();
+        self.0.table().add(Metric::PrunesRefused, &[], 1);
     }
 
     /// Counts a member that the host repaired after another writer changed it.
     pub(crate) fn repaired(&self) {
-        let repairs = self.families.repairs.get_or_create(&self.configurator);
-        repairs.inc();
+        self.0.table().add(Metric::Repairs, &[], 1);
     }
 
     /// Counts a member that another writer keeps changing.
     pub(crate) fn contention_started(&self) {
-        let contentions = self.families.contentions.get_or_create(&self.configurator);
-        contentions.inc();
+        self.0.table().add(Metric::Contentions, &[], 1);
     }
 }

@@ -15,38 +15,15 @@ fn sampled_metrics() -> Metrics {
     };
     let guest = GuestRuntime::new(options).unwrap();
     let metrics = Metrics::new(guest, ResponseBudget::new(128 << 20), Background::inline())
-        .with_cache_memory(crate::informers::Budget::new(0), 0);
-    let key = ObjectRef::default();
-    metrics.run(&key, "succeeded");
-    metrics.call(&key, "ok", Duration::ZERO, 0);
-    metrics.request(SinkName::Http, None);
-    metrics.counts(&key, Counts::default());
+        .with_cache_memory(crate::informers::Budget::new(0), 0)
+        .with_configurators(std::sync::Arc::new(crate::clock::SystemClock));
+    metrics.request_sent(SinkName::Http, None, Duration::ZERO);
     metrics.parked(SinkName::Http, false);
-    for notice in [
-        MachineNotice::PhaseEntered {
-            from: String::new(),
-            to: String::new(),
-        },
-        MachineNotice::FlowStarted {
-            flow: String::new(),
-        },
-        MachineNotice::OutcomeUnknown {
-            path: String::new(),
-        },
-    ] {
-        metrics.count_notice(&key, &notice);
+    let series = metrics.new_series();
+    for metric in Metric::ALL {
+        series.table().add(*metric, metric.definition().labels, 0);
     }
-    metrics.cache_of(&key);
-    let sets = metrics.sets_of(&key);
-    let counts = SetCounts {
-        state: String::new(),
-        members: MemberCounts::default(),
-    };
-    sets.count(None, Some(&counts));
-    drop(sets.idle());
-    sets.prune_refused();
-    sets.repaired();
-    sets.contention_started();
+    metrics.export(ObjectRef::default(), series);
     metrics
 }
 
@@ -69,7 +46,7 @@ fn the_reference_page_lists_every_metric() {
     let encoded = metrics.encode();
     // Only the debug output of a registry names its empty families.
     let registry = format!("{:?}", metrics.registry);
-    assert!(registry.contains(" name: \"runs\""), "{registry}");
+    assert!(registry.contains(" name: \"requests\""), "{registry}");
     for rest in registry.split(" name: \"").skip(1) {
         let (name, _) = rest.split_once('"').unwrap();
         let is_encoded = encoded.contains(&format!("# HELP configurator_{name} "));

@@ -28,7 +28,7 @@ use crate::dry_run::{
 use crate::events::{HostEvent, Publisher};
 use crate::executor::{Executor, IdempotencyKeys, ReadyConditions, SendContext};
 use crate::host_context::HostContext;
-use crate::metrics::Metrics;
+use crate::metrics::{Metrics, SetMetrics};
 use crate::seal::HostKey;
 use crate::sets::{InventoryStore, ServedKinds, SetRun, Sets, Stores};
 use crate::sinks::Sinks;
@@ -136,7 +136,7 @@ impl<'a> Runner<'a> {
                 inventories,
                 ServedKinds::new(host_client),
                 stores,
-                metrics.sets_of(&configurator.key),
+                SetMetrics::default(),
                 false,
             ),
             executor: Executor::new(sinks, host.clock.clone(), declarative, metrics.clone()),

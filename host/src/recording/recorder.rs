@@ -11,13 +11,13 @@ use configurator_core::time::Timestamp;
 use configurator_guest::bytes::ModuleBytes;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
-use prometheus_client::metrics::counter::Counter;
 
 use super::in_progress::RecordingInProgress;
 use super::random_values::RecentValues;
 use super::ring::Ring;
 use super::{Backlog, IndexEntry, Recording, VERSION};
 use crate::clock::SharedClock;
+use crate::metrics::RecordingMetrics;
 use crate::resource::segment_of;
 use crate::tasks::mutex::lock;
 
@@ -48,7 +48,7 @@ pub struct Recorder {
     sequence: AtomicU64,
     /// True after a failed write, so that the log has one line for a series of failures.
     is_failing: AtomicBool,
-    dropped: Counter,
+    metrics: RecordingMetrics,
     backlog: Option<Weak<Backlog>>,
 }
 
@@ -74,7 +74,7 @@ impl Recorder {
             random_values: Mutex::default(),
             sequence: AtomicU64::new(0),
             is_failing: AtomicBool::new(false),
-            dropped: Counter::default(),
+            metrics: RecordingMetrics::default(),
             backlog: None,
         })
     }
@@ -97,9 +97,9 @@ impl Recorder {
         self
     }
 
-    /// Sets the counter of dropped recordings.
-    pub(crate) fn with_drop_counter(mut self, dropped: Counter) -> Self {
-        self.dropped = dropped;
+    pub(crate) fn with_metrics(mut self, metrics: RecordingMetrics) -> Self {
+        self.metrics = metrics;
+        self.metrics.bytes.set(lock(&self.ring).size.cast_signed());
         self
     }
 
@@ -208,13 +208,15 @@ impl Recorder {
         let mut ring = lock(&self.ring);
         let before = ring.dropped;
         let result = change(&mut ring);
-        self.dropped.inc_by(ring.dropped - before);
+        self.metrics.dropped.inc_by(ring.dropped - before);
+        self.metrics.bytes.set(ring.size.cast_signed());
         result
     }
 
     /// Writes to the ring, and logs the first of a series of failures.
     fn write(&self, write: impl FnOnce(&mut Ring) -> io::Result<()>) {
         let result = self.counting_drops(write);
+        self.metrics.failed.inc_by(u64::from(result.is_err()));
         if !self.is_failing.swap(result.is_err(), Ordering::Relaxed)
             && let Err(error) = result
         {

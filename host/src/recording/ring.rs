@@ -20,7 +20,7 @@ pub(super) struct Ring {
     max_size: u64,
     pub(super) max_age: Duration,
     /// The total size of all files except the index, in bytes.
-    size: u64,
+    pub(super) size: u64,
     entries: VecDeque<IndexEntry>,
     /// The number of lines in the index. Zero until this ring has written the index.
     lines: usize,

@@ -20,6 +20,7 @@ use configurator_core::retry::Attempts;
 use configurator_core::run::{
     Chain, Pause, Run, RunEnd, RunOutcome, SetOutcome, SetRequest, Step, UnreadyPlan, host_failure,
 };
+use configurator_core::time::Timestamp;
 use configurator_guest::module::Module;
 use tokio::sync::{mpsc, oneshot};
 use tracing::Instrument as _;
@@ -101,6 +102,7 @@ pub(crate) async fn drive(
     let recording =
         recorder.map(|recorder| recorder.start(&run, run.secrets(), context.clock.now()));
     let driver = Driver {
+        started_at: context.clock.now(),
         responses: context.responses.resume(take_reservation(&mut run)),
         context,
         recording,
@@ -128,6 +130,7 @@ fn take_reservation(run: &mut Run) -> PausedResponses {
 }
 
 struct Driver {
+    started_at: Timestamp,
     context: Arc<RunContext>,
     responses: RunResponses,
     recording: Option<RecordingInProgress<Arc<Module>>>,
@@ -504,7 +507,9 @@ impl Driver {
         }
         let outcome = end.name();
         let key = &self.run.configurator().key;
-        self.context.metrics.run(key, outcome);
+        self.context
+            .series
+            .run(outcome, self.context.clock.now().since(self.started_at));
         self.context.observer.on_run_end(&self.run, &end);
         tracing::Span::current().record("outcome", outcome);
         let members = self.run.members();

@@ -28,6 +28,7 @@ use super::member_cache::MemberCache;
 use super::requests::{MemberRequests, Target};
 use super::snapshot::{ReadSource, generation};
 use super::stores::{Stores, if_found};
+use crate::clock::SharedClock;
 use crate::executor::Executor;
 use crate::executor::scope_for;
 use crate::metrics::Metrics;
@@ -53,6 +54,7 @@ pub(super) struct MemberActions<'a> {
     pub(super) responses: &'a RunResponses,
     pub(super) permit: Option<&'a Permit>,
     pub(super) metrics: &'a Metrics,
+    pub(super) clock: &'a SharedClock,
     pub(super) stores: &'a Stores,
     pub(super) cache: Option<&'a MemberCache>,
 }
@@ -517,12 +519,16 @@ impl MemberActions<'_> {
                 .execute(operation, &scope)
                 .await
         };
+        let started_at = self.clock.now();
         let response = sending.instrument(span.clone()).await;
         if let Err(fault) = &response {
             span.record("fault", fault.kind.name());
         }
-        self.metrics
-            .request(sink, response.as_ref().err().map(|fault| fault.kind));
+        self.metrics.request_sent(
+            sink,
+            response.as_ref().err(),
+            self.clock.now().since(started_at),
+        );
         response
     }
 }

@@ -91,6 +91,7 @@ impl<'a> SetRun<'a> {
             responses: self.responses,
             permit: self.permit,
             metrics: self.metrics,
+            clock: self.clock,
             stores: &self.sets.stores,
             cache: self.sets.cache.as_ref(),
         }

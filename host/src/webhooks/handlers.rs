@@ -17,7 +17,7 @@ use tokio::sync::Semaphore;
 use super::mutation;
 use crate::call_mode::CallMode;
 use crate::clock::SharedClock;
-use crate::metrics::Metrics;
+use crate::metrics::Series;
 use crate::permissions::WatchedResource;
 use crate::redaction::Redactor;
 use crate::resource::webhooks::AdmissionWebhookSpec;
@@ -107,7 +107,7 @@ pub(crate) struct WebhookHandlers {
     pub(crate) needs_random_key: bool,
     pub(crate) guest: GuestRuntime,
     pub(crate) clock: SharedClock,
-    pub(crate) metrics: Arc<Metrics>,
+    pub(crate) series: Series,
     pub(crate) redactor: Arc<Redactor>,
     /// The unused part of [`REVIEW_BYTES`].
     pub(crate) review_bytes: Arc<Semaphore>,
@@ -267,8 +267,8 @@ impl WebhookHandlers {
         } else {
             outcome
         };
-        self.metrics
-            .call(key, outcome, report.cost.cpu_time, report.cost.log_dropped);
+        self.series
+            .call(outcome, report.cost.cpu_time, report.cost.log_dropped);
         let clean = |text: &str| String::from_iter(redactor.redact(text).chars().take(MAX_MESSAGE));
         let mut verdict = verdict.map_err(|error| {
             let message = format!("the handler {handler:?} failed: {}", clean(&error));

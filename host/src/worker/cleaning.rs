@@ -96,6 +96,7 @@ impl Worker {
 
     pub(super) fn forget(&mut self, key: ObjectRef, uid: String, permit: Option<&Arc<Permit>>) {
         self.machines.take_memory(&key);
+        self.parts.context.series.machines().remove(&uid);
         self.listing.forget(&uid);
         self.parts.context.own_fields.forget(&key);
         // A successor with the same name may already have run.

@@ -64,6 +64,7 @@ impl Commands {
                     .as_ref()
                     .map(|machine| machine.store.clone()),
                 context.clock.clone(),
+                context.series.clone(),
             ),
             verification: None,
         }
@@ -168,6 +169,7 @@ impl Worker {
         let command_ref = CommandRef {
             key: key_of(command),
             uid: command.uid().unwrap_or_default(),
+            verb: command.spec.verb,
             is_verified,
         };
         if let Some(error) = spec_error(command) {

@@ -50,6 +50,11 @@ impl Worker {
             }
             self.failures.release(is_released);
             self.commands.release(is_released);
+            self.parts
+                .context
+                .series
+                .machines()
+                .retain(|uid| !is_released(uid));
             let now = self.now();
             let actions = self.queue.release_objects(is_released, now);
             self.parts.context.retrying.retain(|uid| !is_released(uid));

@@ -129,8 +129,8 @@ impl Worker {
         };
         self.parts
             .context
-            .metrics
-            .counts(&self.parts.configurator.key, report.counts);
+            .series
+            .counts(report.counts, report.looping.len());
         self.reporting.has_reported_settled = report.is_settled;
         self.parts.reporter.publish(ReconcilerReport {
             is_bootstrapped: report.is_bootstrapped,

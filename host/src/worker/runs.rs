@@ -70,6 +70,15 @@ impl Worker {
         // The host can abort a run while the run waits for a slot.
         self.runs.reclaiming.remove(&ticket);
         let keys: Vec<ObjectRef> = members.iter().map(|member| member.key.clone()).collect();
+        // A turn can outlast its object.
+        if let (Some(_), [member]) = (&self.parts.context.machine, &members[..])
+            && self
+                .queue
+                .known(&member.key)
+                .is_none_or(|(uid, _)| uid != member.uid)
+        {
+            self.parts.context.series.machines().remove(&member.uid);
+        }
         let mut outcome = match report {
             None => aborted_outcome(members),
             Some(report) => {
@@ -227,7 +236,11 @@ impl Worker {
                     attempts,
                     is_suspect,
                 } => {
+                    let now = self.now();
                     for member in &members {
+                        if let Some(queued_at) = self.queue.queued_at(&member.key) {
+                            self.parts.context.series.dequeued(now.since(queued_at));
+                        }
                         self.parts.context.own_fields.clear_removals(&member.key);
                         self.parts.context.cache.begin_run(member);
                     }

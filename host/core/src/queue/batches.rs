@@ -66,7 +66,7 @@ impl<R> Queue<R> {
         let Some(batch) = self.configurator.batch else {
             return self.enqueue_alone(key, chain, now);
         };
-        self.mark_queued(key, chain);
+        self.mark_queued(key, chain, now);
         let uid = self.next_uid(key);
         let shard = uid.map_or(0, |uid| shard_of(uid, self.shards));
         let lane = self.lane(chain, shard, key);
@@ -105,7 +105,7 @@ impl<R> Queue<R> {
     pub(super) fn enqueue_alone(&mut self, key: &ObjectRef, chain: Chain, now: Timestamp) {
         let keys = vec![key.clone()];
         self.push(RunUnit { keys, chain }, now);
-        self.mark_queued(key, chain);
+        self.mark_queued(key, chain, now);
     }
 
     pub(super) fn push(&mut self, unit: RunUnit, now: Timestamp) {
@@ -113,9 +113,10 @@ impl<R> Queue<R> {
         self.waiting.push(unit, is_suspect);
     }
 
-    pub(super) fn mark_queued(&mut self, key: &ObjectRef, chain: Chain) {
+    pub(super) fn mark_queued(&mut self, key: &ObjectRef, chain: Chain, now: Timestamp) {
         if let Some(state) = self.objects.get_mut(key) {
             state.work = Work::Queued(chain);
+            state.queued_at = now;
         }
     }
 

@@ -39,6 +39,12 @@ pub struct DelayedObject<'a> {
 }
 
 impl<R> Queue<R> {
+    /// Returns the time at which the object last joined the queue.
+    #[must_use]
+    pub fn queued_at(&self, key: &ObjectRef) -> Option<Timestamp> {
+        self.objects.get(key).map(|state| state.queued_at)
+    }
+
     /// Returns object counts for status and metrics.
     #[must_use]
     pub fn counts(&self) -> Counts {

@@ -18,6 +18,8 @@ pub(super) struct ObjectState {
     pub(super) live: Option<LiveObject>,
     pub(super) deleted: VecDeque<DeletedObject>,
     pub(super) work: Work,
+    /// The time at which the object last joined the queue.
+    pub(super) queued_at: Timestamp,
     pub(super) is_failed: bool,
     /// Set from a failure that may pass until the object succeeds or changes.
     pub(super) recovery: Option<Box<super::recovery::Recovery>>,
@@ -168,6 +170,7 @@ impl ObjectState {
             live: None,
             deleted: VecDeque::new(),
             work: Work::Idle,
+            queued_at: Timestamp::default(),
             is_failed: false,
             recovery: None,
             not_before: None,

@@ -505,7 +505,7 @@ impl<R> Queue<R> {
                     live.pending.get_or_insert(member.event);
                 }
                 if self.next_chain(&member.key) == Some(chain) {
-                    self.mark_queued(&member.key, chain);
+                    self.mark_queued(&member.key, chain, now);
                     keys.push(member.key.clone());
                 } else {
                     self.wake(&member.key, now);

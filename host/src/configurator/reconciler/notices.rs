@@ -15,18 +15,21 @@ impl Reconciler {
         // The action contains the digest, so that each module gets its own Event.
         let event = match notice {
             Notice::CanaryStarted { digest, percent } => {
+                self.series.module_changed("canary_started");
                 tracing::info!(configurator = %key, digest, percent, "a canary started");
                 let message = format!("new runs of {percent} % of the objects use {digest}");
                 let action = format!("Start canary {digest}");
                 HostEvent::normal(subject(), "CanaryStarted", action, message)
             }
             Notice::Swapped { before, digest } => {
+                self.series.module_changed("swapped");
                 tracing::info!(configurator = %key, before, digest, "the module was swapped");
                 let message = format!("new runs use {digest} instead of {before}");
                 let action = format!("Swap to {digest}");
                 HostEvent::normal(subject(), "ModuleSwapped", action, message)
             }
             Notice::RolledBack { message, .. } => {
+                self.series.module_changed("rolled_back");
                 tracing::warn!(configurator = %key, "{message}");
                 HostEvent::warning(subject(), "ModuleRolledBack", message.clone())
             }

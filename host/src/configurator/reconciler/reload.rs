@@ -89,6 +89,7 @@ impl Reconciler {
             .stable
             .clone()
             .filter(|_| self.worker.is_none());
+        let series = self.series.clone();
         let loading = async move {
             // The host sends no request on behalf of a Configurator that is not allowed to run.
             let checked = match check(&host, &flows, &resource).await {
@@ -103,7 +104,9 @@ impl Reconciler {
             };
             let modules = &checked.policy.modules;
             let version = source::version(&*host.handlers.modules, &resource.spec, modules).await;
+            let started_at = host.clock.now();
             let loaded = load(&host, checked, &resource, stable_digest).await;
+            series.module_loaded(host.clock.now().since(started_at));
             LoadResult {
                 resource,
                 version,

@@ -15,6 +15,7 @@ use crate::idempotency::Effects;
 use crate::informers::Informers;
 use crate::ledger::Ledger;
 use crate::machine::state_store::StateStore;
+use crate::metrics::SetMetrics;
 use crate::observer::Notice;
 use crate::report::ReconcilerReport;
 use crate::resource;
@@ -89,7 +90,7 @@ impl Reconciler {
             client: client.clone(),
             informers: informers.clone(),
             budgets: host.cache_budgets.clone(),
-            metrics: host.metrics.clone(),
+            series: self.series.clone(),
             clock: host.clock.clone(),
             tasks: self.tasks.clone(),
             seed: host.seed,
@@ -107,7 +108,7 @@ impl Reconciler {
                 &configurator,
             );
             let kinds = ServedKinds::new(host.client.clone());
-            let metrics = host.metrics.sets_of(&key);
+            let metrics = SetMetrics::new(self.series.clone());
             let stores = host.stores_of(&configurator);
             let reruns = configurator.reruns_on_member_change();
             Arc::new(
@@ -156,6 +157,7 @@ impl Reconciler {
             recorder,
             observer: host.outputs.observer.clone(),
             metrics: host.metrics.clone(),
+            series: self.series.clone(),
         });
         let before = self.observed.stable.replace(digest.clone());
         if before.as_ref().is_some_and(|before| *before != digest) {

@@ -165,7 +165,7 @@ impl Reconciler {
                 module,
                 guest: self.host.handlers.guest.clone(),
                 clock: self.host.clock.clone(),
-                metrics: self.host.metrics.clone(),
+                series: self.series.clone(),
                 redactor: Arc::new(redactor),
                 review_bytes: Arc::new(Semaphore::new(REVIEW_BYTES)),
             })

@@ -94,10 +94,9 @@ impl Driver {
         }
         let result = self.redact(result);
         span.record("outcome", outcome_of(&result));
-        let key = &self.run.configurator().key;
         context
-            .metrics
-            .call(key, outcome_of(&result), cost.cpu_time, cost.log_dropped);
+            .series
+            .call(outcome_of(&result), cost.cpu_time, cost.log_dropped);
         context.observer.after_call(&self.run, call, &result);
         self.run.on_call(result, context.clock.now())
     }

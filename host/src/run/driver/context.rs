@@ -15,7 +15,7 @@ use crate::events::Publisher;
 use crate::executor::Executor;
 use crate::idempotency::Effects;
 use crate::ledger::Ledger;
-use crate::metrics::{HandlerMetrics, Metrics};
+use crate::metrics::{HandlerMetrics, Metrics, Series};
 use crate::observer::SharedObserver;
 use crate::random_keys::RandomKeys;
 use crate::recording::Recorder;
@@ -75,6 +75,8 @@ pub struct RunContext {
     pub observer: SharedObserver,
     /// The metrics.
     pub metrics: Arc<Metrics>,
+    /// The metrics of this Configurator.
+    pub(crate) series: Series,
     /// The metrics that handlers report.
     pub(crate) handler_metrics: HandlerMetrics,
 }

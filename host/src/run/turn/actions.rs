@@ -51,8 +51,15 @@ impl MachineRun {
         if let MachineNotice::PhaseEntered { from, .. } = notice {
             self.leave_phase(from);
         }
+        // A turn can be long, so do not wait for its end.
+        if let MachineNotice::PhaseEntered { .. } | MachineNotice::CommandDone { .. } = notice {
+            self.context
+                .series
+                .machines()
+                .update(&self.member.uid, &self.memory.state);
+        }
         let configurator = &self.start.configurator.key;
-        self.context.metrics.count_notice(configurator, notice);
+        self.context.series.count_notice(notice, &self.memory.state);
         self.context
             .observer
             .on_machine_notice(configurator, &self.member.key, notice);
@@ -66,7 +73,14 @@ impl MachineRun {
         };
         if let Some(resource) = self.memory.commands.remove(uid) {
             let now = self.context.clock.now();
-            commands::report_outcome(&self.context.host_client, &resource, outcome, now).await;
+            commands::report_outcome(
+                &self.context.host_client,
+                &self.context.series,
+                &resource,
+                outcome,
+                now,
+            )
+            .await;
         }
     }
 }

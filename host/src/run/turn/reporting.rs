@@ -20,6 +20,9 @@ pub(super) async fn report(
     let (Some(member), Some(machine)) = (start.members.first(), &context.machine) else {
         return end;
     };
+    if let Some(memory) = memory {
+        context.series.machines().update(&member.uid, &memory.state);
+    }
     let progress_after = |end: &RunEnd| {
         Progress::of(
             end,

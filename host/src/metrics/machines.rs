@@ -1,0 +1,155 @@
+//! Metrics of machines, flows and Commands.
+
+use std::collections::{BTreeMap, HashMap};
+
+use configurator_core::machine::action::MachineNotice;
+use configurator_core::machine::command::APPROVED;
+use configurator_core::machine::state::{LeafStatus, NodeState, State};
+use configurator_core::time::Timestamp;
+use parking_lot::Mutex;
+
+use super::Series;
+use super::definitions::Metric;
+use super::table::Table;
+use crate::resource::command::CommandVerb;
+
+impl Series {
+    /// Counts a notice. `state` is the state after the event that caused the notice.
+    pub(crate) fn count_notice(&self, notice: &MachineNotice, state: &State) {
+        let mut table = self.table();
+        if let MachineNotice::FlowCompleted { flow } | MachineNotice::FlowFailed { flow, .. } =
+            notice
+            && let Some(execution) = state
+                .history
+                .iter()
+                .rfind(|execution| execution.flow == *flow)
+        {
+            table.observe(
+                Metric::FlowDuration,
+                &[flow],
+                execution.ended.since(execution.started),
+            );
+        }
+        match notice {
+            MachineNotice::PhaseEntered { to, .. } => table.add(Metric::Phases, &[to], 1),
+            MachineNotice::FlowStarted { flow } => table.add(Metric::Flows, &[flow, "started"], 1),
+            MachineNotice::FlowCompleted { flow } => {
+                table.add(Metric::Flows, &[flow, "completed"], 1)
+            }
+            MachineNotice::FlowFailed { flow, .. } => {
+                table.add(Metric::Flows, &[flow, "failed"], 1)
+            }
+            MachineNotice::FlowResumed { flow, .. } => {
+                table.add(Metric::Flows, &[flow, "resumed"], 1)
+            }
+            MachineNotice::FlowRefused { flow, .. } => {
+                table.add(Metric::Flows, &[flow, "refused"], 1)
+            }
+            MachineNotice::StepEnded { error, elapsed, .. } => {
+                let outcome = if error.is_none() { "done" } else { "failed" };
+                table.add(Metric::Steps, &[outcome], 1);
+                table.observe(Metric::StepDuration, &[], *elapsed);
+            }
+            MachineNotice::StepFailed { .. } => table.add(Metric::Steps, &["retried"], 1),
+            MachineNotice::OutcomeUnknown { .. } => table.add(Metric::Steps, &["unknown"], 1),
+            MachineNotice::StepStarted { .. }
+            | MachineNotice::ActionNeeded { .. }
+            | MachineNotice::CommandDone { .. }
+            | MachineNotice::CommandRefused { .. }
+            | MachineNotice::UnknownPhase { .. }
+            | MachineNotice::PhaseLoop { .. } => {}
+        }
+    }
+
+    pub(crate) fn command(&self, verb: CommandVerb, outcome: &str) {
+        self.table()
+            .add(Metric::Commands, &[&format!("{verb:?}"), outcome], 1);
+    }
+}
+
+/// The phase and the waits of each object, by uid.
+#[derive(Debug, Default)]
+pub(crate) struct Positions(Mutex<HashMap<Box<str>, Position>>);
+
+#[derive(Debug)]
+struct Position {
+    phase: Box<str>,
+    waits: Box<[Wait]>,
+}
+
+/// A value of the label `on`, and the start of the wait. The start is part of the stored state, so it survives a restart.
+type Wait = (&'static str, Timestamp);
+
+impl Positions {
+    pub(crate) fn update(&self, uid: &str, state: &State) {
+        let mut waits = Vec::from_iter(interruption(state));
+        if let Some(root) = state.root() {
+            root.for_each(&mut |node| waits.extend(wait_of(node)));
+        }
+        let position = Position {
+            phase: state.phase.as_str().into(),
+            waits: waits.into(),
+        };
+        self.0.lock().insert(uid.into(), position);
+    }
+
+    pub(crate) fn remove(&self, uid: &str) {
+        self.0.lock().remove(uid);
+    }
+
+    pub(crate) fn retain(&self, keeps: impl Fn(&str) -> bool) {
+        self.0.lock().retain(|uid, _| keeps(uid));
+    }
+
+    pub(super) fn add_to(&self, table: &mut Table, now: Timestamp) {
+        let mut oldest = BTreeMap::<&str, Timestamp>::new();
+        for position in self.0.lock().values() {
+            table.add(Metric::Machines, &[&position.phase], 1);
+            for &(on, since) in &position.waits {
+                let first = oldest.entry(on).or_insert(since);
+                *first = since.min(*first);
+            }
+        }
+        for (on, since) in oldest {
+            table.set(Metric::OldestWait, &[on], now.since(since).as_secs());
+        }
+    }
+}
+
+fn wait_of(node: &NodeState) -> Option<Wait> {
+    let LeafStatus::Waiting {
+        until,
+        signals,
+        objects,
+    } = &node.leaf.status
+    else {
+        return None;
+    };
+    let on = if signals.iter().any(|signal| signal == APPROVED) {
+        "approval"
+    } else if !signals.is_empty() {
+        "signal"
+    } else if objects.is_empty() && until.is_some() {
+        "timer"
+    } else {
+        "object"
+    };
+    Some((on, node.start_time?))
+}
+
+/// Returns the wait of a phase that has stopped and can resume.
+fn interruption(state: &State) -> Option<Wait> {
+    let phase = state
+        .unfinished
+        .as_ref()
+        .filter(|phase| state.is_halted || **phase != state.phase)?;
+    let root = state.nodes.get(phase)?;
+    let (mut on, mut since) = ("resume", root.start_time);
+    root.for_each(&mut |node| {
+        since = since.max(node.end_time);
+        if node.leaf.is_unknown && node.skipped.is_none() {
+            on = "unknown_outcome";
+        }
+    });
+    Some((on, since?))
+}
