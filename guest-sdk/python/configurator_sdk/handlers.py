@@ -1,5 +1,6 @@
 """The handlers of a module."""
 
+import re
 import traceback
 from collections.abc import Callable
 from typing import Any, NamedTuple, TypeVar
@@ -84,5 +85,8 @@ def call(name: str, input: Input) -> Output:
     except HandlerError:
         raise
     except Exception as error:
-        log.error(traceback.format_exc())
+        if isinstance(error, ModuleNotFoundError):
+            error.add_note("Import it at the top of your file, so that the build includes it.")
+        # The build mounts each search path as a numbered folder.
+        log.error(re.sub(r'File "/\d+/', 'File "', traceback.format_exc()))
         raise HandlerError(f"{type(error).__name__}: {error}") from error

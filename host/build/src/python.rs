@@ -23,6 +23,11 @@ pub(crate) const INSTALL: &str =
 const ENTRY: &str = "configurator_entry";
 /// The source of the entry module. Importing the user's module declares its handlers.
 const ENTRY_SOURCE: &str = include_str!("python/entry.py.in");
+/// The Python modules that the entry module imports. They are not part of the SDK, so they also serve modules with an older SDK.
+const SUPPORT: [(&str, &str); 2] = [
+    ("python/_configurator_imports.py", include_str!("python/_configurator_imports.py")),
+    ("python/_configurator_stdlib.py", include_str!("python/_configurator_stdlib.py")),
+];
 
 #[derive(Deserialize)]
 struct Manifest {
@@ -73,6 +78,9 @@ pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, Bu
     let compiler = compiler.rsplit(' ').next().unwrap_or_default().to_owned();
     context.step(&format!("componentize-py {compiler}"));
     let wit = context.contract()?;
+    for (file, content) in SUPPORT {
+        context.write(file, content.as_bytes())?;
+    }
     let entry = ENTRY_SOURCE.replace("MODULE", &module);
     let entry = context.write(&format!("python/{ENTRY}.py"), entry.as_bytes())?;
     let output = context.work.join("module.wasm");
