@@ -44,8 +44,9 @@ export class Cluster {
   send<T = Untyped>(name: string, operation: Operation, options?: RequestOptions): Result<T>;
 }
 
-/** Turns a function of an object and a `Cluster` into a handler. The function may return nothing, and cannot be `async`. */
+/** Turns a function of an object and a `Cluster` into a handler. The function may return nothing, and may be `async`. */
 export function reconciler<T = Untyped>(run: (object: T, cluster: Cluster) => Output | void): (input: Input<T>) => Output;
+export function reconciler<T = Untyped>(run: (object: T, cluster: Cluster) => Promise<Output | void>): (input: Input<T>) => Promise<Output>;
 
 /** Returns an output whose desired set has these members, by the names of their entries. */
 export function desired(members: Record<string, unknown>, options?: DesiredSetOptions): Output;

@@ -8,6 +8,7 @@ import { HandlerError } from './error.js';
 import { Extension } from './extension.js';
 import * as http from './http.js';
 import { Output } from './output.js';
+import { andThen, ignoreUnhandledRejections } from './promise.js';
 import { readName } from './read-name.js';
 import { request } from './request.js';
 import { Secret } from './secretstore.js';
@@ -108,24 +109,25 @@ function answersIn(input) {
   return (/** @type {Request} */ { requestName }) => /** @type {Result | undefined} */ (answers.get(requestName));
 }
 
-/** @param {(object: unknown, cluster: Cluster) => Output | undefined} run */
+/** @param {(object: unknown, cluster: Cluster) => unknown} run */
 export function reconciler(run) {
   return (/** @type {Input} */ input) => {
     const cluster = new Cluster(input);
-    let output;
-    try {
-      output = run(input.object, cluster);
-    } catch (error) {
-      if (!cluster.suspension) {
-        throw error;
-      }
-    }
-    if (output instanceof Promise) {
-      // The engine runs no promise jobs during a call, so the function would never finish.
-      output.catch(() => {});
-      throw new HandlerError('a straight-line handler cannot be async; remove `async` and `await`', { fatal: true });
-    }
-    return cluster.suspension ?? output ?? new Output();
+    const suspend = () => {
+      // A suspension also rejects the reads that the function has started, but not yet awaited.
+      ignoreUnhandledRejections();
+      return cluster.suspension;
+    };
+    return andThen(
+      () => run(input.object, cluster),
+      (output) => (cluster.suspension ? suspend() : (output ?? new Output())),
+      (error) => {
+        if (!cluster.suspension) {
+          throw error;
+        }
+        return suspend();
+      },
+    );
   };
 }
 

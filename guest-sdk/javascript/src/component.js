@@ -4,10 +4,14 @@ import { installPolyfills, reseed } from './engine.js';
 import { failure } from './error.js';
 import { Input } from './input.js';
 import { connect } from './log.js';
+import { installPromise, resetJobs, settle } from './promise.js';
 
 export { connect };
 
 installPolyfills();
+installPromise();
+// With the default of 10, the frames of a library can hide the author's.
+Error.stackTraceLimit = 32;
 
 /** Returns the exports that the contract requires, for the handlers that `handlers` declared. */
 export function component(declared) {
@@ -15,8 +19,9 @@ export function component(declared) {
     describe: () => declared.describe(),
     handle(name, wire) {
       reseed(wire.context.seed);
+      resetJobs();
       try {
-        return declared.call(name, new Input(wire)).toWire();
+        return settle(declared.call(name, new Input(wire))).toWire();
       } catch (error) {
         throw failure(error).toWire();
       }

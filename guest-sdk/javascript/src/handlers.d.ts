@@ -1,12 +1,12 @@
 import type { Input } from './input.js';
 import type { Output } from './output.js';
 
-/** A handler: a plain function, which is not async. */
-export type Run = (input: Input) => Output;
+/** A handler: a plain function. `R` is `Promise<Output>` if it is async. */
+export type Run<R = Output> = (input: Input) => R;
 
 /** A handler and its metadata. */
-export interface HandlerDeclaration {
-  run: Run;
+export interface HandlerDeclaration<R = Output> {
+  run: Run<R>;
   /** One sentence for `configurator inspect`. */
   description?: string;
   /** The display style of the handler's progress in a machine. Default: `none`. */
@@ -36,13 +36,16 @@ export interface HandlerDescription {
 }
 
 /** The handlers of a module. */
-export class Handlers {
-  constructor(declared: Record<string, Run | HandlerDeclaration>);
+export class Handlers<R extends Output | Promise<Output> = Output> {
+  constructor(declared: Record<string, Run<R> | HandlerDeclaration<R>>);
   /** Describes the module's handlers, in the order of declaration. */
   describe(): { handlers: HandlerDescription[] };
   /** Calls the handler with this name, as the host does. Anything that it throws becomes a `HandlerError`. */
-  call(name: string, input: Input): Output;
+  call(name: string, input: Input): R;
 }
 
 /** Declares the handlers of a module, by name. Use the result as the module's default export. */
 export function handlers(declared: Record<string, Run | HandlerDeclaration>): Handlers;
+export function handlers(
+  declared: Record<string, Run<Output | Promise<Output>> | HandlerDeclaration<Output | Promise<Output>>>,
+): Handlers<Output | Promise<Output>>;

@@ -1,6 +1,7 @@
 import { text } from './document.js';
 import { failure, HandlerError } from './error.js';
 import { Output } from './output.js';
+import { andThen } from './promise.js';
 
 /**
  * Declares the handlers of a module, by name. Use the result as the module's default export. Each handler is a function, or an object with
@@ -58,16 +59,14 @@ export class Handlers {
       const message = `handler \`${name}\` takes a batch, and got one object: add \`chain.batch\` to the Configurator`;
       throw new HandlerError(message, { fatal: true });
     }
-    try {
-      const output = run(input);
-      if (!(output instanceof Output)) {
-        throw new TypeError(`handler \`${name}\` returned ${kind(output)}, not an Output`);
-      }
-      return output;
-    } catch (error) {
-      throw failure(error);
-    }
+    const check = (output) =>
+      output instanceof Output ? output : fail(new TypeError(`handler \`${name}\` returned ${kind(output)}, not an Output`));
+    return andThen(() => run(input), check, fail);
   }
+}
+
+function fail(error) {
+  throw failure(error);
 }
 
 function optional(value) {

@@ -18,14 +18,17 @@ export interface Request<T> {
 /** Denies a write. Any other exception is a failure, to which `failurePolicy` applies. */
 export class Denied extends Error {}
 
-/** Returns a handler whose synchronous function allows a write, or throws `Denied`. For a deletion, it receives the stored object. */
+/** Returns a handler whose function allows a write, or throws `Denied`. For a deletion, it receives the stored object. */
+export function validator<T>(validate: (object: T, request: Request<T>) => Promise<void>): (input: Input<T>) => Promise<Output>;
 export function validator<T>(validate: (object: T, request: Request<T>) => void): (input: Input<T>) => Output;
 
-/** Returns a handler whose synchronous function changes an object in place. */
+/** Returns a handler whose function changes an object in place. */
+export function defaulter<T>(setDefaults: (object: T, request: Request<T>) => Promise<void>): (input: Input<T>) => Promise<Output>;
 export function defaulter<T>(setDefaults: (object: T, request: Request<T>) => void): (input: Input<T>) => Output;
 
 /**
- * Returns a handler whose synchronous function converts an object in place. The host then sets the object's `apiVersion`. Integers beyond
+ * Returns a handler whose function converts an object in place. The host then sets the object's `apiVersion`. Integers beyond
  * 2^53 are BigInts.
  */
+export function converter<T>(convert: (object: T, apiVersion: string) => Promise<void>): (input: Input<T>) => Promise<Output>;
 export function converter<T>(convert: (object: T, apiVersion: string) => void): (input: Input<T>) => Output;

@@ -4,6 +4,7 @@
 /** @typedef {(object: unknown, request: object) => unknown} Review */
 
 import { Output } from './output.js';
+import { andThen } from './promise.js';
 
 const ARGUMENT = 'configurator.dev/webhook';
 
@@ -24,8 +25,7 @@ export function defaulter(setDefaults) {
 export function converter(convert) {
   return (/** @type {Input} */ input) => {
     const object = input.objectJson.exact;
-    checkResult(convert(object, input.arg(ARGUMENT).desiredAPIVersion));
-    return new Output().output({ object });
+    return andThen(() => convert(object, input.arg(ARGUMENT).desiredAPIVersion), (result) => allow(result, { object }));
   };
 }
 
@@ -38,21 +38,24 @@ function admit(input, review, ifAllowed) {
   /** @type {string[]} */
   const warnings = [];
   const warn = (/** @type {string} */ message) => void warnings.push(message);
-  try {
-    checkResult(review(input.object, { ...input.arg(ARGUMENT), input, warn }));
-  } catch (error) {
-    if (!(error instanceof Denied)) throw error;
-    return new Output().output({ denied: error.message, warnings });
-  }
-  return new Output().output({ ...ifAllowed, warnings });
+  return andThen(
+    () => review(input.object, { ...input.arg(ARGUMENT), input, warn }),
+    (result) => allow(result, { ...ifAllowed, warnings }),
+    (error) => {
+      if (!(error instanceof Denied)) throw error;
+      return new Output().output({ denied: error.message, warnings });
+    },
+  );
 }
 
 /**
- * Keeps `return false` and a rejected promise from allowing a write.
+ * Returns the answer as an output. Keeps `return false` from allowing a write.
  * @param {unknown} result
+ * @param {object} answer
  */
-function checkResult(result) {
+function allow(result, answer) {
   if (result !== undefined) {
-    throw new TypeError('a webhook function must be synchronous and return nothing; change the object in place, or throw Denied');
+    throw new TypeError('a webhook function must return nothing; change the object in place, or throw Denied');
   }
+  return new Output().output(answer);
 }

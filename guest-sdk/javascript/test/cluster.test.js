@@ -19,8 +19,12 @@ test('plain objects answer the reads of a test', () => {
   assert.throws(() => cluster.fetch('https://example.org'), /no response to `GET/);
 });
 
-test('an async function is refused before its first request', () => {
-  assert.throws(() => reconciler(async (_, cluster) => cluster.get(POD, 'shop', 'web'))(Input.of()), /cannot be async/);
+test('an async function suspends like any other, even if it swallows the suspension', async () => {
+  const read = (_, cluster) => cluster.get(POD, 'shop', 'web');
+  const later = async (_, cluster) => read(await _, cluster);
+  for (const run of [later, (...all) => later(...all).catch(() => new Output())]) {
+    assert.deepEqual((await reconciler(run)(Input.of())).toWire(), reconciler(read)(Input.of()).toWire());
+  }
 });
 
 test('without a suspension, an error counts and nothing is an empty output', () => {

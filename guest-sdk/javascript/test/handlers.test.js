@@ -53,9 +53,10 @@ test('an unexpected exception is logged and retryable', () => {
   assert.match(lines.at(-1).message, /^TypeError: .*handlers\.test\.js/s);
 });
 
-test('an async handler is refused', () => {
-  assert.throws(() => declared.call('promising', Input.of()), {
-    message: 'TypeError: handler `promising` returned Promise, not an Output',
+test('an async handler is checked like any other', async () => {
+  assert.ok((await declared.call('promising', Input.of())) instanceof Output);
+  await assert.rejects(handlers({ wrong: async () => 1 }).call('wrong', Input.of()), {
+    message: 'TypeError: handler `wrong` returned Number, not an Output',
     fatal: false,
   });
 });

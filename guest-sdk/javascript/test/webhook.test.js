@@ -25,5 +25,11 @@ test('only defaulters and converters return the object', () => {
 
 test('a returned value is a failure', () => {
   assert.throws(() => call(validator(() => false)), TypeError);
-  assert.throws(() => call(validator(async () => {})), TypeError);
+});
+
+test('an async function is awaited', async () => {
+  const input = Input.of({ args: { 'configurator.dev/webhook': {} } });
+  const denial = await validator(() => Promise.reject(new Denied('no')))(input);
+  assert.deepEqual(JSON.parse(denial.toWire().output), { denied: 'no', warnings: [] });
+  await assert.rejects(validator(async () => false)(input), TypeError);
 });

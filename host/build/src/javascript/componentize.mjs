@@ -1,35 +1,27 @@
 // Bundles a package's handlers with the module's entry point, and builds the component.
 
 import { mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { createRequire, SourceMap } from 'node:module';
 import path from 'node:path';
+import { fileURLToPath } from 'node:url';
 
 import { componentize } from 'componentize-qjs';
 import esbuild from 'esbuild';
 
 const [folder, main, witPath, world, work, output] = process.argv.slice(2);
 
-const entry = `
-import * as host from 'configurator:handler/log@0.1.0';
-import { component, connect } from 'configurator-sdk/component';
-import handlers from ${JSON.stringify(main)};
-connect(host.log);
-export const handler = component(handlers);
-`;
-const bundle = path.join(work, 'bundle.js');
+/** The globals that the engine lacks, and the entry points of core-js that add them. */
+const POLYFILLS = {
+  URL: 'core-js/stable/url/index.js',
+  URLSearchParams: 'core-js/stable/url-search-params/index.js',
+  structuredClone: 'core-js/stable/structured-clone.js',
+};
+const HOST_IMPORT = /^import [^;]*"configurator:[^"]*";$/gm;
+
+const nodePaths = [await linked()];
+let script;
 try {
-  await esbuild.build({
-    stdin: { contents: entry, resolveDir: folder, sourcefile: 'entry.js' },
-    absWorkingDir: folder,
-    bundle: true,
-    external: ['configurator:*'],
-    format: 'esm',
-    platform: 'neutral',
-    mainFields: ['module', 'main'],
-    target: 'es2023',
-    nodePaths: [await linked()],
-    outfile: bundle,
-    logLevel: 'warning',
-  });
+  script = await lower(await bundle(await polyfills(), { sourcemap: 'inline', logLevel: 'warning' }));
 } catch (error) {
   // esbuild has already printed its own errors.
   if (!error.errors) {
@@ -37,14 +29,115 @@ try {
   }
   process.exit(1);
 }
+const positions = positionsOf(script);
+const jsSource = `${script.code}
+var __handler;
+export { __handler as handler };
+function __locate(text) { return locate(text, ${JSON.stringify(positions)}); ${locate} }
+await __load();
+`;
 try {
-  const jsSource = await readFile(bundle, 'utf8');
+  await writeFile(path.join(work, 'bundle.js'), jsSource);
   const { component } = await componentize({ jsSource, witPath, world, sync: true });
   await writeFile(output, component);
 } catch (error) {
-  // The message has the position in the bundle. The stack trace of this script would not help.
-  console.error(error.message);
+  // The message has the module's stack trace. That of this script would not help.
+  console.error(locate(error.message, positions));
   process.exit(1);
+}
+
+/** Returns the code of the handlers and their packages, preceded by these files. */
+async function bundle(preloaded, options) {
+  const contents = `
+import * as host from 'configurator:handler/log@0.1.0';
+import { component, connect } from 'configurator-sdk/component';
+${preloaded.map((file) => `import ${JSON.stringify(file)};`).join('')}
+import handlers from ${JSON.stringify(main)};
+connect((level, message, fields) => host.log(level, __locate(message), fields));
+__handler = component(handlers);
+`;
+  const { outputFiles } = await esbuild.build({
+    stdin: { contents, resolveDir: folder, sourcefile: 'entry.js' },
+    absWorkingDir: folder,
+    bundle: true,
+    external: ['configurator:*'],
+    format: 'esm',
+    platform: 'neutral',
+    mainFields: ['module', 'main'],
+    target: 'es2023',
+    nodePaths,
+    sourcesContent: false,
+    write: false,
+    ...options,
+  });
+  return outputFiles[0].text;
+}
+
+/** Returns the files of the polyfills for the globals that the code names. Other modules do not pay for them. */
+async function polyfills() {
+  const names = Object.keys(POLYFILLS);
+  const markers = names.flatMap((name) => [name, `globalThis.${name}`].map((global) => [global, `__uses_${name}__`]));
+  const code = await bundle([], { define: Object.fromEntries(markers), logLevel: 'error' });
+  const used = names.filter((name) => code.includes(`__uses_${name}__`));
+  const paths = [folder, path.dirname(fileURLToPath(import.meta.url))];
+  try {
+    return used.map((name) => createRequire(import.meta.url).resolve(POLYFILLS[name], { paths }));
+  } catch {
+    // The code may only test whether the global exists.
+    console.error(`warning: the module will lack ${used.join(' and ')}: run \`npm install --save-dev core-js@3\``);
+    return [];
+  }
+}
+
+/**
+ * Rewrites async functions as generators. They then use the SDK's `Promise`, because the engine runs no promise jobs during a call.
+ *
+ * esbuild cannot rewrite a top-level `await`, so the code becomes the body of `__load`. Its lines keep their numbers.
+ */
+function lower(code) {
+  const imports = code.match(HOST_IMPORT).join('\n');
+  const body = code.replace(HOST_IMPORT, (statement) => statement.replace(/./g, '')).replace(/^#!.*/, '');
+  return esbuild.transform(`async function __load() {${body}\n}\n${imports}`, {
+    supported: { 'async-await': false },
+    sourcemap: true,
+    sourcesContent: false,
+    logLevel: 'error',
+  });
+}
+
+/** Returns the source files, and a table with a row for each line of the script. A row has `COLUMN,FILE,LINE` for each part of its line. */
+function positionsOf({ code, map }) {
+  const payload = JSON.parse(map);
+  const sourceMap = new SourceMap(payload);
+  const files = new Map(payload.sources.map((file, index) => [file, index]));
+  const rows = code.split('\n').map((text, line) => {
+    const parts = [];
+    let previous;
+    for (const { index } of text.matchAll(/[\w$]+/g)) {
+      const { generatedLine, originalSource, originalLine } = sourceMap.findEntry(line, index);
+      const origin = `${files.get(originalSource)},${originalLine + 1}`;
+      if (generatedLine === line && files.has(originalSource) && origin !== previous) {
+        parts.push(`${previous ? index + 1 : 0},${origin}`);
+        previous = origin;
+      }
+    }
+    return parts.join(' ');
+  });
+  // The module's digest must not depend on where packages are installed.
+  return { files: payload.sources.map((file) => file.replace(/^.*node_modules\//, '')), table: rows.join(';') };
+}
+
+/** Replaces the positions of a stack trace with those in the sources, and drops the frames of generated code. Also runs in the module. */
+function locate(text, { files, table }) {
+  if (!text.includes('componentize-qjs:')) {
+    return text;
+  }
+  const rows = table.split(';');
+  return text.replace(/(\n? +at [^\n]*?)componentize-qjs:user\.js:(\d+):(\d+)(\)?)/g, (_, start, line, column, end) => {
+    const parts = (rows[line - 1] ?? '').split(' ').map((part) => part.split(','));
+    const [, file, original] = parts.findLast(([from]) => Number(from) <= Number(column));
+    return original ? `${start}${files[file]}:${original}${end}` : '';
+  });
 }
 
 /** Returns a folder of links to the `file:` dependencies, so that they need not be installed. */

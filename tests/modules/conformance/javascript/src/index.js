@@ -4,6 +4,7 @@ import { handlers } from 'configurator-sdk';
 
 import { batch, either } from './batch.js';
 import { deep, large, nestedJson, numbers, object, unicode } from './documents.js';
+import * as ecosystem from './ecosystem.js';
 import { deletes, patches, reads, types, writes } from './kubernetes.js';
 import { chance, clock, error, lines, outcome, panic, random, statuses } from './outcomes.js';
 import { args, context, groups, read, results, state } from './reading.js';
@@ -58,6 +59,9 @@ export default handlers({
   random: { run: random, description: "A number from the language's generator." },
   batch: { run: batch, accepts: 'batch', description: 'Output for each object.' },
   either: { run: either, accepts: 'either', description: 'Counts objects.' },
+  'ecosystem-libraries': ecosystem.libraries,
+  'ecosystem-reads': ecosystem.reads,
+  'ecosystem-crash': ecosystem.crash,
   'straight-members': straight.members,
   'straight-account': straight.account,
   'straight-cleanup': straight.cleanup,

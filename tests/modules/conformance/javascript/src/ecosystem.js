@@ -1,0 +1,35 @@
+// The features that JavaScript authors expect.
+
+import { Output, reconciler } from 'configurator-sdk';
+import { CONFIG_MAP } from 'configurator-sdk/kubernetes';
+
+const loaded = await (async () => new URL('https://Bücher.example:443/a/b'))();
+
+async function* numbers() {
+  yield* await Promise.all([1, Promise.resolve(2)]);
+}
+
+export async function libraries() {
+  const url = new URL('../c d', loaded);
+  url.search = new URLSearchParams({ q: 'é&' });
+  const original = { dates: new Map([['start', new Date(0)]]) };
+  original.self = original;
+  const copy = structuredClone(original);
+  original.dates.clear();
+  const awaited = [];
+  for await (const number of numbers()) {
+    awaited.push(number);
+  }
+  return new Output().output([url.href, copy.self === copy, copy.dates.get('start'), awaited]);
+}
+
+export const reads = reconciler(async (_, cluster) => {
+  const read = async (name) => cluster.get(CONFIG_MAP, await 'default', name);
+  const [first, second] = [read('first'), read('second')];
+  return new Output().output([await first, await second]);
+});
+
+export async function crash(input) {
+  await loaded;
+  return input.object.missing.field; // The stack trace names this line.
+}
