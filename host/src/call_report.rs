@@ -28,7 +28,10 @@ pub(crate) fn log_sink(
         let fields = redactor.redact(&fields.join(" "));
         match line.level {
             LogLevel::Error => {
-                tracing::error!(target: "configurator::guest", configurator, phase, run, fields, "{message}")
+                // The SDKs log an exception as an error with several lines.
+                let (first, stack) = message.split_once('\n').unzip();
+                let message = first.unwrap_or(&message);
+                tracing::error!(target: "configurator::guest", configurator, phase, run, fields, stack, "{message}")
             }
             LogLevel::Warn => {
                 tracing::warn!(target: "configurator::guest", configurator, phase, run, fields, "{message}")
@@ -44,6 +47,13 @@ pub(crate) fn log_sink(
             }
         }
     })
+}
+
+/// Logs the stack trace of a call that did not return. The run's fault keeps only the start of this message.
+pub(crate) fn log_trap(log: &LogSink, result: &Result<HandlerOutput, CallFault>) {
+    if let Err(fault @ (CallFault::Trap { .. } | CallFault::Deadline { .. } | CallFault::Memory { .. } | CallFault::Stack { .. })) = result {
+        log(LogLine { level: LogLevel::Error, message: fault.to_string(), fields: Vec::new() });
+    }
 }
 
 /// Returns the label of a result in metrics and traces.

@@ -44,6 +44,7 @@ mod settings;
 mod shell;
 mod signals;
 mod simulate;
+mod stack_trace;
 mod store;
 mod stores;
 mod style;

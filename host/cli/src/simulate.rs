@@ -15,7 +15,7 @@ use configurator_simulator::scenario::{ConfiguratorSource, Scenario};
 
 use crate::junit::{self, NonSuccessKind, TestCaseStatus};
 use crate::style::{BAD, FAINT, GOOD, WAITING};
-use crate::{builtin_modules, guest, load_spinner, progress};
+use crate::{builtin_modules, guest, load_spinner, progress, stack_trace};
 
 /// Run scenarios.
 #[derive(Args)]
@@ -224,12 +224,16 @@ impl ScenarioRunner {
             // A failed scenario shows only the outermost message.
             provide_workloads(&mut scenario).map_err(|error| anyhow::anyhow!("{error:#}"))?;
         }
-        let outcome = self.simulator.play(&scenario)?;
+        let (outcome, stack) = stack_trace::capture(|| self.simulator.play(&scenario));
+        let outcome = outcome?;
         let is_changed = update && outcome.accept(&scenario)?;
         result.failures = match update {
             true => outcome.unmet(&scenario),
             false => outcome.problems(&scenario)?,
         };
+        if !result.failures.is_empty() {
+            result.failures.extend(stack);
+        }
         if let Some(exploration) = exploration
             && result.failures.is_empty()
         {

@@ -14,10 +14,10 @@ use opentelemetry_sdk::Resource;
 use opentelemetry_sdk::error::OTelSdkResult;
 use opentelemetry_sdk::trace::{SdkTracerProvider, SpanData, SpanExporter, Tracer};
 use tracing::Level;
-use tracing_subscriber::field::RecordFields;
+use tracing_subscriber::field::{RecordFields, VisitOutput as _};
 use tracing_subscriber::filter::Targets;
 use tracing_subscriber::fmt::FormatFields;
-use tracing_subscriber::fmt::format::{DefaultFields, Writer, debug_fn};
+use tracing_subscriber::fmt::format::{DefaultVisitor, Writer, debug_fn};
 use tracing_subscriber::layer::SubscriberExt as _;
 use tracing_subscriber::util::SubscriberInitExt as _;
 use tracing_subscriber::{EnvFilter, Layer as _};
@@ -27,6 +27,7 @@ use crate::escape::Escaped;
 use crate::load_spinner;
 use crate::output::Stream;
 use crate::settings::{LogFormat, Settings};
+use crate::stack_trace::{StackTrace, TakeStack};
 
 /// The target prefix of the exported spans, which cover runs, their calls and their requests.
 const TRACED: &str = "configurator";
@@ -100,14 +101,17 @@ pub fn start(settings: &Settings) -> anyhow::Result<Telemetry> {
     Ok(Telemetry { tracers })
 }
 
-/// A formatter that keeps messages and fields on one line, so that text from handlers and servers cannot forge log lines.
+/// A formatter that keeps messages and fields on one line, so that text from handlers and servers cannot forge log lines. A
+/// [`StackTrace`] follows on further lines.
 struct OneLine;
 
 impl<'a> FormatFields<'a> for OneLine {
     fn format_fields<R: RecordFields>(&self, mut writer: Writer<'a>, fields: R) -> fmt::Result {
-        let mut text = String::new();
-        DefaultFields::new().format_fields(Writer::new(&mut text), fields)?;
-        write!(writer, "{}", Escaped(text))
+        let (mut text, mut stack) = (String::new(), String::new());
+        let mut others = DefaultVisitor::new(Writer::new(&mut text), true);
+        fields.record(&mut TakeStack { stack: &mut stack, others: &mut others });
+        others.finish()?;
+        write!(writer, "{}{}", Escaped(text), StackTrace(&stack))
     }
 }
 

@@ -15,6 +15,7 @@ use configurator_host::observer::{Notice, RunEnd, RunObserver};
 
 use crate::escape::Escaped;
 use crate::load_spinner;
+use crate::stack_trace::summary;
 
 /// The style for success.
 pub const GOOD: Style = AnsiColor::Green.on_default();
@@ -137,20 +138,20 @@ impl RunObserver for Terminal {
             RunEnd::Finished(Finish::Restart { after, failure, .. }) => (
                 WAITING,
                 "↻",
-                format!(" {}; retrying in {after:.1?}", Escaped(&failure.fault)),
+                format!(" {}; retrying in {after:.1?}", summary(&failure.fault)),
             ),
             RunEnd::Finished(Finish::Failed { failure, .. }) => {
-                (BAD, "✗", format!(" {}", Escaped(&failure.fault)))
+                (BAD, "✗", format!(" {}", summary(&failure.fault)))
             }
             RunEnd::Finished(Finish::Split { failure }) => (
                 WAITING,
                 "÷",
-                format!(" {}; batch split in half", Escaped(&failure.fault)),
+                format!(" {}; batch split in half", summary(&failure.fault)),
             ),
             RunEnd::Paused(Pause::Resend { after, failure, .. }) => (
                 WAITING,
                 "↻",
-                format!(" {}; retrying in {after:.1?}", Escaped(&failure.fault)),
+                format!(" {}; retrying in {after:.1?}", summary(&failure.fault)),
             ),
             RunEnd::Paused(Pause::Members { .. }) => {
                 (WAITING, "…", " waits for members of its set".to_owned())
@@ -163,7 +164,7 @@ impl RunObserver for Terminal {
                     .server
                     .as_ref()
                     .map_or("", |server| server.sink.name());
-                let detail = format!(" {}; waits for the {sink} sink", Escaped(&failure.fault));
+                let detail = format!(" {}; waits for the {sink} sink", summary(&failure.fault));
                 (WAITING, "‖", detail)
             }
         };

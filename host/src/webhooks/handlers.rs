@@ -254,9 +254,10 @@ impl WebhookHandlers {
                 handler,
                 &input,
                 limits,
-                log,
+                log.clone(),
             )
             .await;
+        call_report::log_trap(&log, &report.result);
         let outcome = call_report::outcome_of(&report.result);
         let verdict = report
             .result

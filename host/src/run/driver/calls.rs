@@ -17,7 +17,7 @@ use tracing::Instrument as _;
 use super::Driver;
 use super::held_log::HeldLog;
 use crate::call_mode::CallMode;
-use crate::call_report::{log_sink, outcome_of};
+use crate::call_report::{log_sink, log_trap, outcome_of};
 use crate::random_keys;
 
 impl Driver {
@@ -69,6 +69,9 @@ impl Driver {
             .slot
             .call(pin!(calling), &context.clock, has_reserve)
             .await;
+        if result.is_err() {
+            log_trap(&held_log.sink(), &result);
+        }
         match &result {
             Ok(output) if is_suspension(output) => self.suspended_log = held_log.unless_empty(),
             _ => drop(held_log),
