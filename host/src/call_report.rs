@@ -51,8 +51,18 @@ pub(crate) fn log_sink(
 
 /// Logs the stack trace of a call that did not return. The run's fault keeps only the start of this message.
 pub(crate) fn log_trap(log: &LogSink, result: &Result<HandlerOutput, CallFault>) {
-    if let Err(fault @ (CallFault::Trap { .. } | CallFault::Deadline { .. } | CallFault::Memory { .. } | CallFault::Stack { .. })) = result {
-        log(LogLine { level: LogLevel::Error, message: fault.to_string(), fields: Vec::new() });
+    if let Err(
+        fault @ (CallFault::Trap { .. }
+        | CallFault::Deadline { .. }
+        | CallFault::Memory { .. }
+        | CallFault::Stack { .. }),
+    ) = result
+    {
+        log(LogLine {
+            level: LogLevel::Error,
+            message: fault.to_string(),
+            fields: Vec::new(),
+        });
     }
 }
 

@@ -25,8 +25,14 @@ const ENTRY: &str = "configurator_entry";
 const ENTRY_SOURCE: &str = include_str!("python/entry.py.in");
 /// The Python modules that the entry module imports. They are not part of the SDK, so they also serve modules with an older SDK.
 const SUPPORT: [(&str, &str); 2] = [
-    ("python/_configurator_imports.py", include_str!("python/_configurator_imports.py")),
-    ("python/_configurator_stdlib.py", include_str!("python/_configurator_stdlib.py")),
+    (
+        "python/_configurator_imports.py",
+        include_str!("python/_configurator_imports.py"),
+    ),
+    (
+        "python/_configurator_stdlib.py",
+        include_str!("python/_configurator_stdlib.py"),
+    ),
 ];
 
 #[derive(Deserialize)]

@@ -109,7 +109,10 @@ impl<'a> FormatFields<'a> for OneLine {
     fn format_fields<R: RecordFields>(&self, mut writer: Writer<'a>, fields: R) -> fmt::Result {
         let (mut text, mut stack) = (String::new(), String::new());
         let mut others = DefaultVisitor::new(Writer::new(&mut text), true);
-        fields.record(&mut TakeStack { stack: &mut stack, others: &mut others });
+        fields.record(&mut TakeStack {
+            stack: &mut stack,
+            others: &mut others,
+        });
         others.finish()?;
         write!(writer, "{}{}", Escaped(text), StackTrace(&stack))
     }

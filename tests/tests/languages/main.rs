@@ -8,6 +8,7 @@
 
 mod canonical;
 mod case;
+mod ecosystem;
 mod errors;
 mod scenarios;
 mod secure_random;
@@ -17,8 +18,10 @@ mod tutorials;
 mod walkthrough;
 
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use anyhow::Result;
+use configurator_guest::module::Module;
 use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::GuestRuntime;
 use configurator_tests::guests;
@@ -26,10 +29,9 @@ use expect_test::expect_file;
 
 use crate::case::Case;
 
-/// Checks the modules of a language against the golden files that all five languages share.
-fn check(language: &str) {
-    let folder = modules(language);
-    let path = folder.join("conformance.wasm");
+/// Loads the conformance module of a language.
+fn load(language: &str) -> (GuestRuntime, Arc<Module>) {
+    let path = modules(language).join("conformance.wasm");
     let bytes = std::fs::read(&path)
         .unwrap_or_else(|error| panic!("{}: {error}: run `cargo xtask guests`", path.display()));
     let runtime = GuestRuntime::new(GuestOptions {
@@ -39,6 +41,12 @@ fn check(language: &str) {
     })
     .unwrap();
     let module = runtime.load_blocking(&bytes, language).unwrap();
+    (runtime, module)
+}
+
+/// Checks the modules of a language against the golden files that all five languages share.
+fn check(language: &str) {
+    let (runtime, module) = load(language);
     let cases = cases();
     let mut text = transcript::render_description(module.description());
     for case in &cases {
@@ -53,7 +61,7 @@ fn check(language: &str) {
     }
     expect_file![guests::workspace().join("tests/modules/conformance/golden.txt")].assert_eq(&text);
     transcript::check_seeded_rng(&runtime, &module);
-    scenarios::check(language, folder);
+    scenarios::check(language, modules(language));
 }
 
 /// Returns the folder with the modules of a language.

@@ -23,6 +23,7 @@ pub fn render_description(description: &ModuleDescription) -> String {
         .handlers
         .iter()
         .filter(|handler| !handler.name.starts_with("straight-"))
+        .filter(|handler| !handler.name.starts_with("ecosystem-"))
     {
         let canonical_text = |document: &Option<Document>| {
             document.as_ref().map(|json| canonical::text(json.as_str()))

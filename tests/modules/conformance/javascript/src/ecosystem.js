@@ -1,7 +1,6 @@
 // The features that JavaScript authors expect.
 
-import { Output, reconciler } from 'configurator-sdk';
-import { CONFIG_MAP } from 'configurator-sdk/kubernetes';
+import { Output } from 'configurator-sdk';
 
 const loaded = await (async () => new URL('https://Bücher.example:443/a/b'))();
 
@@ -22,12 +21,6 @@ export async function libraries() {
   }
   return new Output().output([url.href, copy.self === copy, copy.dates.get('start'), awaited]);
 }
-
-export const reads = reconciler(async (_, cluster) => {
-  const read = async (name) => cluster.get(CONFIG_MAP, await 'default', name);
-  const [first, second] = [read('first'), read('second')];
-  return new Output().output([await first, await second]);
-});
 
 export async function crash(input) {
   await loaded;

@@ -60,7 +60,6 @@ export default handlers({
   batch: { run: batch, accepts: 'batch', description: 'Output for each object.' },
   either: { run: either, accepts: 'either', description: 'Counts objects.' },
   'ecosystem-libraries': ecosystem.libraries,
-  'ecosystem-reads': ecosystem.reads,
   'ecosystem-crash': ecosystem.crash,
   'straight-members': straight.members,
   'straight-account': straight.account,

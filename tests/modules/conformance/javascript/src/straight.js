@@ -12,9 +12,11 @@ export const members = reconciler((app, cluster) => {
   return desired({ web: app.spec.web }).status({ level: settings?.data.level ?? '', ready: web?.status?.readyReplicas ?? 0 });
 });
 
-export const account = reconciler((_, cluster) => {
-  const zone = cluster.config('zone');
-  const token = cluster.secret('token');
+export const account = reconciler(async (_, cluster) => {
+  // Both reads start before the first is awaited.
+  const pending = [() => cluster.config('zone'), () => cluster.secret('token')].map(async (read) => (await read)());
+  const zone = await pending[0];
+  const token = await pending[1];
   let user = cluster.fetch(USER);
   if (user.status === 404) {
     user = cluster.send('create', http.post(USER)).response;
