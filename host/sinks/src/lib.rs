@@ -15,6 +15,7 @@ pub mod throttle;
 pub mod warnings;
 
 mod blobs;
+mod compat;
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{SealingKey, Secret, SecretStore, generic, version_conflict};
 use crate::cipher::Cipher;
+use crate::compat::deleted_version;
 
 /// A secret store in one file, or in memory. The store seals (encrypts and authenticates) values with XChaCha20-Poly1305. Names are not
 /// secret, but a sealed value opens only under its own name.
@@ -68,7 +69,10 @@ impl EmbeddedSecretStore {
             let key = String::from_utf8_lossy(key);
             key.strip_prefix(&prefix).unwrap_or_default().to_owned()
         };
-        Ok(entries.iter().map(|(key, _)| name(key)).collect())
+        let existing = entries
+            .iter()
+            .filter(|(_, record)| deleted_version(record).is_none());
+        Ok(existing.map(|(key, _)| name(key)).collect())
     }
 
     /// Opens or creates the file.
@@ -170,9 +174,19 @@ impl EmbeddedSecretStore {
         state
             .get(key_of(name).as_bytes())
             .map_err(|error| unavailable(&error))?
+            .filter(|bytes| deleted_version(bytes).is_none())
             .map(|bytes| self.open_stored(name, &bytes))
             .transpose()
     }
+}
+
+/// Returns the highest version that a deleted secret with this name may have had.
+fn last_version(state: &dyn configurator_store::Read, name: &str) -> Result<u64, Fault> {
+    let record = state
+        .get(key_of(name).as_bytes())
+        .map_err(|error| unavailable(&error))?;
+    let own = record.and_then(|record| deleted_version(&record));
+    Ok(highest_deleted(state)?.max(own.unwrap_or_default()))
 }
 
 /// Returns the highest version of any deleted secret.
@@ -207,7 +221,7 @@ impl SecretStore for EmbeddedSecretStore {
             if let Some(secret) = this.look_up(transaction, &name)? {
                 return Ok((secret, false));
             }
-            let version = highest_deleted(transaction)? + 1;
+            let version = last_version(transaction, &name)? + 1;
             Ok((this.put(transaction, &name, version, value)?, true))
         };
         self.store.write(write).await.map_err(fault_of)
@@ -230,7 +244,7 @@ impl SecretStore for EmbeddedSecretStore {
                     _ => Err(version_conflict(&name, version, stored_version)),
                 };
             }
-            let version = highest_deleted(transaction)?.max(stored_version) + 1;
+            let version = last_version(transaction, &name)?.max(stored_version) + 1;
             Ok((this.put(transaction, &name, version, value)?, true))
         };
         self.store.write(write).await.map_err(fault_of)
@@ -280,7 +294,7 @@ impl SecretStore for EmbeddedSecretStore {
                     return Ok(());
                 }
                 Some(stored) => stored.version,
-                None => highest_deleted(transaction)?,
+                None => last_version(transaction, &name)?,
             };
             this.put(
                 transaction,
