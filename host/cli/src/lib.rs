@@ -158,6 +158,8 @@ enum Command {
     /// Back up, move and recover the stores of stopped hosts.
     #[command(subcommand)]
     Store(store::StoreCommand),
+    /// Convert a cluster, a data folder or files from commit 18dd30a. Repeat the command after an interruption.
+    Migrate(Box<compat::migrate::MigrateArgs>),
     /// Compile the module on standard input to machine code. For internal use by the host.
     #[command(hide = true)]
     CompileModule {
@@ -253,6 +255,7 @@ pub fn main() -> ExitCode {
         Command::Plan(args) => plan::plan(args),
         Command::Undo(args) => plan::undo(args),
         Command::Store(command) => store::store(&command),
+        Command::Migrate(args) => compat::migrate::migrate(&args),
         Command::CompileModule { arguments } => {
             compile(&arguments).map(ExitCode::from).map_err(Into::into)
         }

@@ -216,6 +216,8 @@ async fn apply_crd(client: &Client, object: Value) -> anyhow::Result<()> {
         .get_opt(objects::text(&object, "/metadata/name"))
         .await;
     let live = live.ok().flatten().map(|live| live.data);
+    live.iter()
+        .try_for_each(crate::compat::migrate::check_definition)?;
     let is_same = match (&live, object.get("spec")) {
         (Some(live), Some(desired)) => live
             .get("spec")

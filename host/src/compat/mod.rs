@@ -1,8 +1,11 @@
-//! Converts what users wrote for commit 18dd30a. A host converts no resource that it finds in the API.
+//! Converts what users wrote or stored for commit 18dd30a. A host converts no resource that it finds in the API.
 
 #[cfg(feature = "test-support")]
 mod documents;
 mod keepers;
+#[cfg(feature = "test-support")]
+pub mod migration;
+pub(crate) mod recordings;
 mod rules;
 
 #[cfg(feature = "test-support")]

@@ -12,6 +12,7 @@ use configurator_guest::runtime::GuestRuntime;
 use serde_json::Value;
 
 use super::{MODULES, RecordedCall, Recording, VERSION, recorded_form};
+use crate::compat;
 
 /// The precision with which a replayed call must match the recording.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -109,6 +110,10 @@ impl Recording {
             )));
         }
         serde_json::from_slice(&text)
+            .or_else(|error| match compat::recordings::upgrade(&text) {
+                Some(upgraded) => serde_json::from_slice(&upgraded),
+                None => Err(error),
+            })
             .map_err(|error| failed(format!("it is not a recording: {error}")))
     }
 

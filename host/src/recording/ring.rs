@@ -10,6 +10,7 @@ use std::time::Duration;
 use configurator_core::time::Timestamp;
 
 use super::index::{INDEX, Index, IndexEntry};
+use crate::compat;
 
 /// The subfolder for modules. No Configurator can have this name.
 pub const MODULES: &str = ".modules";
@@ -32,7 +33,10 @@ pub(super) struct Ring {
 impl Ring {
     /// Opens a folder, which need not exist.
     pub(super) fn open(folder: PathBuf, max_size: u64, max_age: Duration) -> io::Result<Self> {
-        let Index { entries, dropped } = match folder.exists() {
+        let Index {
+            mut entries,
+            dropped,
+        } = match folder.exists() {
             true => Index::read(&folder).map_err(io::Error::other)?,
             false => Index::default(),
         };
@@ -46,6 +50,7 @@ impl Ring {
                 .entry(module_path(&folder, digest))
                 .and_modify(|count| *count += 1);
         }
+        entries.retain(|entry| !compat::recordings::is_permanent(&entry.objects, &entry.uids));
         let index = fs::metadata(folder.join(INDEX)).map_or(0, |index| index.len());
         Ok(Self {
             size: size_of(&folder)?.saturating_sub(index),

@@ -116,6 +116,7 @@ fn only_the_listed_files_open_a_file_for_writing() {
         r"fs::(write|copy)\(|File::create|\.(write|append)\(true\)|OFlags::(WRONLY|RDWR)|NamedTempFile",
         expect![[r#"
             host/build/src/module.rs
+            host/cli/src/compat/folder.rs
             host/cli/src/recordings/archive.rs
             host/cluster/src/login/saved_tokens.rs
             host/files/src/lib.rs

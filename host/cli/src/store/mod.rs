@@ -4,7 +4,7 @@ mod archive;
 mod contents;
 mod export;
 mod import;
-mod installation;
+pub(crate) mod installation;
 mod reseal;
 
 use std::fmt::Display;
