@@ -69,6 +69,17 @@ impl CrashPoints {
         self.shared().host.take()
     }
 
+    /// Returns whether the watched program was killed or has exited.
+    ///
+    /// # Errors
+    /// Fails if its status cannot be read.
+    pub fn has_ended(&self) -> Result<bool> {
+        match &mut self.shared().host {
+            Some(host) => Ok(host.try_wait()?.is_some()),
+            None => Ok(true),
+        }
+    }
+
     /// Returns when the host has been killed.
     pub async fn until_killed(&self) {
         // The sender is part of `self`, so this cannot fail.

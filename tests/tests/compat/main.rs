@@ -9,6 +9,7 @@
 )]
 
 mod contract;
+mod first;
 mod format;
 mod modules;
 mod released;

@@ -3,13 +3,12 @@
 use std::collections::BTreeMap;
 
 use anyhow::{Context as _, Result, ensure};
+use configurator_host::objects;
 use configurator_host::sinks::configstore::{ConfigStore, EmbeddedConfigStore};
 use configurator_host::sinks::secretstore::{EmbeddedSecretStore, SealingKey, SecretStore};
-use configurator_host::{cluster, objects};
 use configurator_tests::polling::until;
 use configurator_tests::program::{Program, Running, SECRET_KEY, WAIT_TIMEOUT};
-use kube::config::{KubeConfigOptions, Kubeconfig};
-use kube::{Client, Config};
+use kube::Client;
 use serde_json::Value;
 
 use super::fixture::Fixture;
@@ -98,9 +97,7 @@ pub async fn continue_work(
 
     let running = host().start()?;
     running.until_printed("the API is served")?;
-    let kubeconfig = Kubeconfig::read_from(fixture.path("data/kubeconfig"))?;
-    let config = Config::from_custom_kubeconfig(kubeconfig, &KubeConfigOptions::default()).await?;
-    let client = cluster::connect(&config)?.client;
+    let client = fixture.client().await?;
     fixture
         .program("flow")
         .args("approve releases default/books")

@@ -5,35 +5,58 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::Result;
+use configurator_host::cluster;
 use configurator_tests::guests;
 use configurator_tests::program::Program;
 use flate2::read::GzDecoder;
+use kube::config::{KubeConfigOptions, Kubeconfig};
+use kube::{Client, Config};
 use tempfile::TempDir;
 
-/// Returns the folder of the frozen files.
-fn frozen() -> PathBuf {
-    guests::workspace().join("tests/compat/68d71fbf")
+/// Returns the folder with the frozen files of a commit.
+fn frozen(commit: &str) -> PathBuf {
+    guests::workspace().join("tests/compat").join(commit)
 }
 
-/// Unpacks a frozen archive into a folder.
+/// Unpacks a frozen archive of 68d71fbf into a folder.
 pub fn unpack_into(archive: &str, folder: &Path) -> Result<()> {
-    let file = fs::File::open(frozen().join(format!("{archive}.tar.gz")))?;
+    unpack_archive("68d71fbf", archive, folder)
+}
+
+fn unpack_archive(commit: &str, archive: &str, folder: &Path) -> Result<()> {
+    let file = fs::File::open(frozen(commit).join(format!("{archive}.tar.gz")))?;
     Ok(tar::Archive::new(GzDecoder::new(file)).unpack(folder)?)
 }
 
-/// A temporary folder with the manifests, the settings and the contents of some archives.
-pub struct Fixture(TempDir);
+/// A temporary folder with the manifests, the settings and the contents of some archives of a commit.
+pub struct Fixture(TempDir, &'static str);
 
 impl Fixture {
     pub fn unpack(archives: &[&str]) -> Result<Self> {
-        let fixture = Self(tempfile::tempdir()?);
+        Self::of("68d71fbf", archives)
+    }
+
+    pub fn of(commit: &'static str, archives: &[&str]) -> Result<Self> {
+        let fixture = Self(tempfile::tempdir()?, commit);
         for name in ["manifests", "settings"] {
-            std::os::unix::fs::symlink(frozen().join(name), fixture.path(name))?;
+            std::os::unix::fs::symlink(frozen(commit).join(name), fixture.path(name))?;
         }
         for archive in archives {
-            unpack_into(archive, fixture.0.path())?;
+            fixture.add(archive)?;
         }
         Ok(fixture)
+    }
+
+    pub fn add(&self, archive: &str) -> Result<()> {
+        unpack_archive(self.1, archive, self.0.path())
+    }
+
+    /// Connects to the API of the running [`host`](Self::host).
+    pub async fn client(&self) -> Result<Client> {
+        let kubeconfig = Kubeconfig::read_from(self.path("data/kubeconfig"))?;
+        let config =
+            Config::from_custom_kubeconfig(kubeconfig, &KubeConfigOptions::default()).await?;
+        Ok(cluster::connect(&config)?.client)
     }
 
     pub fn path(&self, name: &str) -> PathBuf {
@@ -77,11 +100,17 @@ pub fn checksums(root: &Path) -> Result<BTreeMap<PathBuf, String>> {
 
 #[test]
 fn the_frozen_files_are_unchanged() -> Result<()> {
-    let list = fs::read_to_string(frozen().with_extension("sha256"))?;
+    ["18dd30a", "68d71fbf"]
+        .into_iter()
+        .try_for_each(check_unchanged)
+}
+
+fn check_unchanged(commit: &str) -> Result<()> {
+    let list = fs::read_to_string(frozen(commit).with_extension("sha256"))?;
     let lines = list.lines().map(|line| line.split_once("  ").unwrap());
     let listed =
         BTreeMap::from_iter(lines.map(|(sum, file)| (PathBuf::from(file), sum.to_owned())));
-    let found = checksums(&frozen())?;
+    let found = checksums(&frozen(commit))?;
     for file in listed.keys().chain(found.keys()) {
         assert_eq!(
             found.get(file),

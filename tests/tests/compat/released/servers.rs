@@ -18,7 +18,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::data::{Stored, continue_work};
-use super::fixture::{Fixture, unpack_into};
+use super::fixture::Fixture;
 
 /// An unused prefix in etcd and in Vault.
 pub struct Stores {
@@ -56,7 +56,31 @@ impl Stores {
         variables
     }
 
-    fn config(&self) -> EtcdConfigStore {
+    /// Loads the archive `servers` into these stores and into the data folder.
+    pub async fn restore(&self, fixture: &Fixture) -> Result<()> {
+        fs::remove_dir_all(fixture.path("data"))?;
+        fixture.add("servers")?;
+        let operator = Operator::new(&self.info)?;
+        for secret in serde_json::from_str::<Vec<FrozenSecret>>(&fixture.read("vault.json")?)? {
+            // Vault assigns the version numbers.
+            for _ in 0..secret.version {
+                operator
+                    .write(
+                        &self.secret_path(&secret.path),
+                        json!({"data": secret.data}),
+                    )
+                    .await?;
+            }
+        }
+        for (key, value) in
+            serde_json::from_str::<BTreeMap<String, String>>(&fixture.read("etcd.json")?)?
+        {
+            self.put(&key, &value).await?;
+        }
+        Ok(())
+    }
+
+    pub fn config(&self) -> EtcdConfigStore {
         EtcdConfigStore::new(self.info.etcd_options(&self.prefix))
     }
 
@@ -110,25 +134,7 @@ async fn the_work_in_etcd_and_vault_continues() -> Result<()> {
     let stores = Stores::new(ControlPlane::shared().await?, "work");
     // The first archive provides the module.
     let fixture = Fixture::unpack(&["embedded"])?;
-    fs::remove_dir_all(fixture.path("data"))?;
-    unpack_into("servers", &fixture.path(""))?;
-    let operator = Operator::new(&stores.info)?;
-    for secret in serde_json::from_str::<Vec<FrozenSecret>>(&fixture.read("vault.json")?)? {
-        // Vault assigns the version numbers.
-        for _ in 0..secret.version {
-            operator
-                .write(
-                    &stores.secret_path(&secret.path),
-                    json!({"data": secret.data}),
-                )
-                .await?;
-        }
-    }
-    for (key, value) in
-        serde_json::from_str::<BTreeMap<String, String>>(&fixture.read("etcd.json")?)?
-    {
-        stores.put(&key, &value).await?;
-    }
+    stores.restore(&fixture).await?;
     let host = || fixture.host().envs(stores.variables());
     let stored = async || Stored::read(&stores.config(), &stores.secrets()?).await;
     continue_work(&fixture, host, stored).await

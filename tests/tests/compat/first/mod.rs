@@ -1,0 +1,5 @@
+//! Opens and runs what a user of commit 18dd30a has.
+
+mod cluster;
+mod folder;
+mod work;
