@@ -45,6 +45,14 @@ pub enum BuildError {
         /// The language of the module.
         language: Language,
     },
+    /// The template `operator` is not available in the language of a new module.
+    #[error(
+        "the template operator generates a CRD from types, and is not available in {language}: use rust, go, typescript or python"
+    )]
+    NoOperatorTemplate {
+        /// The language of the module.
+        language: Language,
+    },
     /// The folder for a new module is not empty.
     #[error("{folder} is not empty: create the module in a new or empty folder")]
     NotEmpty {

@@ -45,6 +45,10 @@ const SDK: &str = "sdk";
 const PLACEHOLDER: &str = "my-module";
 /// The files that every template takes from the example, in addition to the manifest.
 const COMPILER_SETTINGS: [&str; 2] = ["compile_flags.txt", "tsconfig.json"];
+/// The file of a Rust template that continues the table `[dependencies]` of the manifest.
+const DEPENDENCIES: &str = "dependencies.toml";
+/// The packages that the Python template `operator` needs besides the build tool.
+const OPERATOR_PACKAGES: &str = "mashumaro==3.23 PyYAML==6.0.5";
 
 /// A module to create.
 #[derive(Debug, Clone)]
@@ -78,9 +82,12 @@ impl Scaffold {
     /// failure, no files remain.
     ///
     /// # Errors
-    /// Fails if the name is invalid, the folder is not empty, or writing a file fails.
+    /// Fails if the name is invalid, the language lacks the template, the folder is not empty, or writing a file fails.
     pub fn create(&self) -> Result<Vec<PathBuf>, BuildError> {
         name::check(&self.name, self.language)?;
+        if self.template == Template::Operator {
+            self.check_operator()?;
+        }
         let is_taken = fs::read_dir(&self.folder).is_ok_and(|mut entries| entries.next().is_some());
         if is_taken || self.folder.is_file() {
             return Err(BuildError::NotEmpty {
@@ -101,6 +108,31 @@ impl Scaffold {
             return Err(error);
         }
         Ok(files.into_iter().map(|(name, _)| name.into()).collect())
+    }
+
+    /// Returns the command that installs the module's tools and packages, if it needs one.
+    #[must_use]
+    pub fn setup_command(&self) -> Option<String> {
+        let command = self.language.setup_command()?;
+        Some(match (self.language, self.template) {
+            (Language::Python, Template::Operator) => format!("{command} {OPERATOR_PACKAGES}"),
+            _ => command.to_owned(),
+        })
+    }
+
+    /// Checks that the language has the template `operator`, and that the name hides none of its packages or files.
+    fn check_operator(&self) -> Result<(), BuildError> {
+        let (language, name) = (self.language, self.name.clone());
+        let reserved: &[&str] = match self.dialect() {
+            "rust" => &["k8s-openapi", "kube", "schemars", "serde-saphyr"],
+            "python" => &["app-types", "generate-crd", "mashumaro", "yaml"],
+            "go" | "typescript" => &[],
+            _ => return Err(BuildError::NoOperatorTemplate { language }),
+        };
+        match reserved.contains(&name.as_str()) {
+            true => Err(BuildError::Reserved { name, language }),
+            false => Ok(()),
+        }
     }
 
     fn write(&self, files: &[(String, Vec<u8>)]) -> Result<(), BuildError> {
@@ -141,11 +173,19 @@ impl Scaffold {
             });
             for part in ["common", self.dialect()] {
                 let folder = format!("templates/{}/{part}", self.template.name());
-                files.extend(self.renamed(embedded::<Sdks>(&folder), PLACEHOLDER));
+                let added = self.renamed(embedded::<Sdks>(&folder), PLACEHOLDER);
+                files.retain(|(name, _)| added.iter().all(|(other, _)| other != name));
+                files.extend(added);
             }
         }
+        let position = files.iter().position(|(name, _)| name == DEPENDENCIES);
+        let (_, dependencies) = position
+            .map(|index| files.remove(index))
+            .unwrap_or_default();
         if let Some((_, content)) = files.iter_mut().find(|(name, _)| name == "Cargo.toml") {
-            *content = self.manifest().into_bytes();
+            *content = self
+                .manifest(&String::from_utf8_lossy(&dependencies))
+                .into_bytes();
         }
         files
     }
@@ -155,6 +195,7 @@ impl Scaffold {
         let rename = |text: &str| {
             text.replace(old, &self.name)
                 .replace(&old.replace('-', "_"), &self.name.replace('-', "_"))
+                .replace("../../../../guest-sdk/", "../../guest-sdk/")
                 .replace(&format!("../../guest-sdk/{}", self.language.name()), SDK)
         };
         let [plain, quoted] =
@@ -184,7 +225,7 @@ impl Scaffold {
     }
 
     /// Returns the manifest of a Rust module. The crate is its own workspace, so an enclosing workspace does not affect it.
-    fn manifest(&self) -> String {
+    fn manifest(&self, dependencies: &str) -> String {
         let name = &self.name;
         let workspace: Table = WORKSPACE.parse().unwrap_or_default();
         let setting = |path: &[&str]| -> String {
@@ -213,7 +254,7 @@ crate-type = ["cdylib", "rlib"]
 configurator-sdk = {{ path = "{SDK}" }}
 serde = {{ version = "{serde}", features = ["derive"] }}
 serde_json = "{serde_json}"
-
+{dependencies}
 [profile.release]
 lto = true
 codegen-units = 1
@@ -315,6 +356,47 @@ mod tests {
             let again = scaffold.create().unwrap_err().to_string();
             assert!(again.contains("is not empty"), "{again}");
         }
+    }
+
+    #[test]
+    fn an_operator_has_its_generator_or_is_refused() {
+        let create = |language, typescript, name: &str| {
+            let folder = tempfile::tempdir().unwrap();
+            let mut scaffold = Scaffold::within(folder.path(), language, name);
+            (scaffold.template, scaffold.typescript) = (Template::Operator, typescript);
+            let files = scaffold.create().map_err(|error| error.to_string())?;
+            assert!(files.contains(&PathBuf::from("crds/example.org_apps.yaml")));
+            Ok::<_, String>(
+                fs::read_to_string(scaffold.folder.join(scaffold.language.manifest())).unwrap(),
+            )
+        };
+        let generators = [
+            (Language::Rust, "schemars"),
+            (Language::Go, "controller-gen"),
+            (Language::JavaScript, "zod"),
+        ];
+        let packages = OPERATOR_PACKAGES
+            .split(' ')
+            .map(|package| (Language::Python, package));
+        for (language, generator) in packages.chain(generators) {
+            let manifest = create(language, true, "shop").unwrap();
+            assert!(
+                manifest.contains(generator) && !manifest.contains("../"),
+                "{manifest}"
+            );
+        }
+        for language in [Language::C, Language::JavaScript] {
+            assert!(
+                create(language, false, "shop")
+                    .unwrap_err()
+                    .contains("use rust, go, typescript")
+            );
+        }
+        assert!(
+            create(Language::Python, false, "app-types")
+                .unwrap_err()
+                .contains("reserved")
+        );
     }
 
     #[test]

@@ -13,10 +13,12 @@ pub enum Template {
     Batch,
     /// A desired set (the objects that should exist for an owner) with a dependency.
     Graph,
+    /// A typed custom resource with a generated CRD, conditions and a finalizer. Not available in C and plain JavaScript.
+    Operator,
 }
 
 impl Template {
-    /// All templates.
+    /// The templates that every language has.
     pub const ALL: [Self; 4] = [Self::Chain, Self::Machine, Self::Batch, Self::Graph];
 
     /// Returns the name as users write it.
@@ -27,13 +29,14 @@ impl Template {
             Self::Machine => "machine",
             Self::Batch => "batch",
             Self::Graph => "graph",
+            Self::Operator => "operator",
         }
     }
 }
 
 /// The error for an unknown template.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("unknown template {0:?}: use one of chain, machine, batch, graph")]
+#[error("unknown template {0:?}: use one of chain, machine, batch, graph, operator")]
 pub struct UnknownTemplate(String);
 
 impl FromStr for Template {
@@ -42,6 +45,7 @@ impl FromStr for Template {
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let found = Self::ALL
             .into_iter()
+            .chain([Self::Operator])
             .find(|template| template.name() == text);
         found.ok_or_else(|| UnknownTemplate(text.to_owned()))
     }

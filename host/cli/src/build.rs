@@ -38,7 +38,8 @@ pub struct NewArgs {
     language: Dialect,
     /// Name of the module: lower-case letters, digits and hyphens.
     name: String,
-    /// Starting point: chain (one handler), machine (steps with an approval), batch (many objects per call) or graph (dependent objects).
+    /// Starting point: chain (one handler), machine (steps with an approval), batch (many objects per call), graph (dependent objects)
+    /// or operator (a typed custom resource with its CRD).
     #[arg(long, default_value = "chain")]
     template: Template,
     /// Folder to create. Default: the name of the module.
@@ -165,7 +166,7 @@ pub fn new(args: &NewArgs) -> anyhow::Result<ExitCode> {
     }
     out!("\n{GOOD}✓{GOOD:#} {NAME}{name}{NAME:#}, a module in {language}. Next steps:\n\n");
     let mut steps = vec![format!("cd {}", shell_word(&scaffold.folder))];
-    steps.extend(language.setup_command().map(str::to_owned));
+    steps.extend(scaffold.setup_command());
     steps.push("configurator build        # compiles the module".to_owned());
     steps.push("configurator simulate .   # runs its scenarios, without a cluster".to_owned());
     for step in steps {

@@ -62,3 +62,44 @@ fn c() -> Result<()> {
     let test = "python3 -m venv .venv; CC='.venv/bin/python-zig cc' sh sdk/test.sh .";
     check("c", test, BUILD_EACH)
 }
+
+/// Runs the commands of the template `operator`. They must generate the CRD that it ships, and run its unit tests.
+fn check_operator(language: &str, commands: &str) -> Result<()> {
+    let script = format!(
+        "configurator new {language} shop --template operator; cd shop
+        mv crds ../shipped; mkdir crds
+        {commands}
+        diff -r ../shipped crds
+        configurator build --no-revision; configurator simulate ."
+    );
+    let printed = shell::run(
+        &shell::empty_folder(&format!("operator-{language}"))?,
+        &script,
+    )?;
+    ensure!(printed.contains("1 passed, 0 failed"), "{printed}");
+    Ok(())
+}
+
+#[test]
+fn an_operator_in_rust() -> Result<()> {
+    let _target = shell::lock_cargo_target()?;
+    check_operator("rust", "cargo run --example crd; cargo test --tests")
+}
+
+#[test]
+fn an_operator_in_go() -> Result<()> {
+    check_operator("go", "go generate; go test")
+}
+
+#[test]
+fn an_operator_in_typescript() -> Result<()> {
+    check_operator("typescript", "npm install; npm run generate; npm test")
+}
+
+#[test]
+fn an_operator_in_python() -> Result<()> {
+    check_operator(
+        "python",
+        "python3 -m venv .venv; .venv/bin/python generate_crd.py; PYTHONPATH=sdk .venv/bin/python -m unittest",
+    )
+}

@@ -99,9 +99,12 @@ fn check_javascript(shell: &Shell, files: &[&str]) -> Result<()> {
     let folder = shell.create_temp_dir()?;
     let project = folder.path().join("tsconfig.json");
     let base = workspace.join(SETTINGS).join("tsconfig.json");
+    // Examples and templates import packages that are installed only with the tools.
+    let options = serde_json::json!({"typeRoots": [languages::tools()?.node_modules]});
     shell.write_file(
         &project,
-        serde_json::json!({"extends": base, "files": sources}).to_string(),
+        serde_json::json!({"extends": base, "files": sources, "compilerOptions": options})
+            .to_string(),
     )?;
     let output = cmd!(shell, "{modules}/.bin/tsc --project {project}")
         .ignore_status()

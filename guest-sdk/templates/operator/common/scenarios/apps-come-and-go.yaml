@@ -1,0 +1,44 @@
+description: One App becomes available, and another is cleaned up although it was deleted while no host ran
+recovery: true
+manifests: [../crds]
+objects:
+  - {apiVersion: example.org/v1, kind: App, metadata: {namespace: default, name: web}, spec: {image: "nginx:1"}}
+  - {apiVersion: example.org/v1, kind: App, metadata: {namespace: default, name: old}, spec: {image: "nginx:1", replicas: 2}}
+steps:
+  - denied:
+      message: spec.replicas
+      apply: {apiVersion: example.org/v1, kind: App, metadata: {namespace: default, name: bad}, spec: {image: "nginx:1", replicas: -1}}
+  # In a cluster, the Deployment controller writes this status.
+  - status:
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata: {namespace: default, name: web}
+      status:
+        observedGeneration: 1
+        replicas: 1
+        updatedReplicas: 1
+        readyReplicas: 1
+        availableReplicas: 1
+        conditions: [{type: Available, status: "True"}]
+  - restart:
+      whileStopped:
+        - delete: {apiVersion: example.org/v1, kind: App, namespace: default, name: old}
+expect:
+  objects:
+    - apiVersion: example.org/v1
+      kind: App
+      metadata: {namespace: default, name: web}
+      status:
+        conditions:
+          - {type: Available, status: "True", observedGeneration: 1}
+          - {type: Ready, status: "True"}
+          - {type: Reconciling, status: "False"}
+          - {type: Stalled, status: "False"}
+    - apiVersion: apps/v1
+      kind: Deployment
+      metadata: {namespace: default, name: web, ownerReferences: [{kind: App, name: web}]}
+      spec: {replicas: 1}
+  absent:
+    - {apiVersion: example.org/v1, kind: App, namespace: default, name: old}
+    - {apiVersion: apps/v1, kind: Deployment, namespace: default, name: old}
+  config: {basic/apps.default.web: "nginx:1", basic/apps.default.old: null}

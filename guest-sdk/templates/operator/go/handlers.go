@@ -1,0 +1,64 @@
+// Package handlers gives every App a Deployment, and publishes its image in the config store.
+package handlers
+
+import (
+	configurator "configurator.dev/sdk"
+	"configurator.dev/sdk/conditions"
+	"configurator.dev/sdk/configstore"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+func init() {
+	configurator.Register(
+		configurator.Handler{Name: "reconcile", Run: configurator.Reconciler(reconcile)},
+		configurator.Handler{Name: "cleanup", Run: configurator.Reconciler(cleanup)},
+	)
+}
+
+// reconcile returns what should exist for an App, and its status.
+func reconcile(app *App, cluster *configurator.Cluster) (*configurator.Output, error) {
+	var observed appsv1.Deployment
+	if _, err := cluster.Member("deployment", &observed); err != nil {
+		return nil, err
+	}
+	available := conditions.Condition{Type: "Available", Status: "False", Reason: "Waiting"}
+	if conditions.IsTrue(observed, "Available") {
+		available.Status, available.Reason = "True", "Running"
+	}
+	available, err := available.For(app, cluster.Input.Context.Now)
+	if err != nil {
+		return nil, err
+	}
+	return configurator.Desired(map[string]any{"deployment": deployment(app)}).
+		Request(configurator.Request{Name: "publish", Operation: key(app).Put(app.Spec.Image)}).
+		Status(AppStatus{Conditions: []conditions.Condition{available}}), nil
+}
+
+// cleanup removes what is outside the desired set. The host deletes the Deployment.
+func cleanup(app *App, _ *configurator.Cluster) (*configurator.Output, error) {
+	return configurator.NewOutput(configurator.Request{Name: "unpublish", Operation: key(app).Delete()}), nil
+}
+
+func key(app *App) configstore.Basic {
+	return configstore.Basic("apps." + app.Namespace + "." + app.Name)
+}
+
+func deployment(app *App) *appsv1.Deployment {
+	labels := map[string]string{"app": app.Name}
+	owner := metav1.NewControllerRef(app, app.GroupVersionKind())
+	owner.BlockOwnerDeletion = nil // It needs a further permission on some clusters.
+	return &appsv1.Deployment{
+		TypeMeta:   metav1.TypeMeta{APIVersion: "apps/v1", Kind: "Deployment"},
+		ObjectMeta: metav1.ObjectMeta{Name: app.Name, OwnerReferences: []metav1.OwnerReference{*owner}},
+		Spec: appsv1.DeploymentSpec{
+			Replicas: app.Spec.Replicas,
+			Selector: &metav1.LabelSelector{MatchLabels: labels},
+			Template: corev1.PodTemplateSpec{
+				ObjectMeta: metav1.ObjectMeta{Labels: labels},
+				Spec:       corev1.PodSpec{Containers: []corev1.Container{{Name: "app", Image: app.Spec.Image}}},
+			},
+		},
+	}
+}

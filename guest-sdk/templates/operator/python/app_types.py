@@ -1,0 +1,43 @@
+"""The kind App. Docstrings and descriptions appear in the CRD."""
+
+from dataclasses import dataclass, field
+from typing import Annotated, Literal
+
+from mashumaro import DataClassDictMixin
+from mashumaro.jsonschema.annotations import Maximum, Minimum, MinLength
+
+
+@dataclass
+class AppSpec(DataClassDictMixin):
+    """The desired state of an App."""
+
+    image: Annotated[str, MinLength(1)] = field(metadata={"description": "The container image."})
+    replicas: Annotated[int, Minimum(0), Maximum(2**31 - 1)] = field(default=1, metadata={"description": "The number of Pods."})
+
+
+@dataclass
+class Condition:
+    """One aspect of the state of an App."""
+
+    type: str
+    status: Literal["True", "False", "Unknown"]
+    reason: str
+    message: str
+    lastTransitionTime: str
+    observedGeneration: int | None = None
+
+
+@dataclass
+class AppStatus:
+    """The observed state of an App."""
+
+    observedGeneration: int | None = None
+    conditions: list[Condition] | None = None
+
+
+@dataclass
+class App:
+    """An application that runs one image."""
+
+    spec: AppSpec
+    status: AppStatus | None = None

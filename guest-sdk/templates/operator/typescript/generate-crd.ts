@@ -1,0 +1,22 @@
+// Prints the CRD of the kind.
+
+import { stringify } from 'yaml';
+import { z } from 'zod';
+
+import { AppSchema } from './app.js';
+
+const openAPIV3Schema = z.toJSONSchema(AppSchema, { target: 'openapi-3.0', io: 'input' });
+const crd = {
+  apiVersion: 'apiextensions.k8s.io/v1',
+  kind: 'CustomResourceDefinition',
+  metadata: { name: 'apps.example.org' },
+  spec: {
+    group: 'example.org',
+    scope: 'Namespaced',
+    names: { kind: 'App', plural: 'apps' },
+    versions: [{ name: 'v1', served: true, storage: true, subresources: { status: {} }, schema: { openAPIV3Schema } }],
+  },
+};
+
+// Kubernetes reads YAML 1.1, in which `on` and `no` need quotes.
+console.log(stringify(crd, { version: '1.1' }).trimEnd());
