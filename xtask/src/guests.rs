@@ -2,7 +2,7 @@
 //!
 //! A Rust guest is a workspace member in one of [`FOLDERS`] with the crate type `cdylib`. The task builds all Rust guests together. A guest
 //! in another language is a folder one or two levels below one of [`FOLDERS`]. Its name is `LANGUAGE` or starts with `LANGUAGE-`, as in
-//! `configurators/workload-config/go` and `examples/go-hello`.
+//! `configurators/workload-config/go` and `examples/go-hello`. Any other module in `examples` is an example operator.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -55,7 +55,9 @@ impl Guests {
         let mut paths = build_with(if self.quick { QUICK } else { OPTIMIZED }, &names)?;
         if names.is_empty() {
             cargo::build_program()?;
-            paths.extend(build_non_rust(&languages::tools()?)?);
+            let tools = languages::tools()?;
+            paths.extend(build_non_rust(&tools)?);
+            paths.extend(build_slow_operators(&tools)?);
         }
         for path in paths {
             println!("{}", path.display());
@@ -151,11 +153,40 @@ fn build_released(root: &Path, toolchain: &Toolchain, folder: &Path) -> Result<V
 /// # Errors
 /// Fails if the program is missing, or a guest does not compile.
 pub fn build_non_rust(tools: &Tools) -> Result<Vec<PathBuf>> {
+    let mut guests = operators()?;
+    guests.retain(|(_, language)| *language == Language::JavaScript);
+    guests.extend(non_rust_guests(&cargo::workspace())?);
+    build_folders(guests, tools)
+}
+
+/// Builds the example operators that [`build_non_rust`] omits, because each takes a minute or more to compile.
+pub fn build_slow_operators(tools: &Tools) -> Result<Vec<PathBuf>> {
+    let mut guests = operators()?;
+    guests.retain(|(_, language)| *language != Language::JavaScript);
+    build_folders(guests, tools)
+}
+
+/// Returns the sorted folders of the example operators in languages other than Rust.
+pub fn operators() -> Result<Vec<(PathBuf, Language)>> {
+    let mut examples = folders(&cargo::workspace().join("examples"))?;
+    examples.retain(|folder| !folder.to_string_lossy().ends_with("-hello"));
+    examples.sort();
+    let modules = examples.into_iter().filter_map(|folder| {
+        Language::of(&folder)
+            .ok()
+            .map(|language| (folder, language))
+    });
+    Ok(modules
+        .filter(|(_, language)| *language != Language::Rust)
+        .collect())
+}
+
+fn build_folders(guests: Vec<(PathBuf, Language)>, tools: &Tools) -> Result<Vec<PathBuf>> {
     let root = cargo::workspace();
     let go_version = Command::new("go").arg("version").output()?.stdout;
     let go_version = String::from_utf8_lossy(&go_version);
     let mut paths = Vec::new();
-    for (source, language) in non_rust_guests(&root)? {
+    for (source, language) in guests {
         let output = folder()?.join(language.name());
         fs::create_dir_all(&output)?;
         let component = output.join(component_name(&source, language));
@@ -171,6 +202,7 @@ pub fn build_non_rust(tools: &Tools) -> Result<Vec<PathBuf>> {
                 .args(["build", "--no-revision", "--language", language.name()])
                 .arg("--output")
                 .args([&output, &source])
+                .env("NODE_PATH", &tools.node_modules)
                 .env("CONFIGURATOR_NODE_MODULES", &tools.node_modules)
                 .env("CONFIGURATOR_PYTHON_VENV", &tools.python_venv);
             languages::run(&mut build).with_context(|| format!("cannot build {name}"))?;

@@ -1,5 +1,6 @@
 //! The tools of the languages that modules are written in, and the unit tests of their SDKs.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -8,7 +9,7 @@ use anyhow::{Context as _, Result, ensure};
 use configurator_build::Language;
 
 use crate::prerequisites::{GO, NODE, PYTHON, require};
-use crate::{cache, cargo};
+use crate::{cache, cargo, go, guests};
 
 /// The folder with the manifests of the tools to install, relative to the workspace.
 const SOURCES: &str = "tests/modules/tools";
@@ -108,40 +109,45 @@ pub fn run(command: &mut Command) -> Result<()> {
 /// Fails if a test fails. The test's output appears above the error.
 pub fn test(tools: &Tools) -> Result<()> {
     let workspace = cargo::workspace();
+    let mut folders = guests::operators()?;
     for language in Language::ALL {
         let name = language.name();
-        let folders = [
+        let typed = name.replace("javascript", "typescript");
+        let mut own = BTreeSet::from([
             format!("guest-sdk/{name}"),
             format!("examples/{name}-hello"),
+            format!("examples/{typed}-hello"),
             format!("configurators/workload-config/{name}"),
-        ];
-        for folder in folders {
-            let path = workspace.join(&folder);
-            let commands = match language {
-                // The Rust crates are workspace members, so cargo tests them.
-                Language::Rust => continue,
-                Language::Go => vec![go_tests()],
-                Language::JavaScript => javascript_tests(&workspace, &path, tools)?,
-                Language::Python => python_tests(&workspace, tools),
-                Language::C => vec![c_tests(&workspace, &path, tools)],
-            };
-            eprintln!("xtask: testing {folder}");
-            for mut command in commands {
-                let result = run(command.current_dir(&path));
-                result.with_context(|| format!("the tests of {folder} failed"))?;
-            }
+        ]);
+        if language != Language::C {
+            own.insert(format!("guest-sdk/templates/operator/{typed}"));
+        }
+        folders.extend(own.iter().map(|folder| (workspace.join(folder), language)));
+    }
+    for (path, language) in folders {
+        let commands = match language {
+            // The Rust crates are workspace members, so cargo tests them.
+            Language::Rust => continue,
+            Language::Go => vec![go_tests()?],
+            Language::JavaScript => javascript_tests(&workspace, &path, tools)?,
+            Language::Python => python_tests(&workspace, tools),
+            Language::C => vec![c_tests(&workspace, &path, tools)],
+        };
+        let folder = path.strip_prefix(&workspace)?.display();
+        eprintln!("xtask: testing {folder}");
+        for mut command in commands {
+            let result = run(command.current_dir(&path));
+            result.with_context(|| format!("the tests of {folder} failed"))?;
         }
     }
     Ok(())
 }
 
-fn go_tests() -> Command {
-    let mut command = Command::new("go");
-    command
-        .args(["test", "./..."])
-        .env("GOFLAGS", "")
-        .env("GOWORK", "off");
-    command
+/// Returns the test command for Go. It reuses the Kubernetes packages that the linter has compiled.
+fn go_tests() -> Result<Command> {
+    let mut command = go::command("test", go::Optimize::HotPackages)?;
+    command.arg("./...");
+    Ok(command)
 }
 
 /// Returns the test commands for JavaScript. For a module, the commands bundle the tests outside the checkout, so the checkout needs no

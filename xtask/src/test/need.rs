@@ -37,6 +37,7 @@ pub enum Need {
     Servers,
     Languages,
     Slow,
+    Examples,
     Upstream,
     Clients,
     Release,
@@ -48,7 +49,9 @@ impl Need {
         match self {
             Self::Data | Self::Linux | Self::Mount => Tier::Quick,
             Self::Tools | Self::Servers | Self::Languages => Tier::Ci,
-            Self::Slow | Self::Upstream | Self::Clients | Self::Release => Tier::Full,
+            Self::Slow | Self::Examples | Self::Upstream | Self::Clients | Self::Release => {
+                Tier::Full
+            }
         }
     }
 
@@ -62,6 +65,7 @@ impl Need {
             Self::Servers => "real servers",
             Self::Languages => "Go, Node.js and Python",
             Self::Slow => "much time",
+            Self::Examples => "the example operators in Go and Python",
             Self::Upstream => "servers built from source",
             Self::Clients => "the clients and suites of other projects",
             Self::Release => "the program of the last release",
@@ -74,7 +78,7 @@ impl Need {
             Self::Data | Self::Linux | Self::Mount | Self::Slow => &[],
             Self::Tools => &[CURL, GIT],
             Self::Servers | Self::Upstream => &[GO],
-            Self::Languages => &[GO, NODE, PYTHON],
+            Self::Languages | Self::Examples => &[GO, NODE, PYTHON],
             Self::Clients => &[GO, JAVA, MAVEN, PYTHON],
             Self::Release => &[GIT],
         }

@@ -72,6 +72,11 @@ pub fn prepare(
             guests::precompile(&guests::build_non_rust(&languages::tools()?)?)
         })?;
     }
+    if needs.contains(&Need::Examples) {
+        stages.run("example operators", || {
+            guests::precompile(&guests::build_slow_operators(&languages::tools()?)?)
+        })?;
+    }
     if needs.contains(&Need::Clients) {
         stages.run("clients", || {
             controlplane::build_clients()?;

@@ -18,7 +18,7 @@ const POLYFILLS = {
 };
 const HOST_IMPORT = /^import [^;]*"configurator:[^"]*";$/gm;
 
-const nodePaths = [await linked()];
+const nodePaths = [await linked(), ...(process.env.NODE_PATH ?? '').split(path.delimiter).filter(Boolean)];
 let script;
 try {
   script = await lower(await bundle(await polyfills(), { sourcemap: 'inline', logLevel: 'warning' }));

@@ -15,15 +15,15 @@ use serde_json::{Value, json};
 use crate::deploy::cluster::{Cluster, file, rbac};
 
 /// A ServiceAccount with only the given permissions.
-struct Account {
+pub(super) struct Account {
     name: String,
-    kubeconfig: PathBuf,
+    pub(super) kubeconfig: PathBuf,
     _folder: tempfile::TempDir,
 }
 
 impl Account {
     /// Creates the account in a namespace of the same name.
-    fn new(cluster: &Cluster, name: &str, permissions: &str) -> Self {
+    pub(super) fn new(cluster: &Cluster, name: &str, permissions: &str) -> Self {
         cluster.kubectl(&format!("create namespace {name}"), "");
         cluster.kubectl(
             &format!("create serviceaccount {name} --namespace {name}"),
@@ -49,7 +49,7 @@ impl Account {
     }
 
     /// Returns the account's requests from the audit log: response code, verb and resource.
-    fn audited_requests(&self, cluster: &Cluster) -> Vec<(u64, String)> {
+    pub(super) fn audited_requests(&self, cluster: &Cluster) -> Vec<(u64, String)> {
         let user = format!("system:serviceaccount:{0}:{0}", self.name);
         let audit_log = std::fs::read_to_string(&cluster.info.kubernetes.audit).unwrap();
         audit_log
