@@ -8,6 +8,7 @@
     reason = "tests"
 )]
 
+mod excerpts;
 mod invariants;
 mod links;
 

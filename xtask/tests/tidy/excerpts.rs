@@ -1,0 +1,45 @@
+//! The code in the migration guides comes from files that tests run.
+
+use std::fs;
+
+use pulldown_cmark::{Event, Parser, Tag};
+
+use crate::workspace;
+
+/// Returns each code block, with the path that the last comment `<!-- from PATH -->` names.
+fn excerpts(page: &str) -> Vec<(String, String)> {
+    let (mut found, mut path) = (Vec::new(), String::new());
+    for (event, range) in Parser::new(page).into_offset_iter() {
+        match event {
+            Event::Html(html) => path = html.replace("<!-- from ", "").replace(" -->\n", ""),
+            Event::Start(Tag::CodeBlock(_)) => {
+                let (_, code) = page.get(range).unwrap().split_once('\n').unwrap();
+                found.push((
+                    std::mem::take(&mut path),
+                    code.trim_end_matches(['`', '\n']).to_owned(),
+                ));
+            }
+            _ => {}
+        }
+    }
+    found
+}
+
+#[test]
+fn the_migration_guides_show_only_excerpts_of_tested_files() {
+    for tool in ["controller-runtime", "kopf", "metacontroller"] {
+        let page = format!("docs/how-to/migrate-from-{tool}.md");
+        let excerpts = excerpts(&fs::read_to_string(workspace().join(&page)).unwrap());
+        assert!(
+            excerpts.len() >= 2,
+            "{page} lacks a handler or its Configurator"
+        );
+        for (path, code) in excerpts {
+            let source = fs::read_to_string(workspace().join(&path)).unwrap_or_default();
+            assert!(
+                source.contains(&code),
+                "{page}: `{path}` does not contain:\n{code}"
+            );
+        }
+    }
+}
