@@ -38,14 +38,20 @@ pub fn host(kubeconfig: &Path, listen: SocketAddr, registered: SocketAddr) -> Re
         .arg(guests::folder()?)
         .arg("--kubeconfig")
         .arg(kubeconfig);
-    Ok(program.envs([
+    Ok(serving(program, listen, registered))
+}
+
+/// Turns on the webhooks of a host.
+#[must_use]
+pub fn serving(program: Program, listen: SocketAddr, registered: SocketAddr) -> Program {
+    program.envs([
         ("CONFIGURATOR_WEBHOOKS__ENABLED", "true".to_owned()),
         ("CONFIGURATOR_WEBHOOKS__LISTEN", listen.to_string()),
         (
             "CONFIGURATOR_WEBHOOKS__URL",
             format!("https://{registered}"),
         ),
-    ]))
+    ])
 }
 
 /// Creates a certificate for loopback, and returns the Secret `issued` in the form of cert-manager.

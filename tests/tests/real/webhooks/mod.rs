@@ -1,5 +1,6 @@
 //! Webhooks behave the same on the embedded API and on a real one.
 
+mod cronjob;
 mod real;
 
 use anyhow::{Result, ensure};

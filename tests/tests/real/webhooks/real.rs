@@ -38,8 +38,8 @@ impl Installation {
             manifest("crd.yaml")?,
             namespace(NAMESPACE),
             namespace("shop"),
-            configuration("MutatingWebhookConfiguration"),
-            configuration("ValidatingWebhookConfiguration"),
+            configuration("MutatingWebhookConfiguration", "configurator"),
+            configuration("ValidatingWebhookConfiguration", "configurator"),
             json!({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": "configurator", "namespace": NAMESPACE}}),
             json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "configurator-webhooks", "namespace": NAMESPACE}}),
         ] {
@@ -74,8 +74,8 @@ impl Installation {
     }
 }
 
-fn configuration(kind: &str) -> Value {
-    json!({"apiVersion": "admissionregistration.k8s.io/v1", "kind": kind, "metadata": {"name": "configurator"}})
+pub(super) fn configuration(kind: &str, name: &str) -> Value {
+    json!({"apiVersion": "admissionregistration.k8s.io/v1", "kind": kind, "metadata": {"name": name}})
 }
 
 async fn until_unregistered(cluster: &Cluster) -> Result<()> {
@@ -293,7 +293,11 @@ async fn a_failed_registration_shows_in_the_status_and_spares_the_neighbors() ->
     )
     .await?;
 
-    apply(client, &configuration("MutatingWebhookConfiguration")).await?;
+    apply(
+        client,
+        &configuration("MutatingWebhookConfiguration", "configurator"),
+    )
+    .await?;
     until_status(
         client,
         &invalid,

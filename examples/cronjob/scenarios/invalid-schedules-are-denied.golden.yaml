@@ -1,0 +1,6 @@
+end:
+  config: {}
+  events: []
+  objects: []
+  secrets: []
+runs: []
