@@ -15,6 +15,7 @@ use futures::future::abortable;
 use super::failures::end_by_failure;
 use super::memory::{ParkReason, ParkedEntry};
 use super::{LeafEnd, MachineRun, TurnEnd};
+use crate::sets::Sets;
 use crate::sinks::response_budget::PausedResponses;
 
 /// The token of the upkeep. No machine entry uses it.
@@ -95,6 +96,14 @@ impl MachineRun {
     /// Returns how the turn ends after this upkeep failure.
     pub(super) fn end_by_upkeep_failure(&self, failure: Failure) -> TurnEnd {
         TurnEnd::Ended(end_by_failure(&self.start, failure))
+    }
+
+    /// Returns whether the upkeep waits for members that its handler may have read. The handler must see their changes.
+    pub(super) fn has_outdated_upkeep(&self) -> bool {
+        let waits = |parked: &ParkedEntry| {
+            parked.run.token() == Some(UPKEEP) && matches!(parked.reason, ParkReason::Members)
+        };
+        self.context.sets.as_deref().is_some_and(Sets::reports_every_change) && self.memory.parked.iter().any(waits)
     }
 
     /// Aborts the upkeep, so that the next entry can use the set.
