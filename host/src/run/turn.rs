@@ -339,7 +339,10 @@ impl MachineRun {
             writes: TurnWrites::default(),
         };
         // The turn evaluates its checks anyway.
-        if run.inbox.remove(&InboxEvent::Dependency) || is_being_deleted || run.has_outdated_upkeep() {
+        if run.inbox.remove(&InboxEvent::Dependency)
+            || is_being_deleted
+            || run.has_outdated_upkeep()
+        {
             run.abort_upkeep();
         }
         run.restart_outdated();

@@ -103,7 +103,11 @@ impl MachineRun {
         let waits = |parked: &ParkedEntry| {
             parked.run.token() == Some(UPKEEP) && matches!(parked.reason, ParkReason::Members)
         };
-        self.context.sets.as_deref().is_some_and(Sets::reports_every_change) && self.memory.parked.iter().any(waits)
+        self.context
+            .sets
+            .as_deref()
+            .is_some_and(Sets::reports_every_change)
+            && self.memory.parked.iter().any(waits)
     }
 
     /// Aborts the upkeep, so that the next entry can use the set.
