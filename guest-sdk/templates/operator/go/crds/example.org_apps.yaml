@@ -1,0 +1,109 @@
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  annotations:
+    controller-gen.kubebuilder.io/version: v0.21.0
+  name: apps.example.org
+spec:
+  group: example.org
+  names:
+    kind: App
+    listKind: AppList
+    plural: apps
+    singular: app
+  scope: Namespaced
+  versions:
+  - name: v1
+    schema:
+      openAPIV3Schema:
+        description: App is an application that runs one image.
+        properties:
+          apiVersion:
+            description: |-
+              APIVersion defines the versioned schema of this representation of an object.
+              Servers should convert recognized schemas to the latest internal value, and
+              may reject unrecognized values.
+              More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#resources
+            type: string
+          kind:
+            description: |-
+              Kind is a string value representing the REST resource this object represents.
+              Servers may infer this from the endpoint the client submits requests to.
+              Cannot be updated.
+              In CamelCase.
+              More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#types-kinds
+            type: string
+          metadata:
+            type: object
+          spec:
+            description: AppSpec is the desired state of an App.
+            properties:
+              image:
+                description: Image is the container image.
+                minLength: 1
+                type: string
+              replicas:
+                default: 1
+                description: Replicas is the number of Pods.
+                format: int32
+                minimum: 0
+                type: integer
+            required:
+            - image
+            type: object
+          status:
+            description: AppStatus is the observed state of an App.
+            properties:
+              conditions:
+                items:
+                  description: Condition describes one aspect of the state of an object.
+                  properties:
+                    lastTransitionTime:
+                      description: LastTransitionTime is the time at which the status
+                        last changed.
+                      format: date-time
+                      type: string
+                    message:
+                      description: Message has the details, for people.
+                      type: string
+                    observedGeneration:
+                      description: ObservedGeneration is the generation of the object
+                        that the condition describes.
+                      format: int64
+                      type: integer
+                    reason:
+                      description: Reason is the cause of the status, as one word
+                        in CamelCase.
+                      type: string
+                    status:
+                      description: Status is True, False or Unknown.
+                      enum:
+                      - "True"
+                      - "False"
+                      - Unknown
+                      type: string
+                    type:
+                      description: Type is the name of the condition, such as Available.
+                      type: string
+                  required:
+                  - message
+                  - reason
+                  - status
+                  - type
+                  type: object
+                type: array
+                x-kubernetes-list-map-keys:
+                - type
+                x-kubernetes-list-type: map
+              observedGeneration:
+                format: int64
+                type: integer
+            type: object
+        required:
+        - spec
+        type: object
+    served: true
+    storage: true
+    subresources:
+      status: {}
