@@ -2,12 +2,13 @@
 
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
+use std::process::Command;
 
 use anyhow::{Context as _, Result};
 use clap::Subcommand;
 
 use crate::go::{Optimize, Program};
-use crate::{cargo, chainsaw, controlplane, guests, kopf, languages};
+use crate::{cache, cargo, chainsaw, controlplane, guests, kopf, kubectl, languages};
 
 const GRAPH_PARTS: [&str; 5] = ["plan", "embedded", "real", "operator", "memory"];
 const PEER_PARTS: [&str; 4] = ["template", "reloader", "webhook", "allocations"];
@@ -72,6 +73,8 @@ enum Benchmark {
     Tests,
     /// Measure two typical controllers on a real API server, compared with controller-runtime, kube-rs and kopf.
     Peers(Peers),
+    /// Count the lines and the API requests of the five example operators, compared with kopf.
+    Operators,
 }
 
 #[derive(clap::Args)]
@@ -204,6 +207,7 @@ impl Bench {
                 variables = controlplane::packaged()?.variables();
                 peers.prepare(&profile)?
             }
+            Benchmark::Operators => return compare_operators(),
             Benchmark::Objects => {
                 variables = controlplane::build(Optimize::Everything)?.variables();
                 vec!["objects".to_owned()]
@@ -222,6 +226,27 @@ impl Bench {
         arguments.extend(parts.iter().map(String::as_str));
         languages::run(cargo::in_workspace()?.args(arguments).envs(variables))
     }
+}
+
+/// Runs the comparison with kopf. It measures no time, so it uses the program and the modules of the tests.
+fn compare_operators() -> Result<()> {
+    cargo::build_program()?;
+    let tools = languages::tools()?;
+    guests::build(&["accounts"])?;
+    guests::build_non_rust(&tools)?;
+    guests::build_slow_operators(&tools)?;
+    let mut python = Command::new("python3");
+    python
+        .arg(cargo::workspace().join("tests/benches/operators/compare.py"))
+        .args([
+            cache::target()?.join("debug/configurator"),
+            cache::dir()?.join("guests"),
+        ])
+        .envs(controlplane::packaged()?.variables())
+        .env("PATH", kubectl::install()?)
+        .env("PYTHONPATH", kopf::install()?)
+        .env("PYTHONDONTWRITEBYTECODE", "1");
+    languages::run(&mut python)
 }
 
 /// Builds the program. Including the benchmark's package gives both the same features, so they share one build.
