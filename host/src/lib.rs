@@ -8,6 +8,9 @@ pub use configurator_resource as resource;
 pub use configurator_sinks as sinks;
 pub use configurator_tasks::{self as tasks, clock};
 
+#[doc(hidden)]
+pub use self::informers::list_and_watch;
+
 pub mod declaration;
 pub mod host;
 pub mod permissions;

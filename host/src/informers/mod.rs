@@ -95,6 +95,15 @@ where
     }
 }
 
+/// Lists and watches objects for a reader outside a host, such as the console. An empty selector selects all objects.
+pub fn list_and_watch(
+    api: Api<kube::api::DynamicObject>,
+    labels: &str,
+    fields: &str,
+) -> Events<kube::api::DynamicObject> {
+    Watch::new(api).labels(labels).fields(fields).events(0)
+}
+
 /// The shared watches of a host. Clones share them.
 #[derive(Clone, Default)]
 pub(crate) struct Informers(Arc<Mutex<HashMap<Subject, Users>>>);

@@ -143,9 +143,10 @@ pub(crate) fn try_map<A, B>(
 /// The reason why a watch failed.
 #[derive(Debug, Clone, thiserror::Error)]
 #[error("{message}")]
-pub(crate) struct WatchError {
+pub struct WatchError {
     /// The HTTP status, or `None` if the server did not respond.
     pub status: Option<u16>,
+    /// The message of the server or of the client.
     pub message: String,
 }
 

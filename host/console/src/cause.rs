@@ -1,0 +1,225 @@
+//! The causes for which a person must act, and their remedies.
+
+use configurator_core::fault::FaultKind;
+use configurator_core::time::Timestamp;
+
+/// One observation that needs a person.
+#[derive(Clone)]
+pub(crate) struct Finding {
+    pub cause: Cause,
+    pub message: String,
+    pub since: Option<Timestamp>,
+}
+
+/// A group of findings with one remedy. Pages show the causes in this order, in which a cause precedes its usual effects.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(crate) enum Cause {
+    Store,
+    Server,
+    Permission,
+    Quota,
+    NotRunning,
+    Handler,
+    Request,
+    UnknownOutcome,
+    Step,
+    MemberFailed,
+    RolledBack,
+    Degraded,
+    MemberNotReady,
+    SetHeld,
+    Interrupted,
+    Approval,
+}
+
+impl Cause {
+    /// Classifies a failed or delayed object.
+    pub(crate) fn of_fault(kind: &str, message: &str) -> Self {
+        let by_kind = FaultKind::from_name(kind).and_then(Self::of_kind);
+        match (by_kind, Self::of_message(message)) {
+            (Some(Self::Permission), Some(Self::Quota)) => Self::Quota,
+            (by_kind, by_message) => by_kind.or(by_message).unwrap_or(Self::Request),
+        }
+    }
+
+    const fn of_kind(kind: FaultKind) -> Option<Self> {
+        match kind {
+            FaultKind::ConfigstoreUnavailable | FaultKind::SecretstoreUnavailable => {
+                Some(Self::Store)
+            }
+            FaultKind::ApiServerUnavailable
+            | FaultKind::HttpUnavailable
+            | FaultKind::ExtensionUnavailable => Some(Self::Server),
+            FaultKind::ResourcePermission => Some(Self::Permission),
+            FaultKind::OutcomeUnknown => Some(Self::UnknownOutcome),
+            FaultKind::RetryExceedLimit
+            | FaultKind::ResourceGeneric
+            | FaultKind::ResourceNotFound
+            | FaultKind::ResourceConflict
+            | FaultKind::ResourceMutation
+            | FaultKind::UnsupportedResourceOperation
+            | FaultKind::NotSent => None,
+        }
+    }
+
+    /// Classifies the reason of a condition.
+    pub(crate) fn of_condition(reason: &str, message: &str) -> Option<Self> {
+        match reason {
+            "Refused"
+            | "ServiceAccountForbidden"
+            | "CannotImpersonate"
+            | "CapabilityMissing"
+            | "WatchNotAllowed"
+            | "PolicyDenied" => Some(Self::Permission),
+            "QuotaExceeded" => Some(Self::Quota),
+            "RolledBack" => Some(Self::RolledBack),
+            "SinkUnavailable" if message.contains("store sink") => Some(Self::Store),
+            "SinkUnavailable" => Some(Self::Server),
+            "WatchFailed" => Self::of_message(message),
+            _ => None,
+        }
+    }
+
+    /// Classifies a message. Steps and members store no kind of fault, and no kind stands for a quota or a handler.
+    pub(crate) fn of_message(message: &str) -> Option<Self> {
+        // A handler's own text may contain any of the later phrases.
+        const PHRASES: [(&str, Cause); 10] = [
+            ("the handler returned an error", Cause::Handler),
+            ("the handler trapped", Cause::Handler),
+            ("the handler exceeded", Cause::Handler),
+            ("the handler's stack", Cause::Handler),
+            ("the output is invalid", Cause::Handler),
+            ("exceeded quota", Cause::Quota),
+            ("failed quota", Cause::Quota),
+            ("no rule that allows", Cause::Permission),
+            ("is forbidden: User", Cause::Permission),
+            ("storeUnavailable", Cause::Store),
+        ];
+        PHRASES
+            .into_iter()
+            .find(|(phrase, _)| message.contains(*phrase))
+            .map(|(_, cause)| cause)
+    }
+
+    /// Returns whether something has failed, as opposed to waiting.
+    pub(crate) fn is_failure(self) -> bool {
+        self <= Self::MemberFailed
+    }
+
+    pub(crate) const fn title(self) -> &'static str {
+        match self {
+            Self::Store => "Store unavailable",
+            Self::Server => "Server unavailable",
+            Self::Permission => "Missing permission",
+            Self::Quota => "Quota exceeded",
+            Self::NotRunning => "Configurator not running",
+            Self::Handler => "Handler failed",
+            Self::Request => "Run failed",
+            Self::UnknownOutcome => "Outcome unknown",
+            Self::Step => "Step failed",
+            Self::MemberFailed => "Member failed",
+            Self::RolledBack => "Canary rolled back",
+            Self::Degraded => "Configurator degraded",
+            Self::MemberNotReady => "Member not ready",
+            Self::SetHeld => "Set needs a decision",
+            Self::Interrupted => "Work interrupted",
+            Self::Approval => "Waiting for approval",
+        }
+    }
+
+    /// Returns the remedy, in Markdown.
+    pub(crate) const fn remedy(self) -> &'static str {
+        match self {
+            Self::Store => {
+                "Check the store's server, disk and credentials. The runs continue by themselves when it responds again."
+            }
+            Self::Server => {
+                "Check the server that the message names, and the network to it. The host retries without a limit."
+            }
+            Self::Permission => {
+                "Grant the permission in RBAC, in `spec.capabilities` or in the policy. The Configurator's page has the rule to copy."
+            }
+            Self::Quota => {
+                "Raise the quota that the message names, or free some of it. Then retry the Configurator, or wait for its next attempt."
+            }
+            Self::NotRunning => {
+                "Correct the field, the module or the source that the message names. The host then starts the Configurator."
+            }
+            Self::Handler => {
+                "Fix the handler or the object, or roll the Configurator back to its previous module. `configurator logs` shows the handler's log."
+            }
+            Self::Request => {
+                "Correct what the message names, then retry the Configurator. A change to the object also starts a new run."
+            }
+            Self::UnknownOutcome => {
+                "Check on the server whether the request took effect. If it did, use `configurator flow skip`. Otherwise, resume."
+            }
+            Self::Step => {
+                "Follow the guidance of the step on the object's page. If the work has stopped, resume it there."
+            }
+            Self::MemberFailed => {
+                "Correct the member, or the owner from which the handler derives it. The members that depend on it wait until then."
+            }
+            Self::RolledBack => {
+                "Publish a corrected module. `configurator replay --module` compares it with recorded runs."
+            }
+            Self::Degraded => {
+                "Correct what the message names. The Configurator keeps running meanwhile."
+            }
+            Self::MemberNotReady => {
+                "Inspect the member with `kubectl describe`. The set continues by itself when the member is ready."
+            }
+            Self::SetHeld => {
+                "Confirm the prune, change the termination policy or undo the external change, as the message says."
+            }
+            Self::Interrupted => {
+                "Resume the work on the object's page, or start over with `configurator flow restart`."
+            }
+            Self::Approval => "Review the steps on the object's page, then approve or cancel.",
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use configurator_core::handler::{CallFault, HandlerError};
+
+    use super::*;
+
+    #[test]
+    fn a_failed_call_counts_as_a_failed_handler_whatever_its_text() {
+        let message = || "exceeded quota; no rule that allows it".to_owned();
+        for fault in [
+            CallFault::Handler(HandlerError {
+                message: message(),
+                fatal: true,
+                retry_after: None,
+                code: None,
+            }),
+            CallFault::Trap { message: message() },
+            CallFault::Deadline {
+                deadline: Duration::ZERO,
+                message: message(),
+            },
+            CallFault::Memory {
+                limit: 0,
+                message: message(),
+            },
+            CallFault::Stack { message: message() },
+            CallFault::InvalidOutput { message: message() },
+        ] {
+            assert_eq!(
+                Cause::of_fault("RetryExceedLimit", &fault.to_string()),
+                Cause::Handler,
+                "{fault}"
+            );
+        }
+        assert_eq!(
+            Cause::of_fault("ResourcePermission", &message()),
+            Cause::Quota
+        );
+        assert_eq!(Cause::of_fault("OfANewerHost", "unknown"), Cause::Request);
+    }
+}

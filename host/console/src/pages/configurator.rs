@@ -1,0 +1,230 @@
+//! The page of a Configurator.
+
+use std::collections::BTreeSet;
+
+use configurator_core::request::ObjectRef;
+use configurator_core::time::Timestamp;
+use configurator_host::resource::{Configurator, ConfiguratorStatus, CountsStatus, kind_of};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
+use maud::{Markup, html};
+
+use super::layout::Page;
+use super::object_list;
+use crate::cause::Cause;
+use crate::problems::Problems;
+use crate::queries::sets::is_of;
+use crate::reader::Reader;
+use crate::watched::Watched;
+use crate::widgets::causes::causes;
+use crate::widgets::events::events;
+use crate::widgets::table::table;
+use crate::widgets::{Tone, age, card, facts, figures};
+use crate::{Error, actions, missing_rules};
+
+/// The number of rules to copy that the page shows.
+const MAX_GRANTS: usize = 10;
+
+pub(super) async fn page(reader: &Reader, key: &ObjectRef) -> Result<Page, Error> {
+    let configurator = reader.configurator(key)?;
+    let objects = match Watched::of(reader, configurator).await {
+        Some(watched) => watched.list().await,
+        None => Vec::new(),
+    };
+    let pages = reader.set_pages().await;
+    let offers = actions::for_configurator(reader, configurator).await;
+    let events = events(
+        reader,
+        &key.namespace,
+        configurator.metadata.uid.as_deref().unwrap_or_default(),
+    )
+    .await;
+
+    let sets = Vec::from_iter(
+        pages
+            .values()
+            .map(|page| &**page)
+            .filter(|page| page.spec.pages > 0 && is_of(page, key)),
+    );
+    let mut problems = Problems::default();
+    problems.add_status(configurator, reader.now);
+    problems.add_machines(key, &objects);
+    for set in &sets {
+        problems.add_set(set, reader.now);
+    }
+    problems.retain_objects(|object| reader.shows(object));
+
+    let (status, counts) = (
+        configurator.status.clone().unwrap_or_default(),
+        counts(configurator),
+    );
+    let numbers = [
+        ("Objects", counts.objects, Tone::Idle),
+        ("Failed", counts.failed, Tone::Bad),
+        ("Retrying", status.retrying.len() as u64, Tone::Waiting),
+        ("Delayed", counts.delayed, Tone::Waiting),
+    ];
+    let body = html! {
+        (figures(&numbers))
+        (causes(reader, &problems))
+        (missing_permissions(key, &status, &problems))
+        div.columns data-key="status" { (conditions(reader, configurator, &status)) (module(configurator, &status)) }
+        (object_list::objects(reader, configurator, &objects, &sets, &problems))
+        (events)
+    };
+    let ((tone, state), watch) = (health(configurator), &configurator.spec.watch);
+    let subtitle = format!(
+        "{} · watches {} in {}",
+        kind_of(key).kind,
+        watch.kind,
+        watch.api_version
+    );
+    Ok(Page {
+        title: key.to_string(),
+        subtitle,
+        badge: tone.badge(state),
+        offers,
+        body,
+    })
+}
+
+/// Returns the state of a Configurator in one word.
+pub(super) fn health(configurator: &Configurator) -> (Tone, &'static str) {
+    let has = |name: &str, value: &str| {
+        let mut conditions = configurator
+            .status
+            .iter()
+            .flat_map(|status| &status.conditions);
+        conditions.any(|condition| condition.type_ == name && condition.status == value)
+    };
+    if configurator.spec.suspend {
+        (Tone::Idle, "Suspended")
+    } else if has("Ready", "False") {
+        (Tone::Bad, "Not ready")
+    } else if !has("Ready", "True") {
+        (Tone::Active, "Starting")
+    } else if has("Degraded", "True") || has("Permitted", "False") {
+        (Tone::Waiting, "Degraded")
+    } else {
+        (Tone::Good, "Ready")
+    }
+}
+
+pub(super) fn counts(configurator: &Configurator) -> CountsStatus {
+    configurator
+        .status
+        .as_ref()
+        .and_then(|status| status.counts)
+        .unwrap_or_default()
+}
+
+/// Counts the failed and delayed objects that the status has no room for.
+pub(super) fn unlisted(configurator: &Configurator) -> u32 {
+    let listed = configurator
+        .status
+        .as_ref()
+        .map_or(0, |status| status.failures.len() + status.delayed.len());
+    let CountsStatus {
+        failed, delayed, ..
+    } = counts(configurator);
+    u32::try_from(failed.saturating_add(delayed).saturating_sub(listed as u64)).unwrap_or(u32::MAX)
+}
+
+fn missing_permissions(
+    key: &ObjectRef,
+    status: &ConfiguratorStatus,
+    problems: &Problems,
+) -> Markup {
+    let roles = status
+        .conditions
+        .iter()
+        .flat_map(|condition| missing_rules::roles(&key.name, &condition.message));
+    let refusals = problems
+        .iter()
+        .filter(|(_, finding)| finding.cause == Cause::Permission);
+    let mut grants = Vec::from_iter(BTreeSet::from_iter(roles));
+    grants.extend(BTreeSet::from_iter(refusals.filter_map(|(_, finding)| {
+        missing_rules::capability(&finding.message)
+    })));
+    if grants.is_empty() {
+        return html! {};
+    }
+    let body = html! {
+        @for grant in grants.iter().take(MAX_GRANTS) {
+            div.snippet { p { (grant.instruction) } button.copy type="button" { "Copy" } pre { (grant.yaml) } }
+        }
+        @if grants.len() > MAX_GRANTS { p.empty { "And " (grants.len() - MAX_GRANTS) " more." } }
+    };
+    card("Missing permissions", "", body)
+}
+
+fn conditions(reader: &Reader, configurator: &Configurator, status: &ConfiguratorStatus) -> Markup {
+    let rows = table(
+        &["Condition", "Status", "Reason", "Age"],
+        &status.conditions,
+        |condition| {
+            let since = Timestamp::from_millis(condition.last_transition_time.0.as_millisecond());
+            html! {
+                td { (condition.type_) }
+                td { (tone_of(condition).badge(&condition.status)) }
+                td.message { (condition.reason) small { (condition.message) } }
+                td { (age(Some(since), reader.now)) }
+            }
+        },
+    );
+    let is_current = status.observed_generation == configurator.metadata.generation;
+    card(
+        "Conditions",
+        if is_current {
+            ""
+        } else {
+            "They do not reflect the latest change yet."
+        },
+        rows,
+    )
+}
+
+fn tone_of(condition: &Condition) -> Tone {
+    match (condition.type_.as_str(), condition.status.as_str()) {
+        ("Reconciling", "True") | ("Bootstrapped", "False") => Tone::Active,
+        ("Reconciling" | "Stalled" | "Degraded", "False") | (_, "Unknown") => Tone::Idle,
+        ("Degraded", _) => Tone::Waiting,
+        ("Stalled", _) | (_, "False") => Tone::Bad,
+        _ => Tone::Good,
+    }
+}
+
+fn module(configurator: &Configurator, status: &ConfiguratorStatus) -> Markup {
+    let spec = &configurator.spec.module;
+    let rolled_back = status
+        .rolled_back
+        .as_ref()
+        .map(|canary| format!("{}: {}", canary.digest, canary.message));
+    let stable = facts(&[
+        ("Source", spec.display_name()),
+        ("Running", status.module_digest.clone().unwrap_or_default()),
+        ("Pinned to", spec.digest.clone().unwrap_or_default()),
+        (
+            "Previous",
+            status.previous_module_digest.clone().unwrap_or_default(),
+        ),
+        ("Rolled back", rolled_back.unwrap_or_default()),
+        (
+            "Hosts",
+            Vec::from_iter(status.hosts.iter().map(|host| host.name.as_str())).join(", "),
+        ),
+    ]);
+    let body = html! {
+        (stable)
+        @if let Some(canary) = &status.canary {
+            h3 { "Canary" }
+            label.progress { progress max="100" value=(canary.percent) {} (canary.percent) " % of the objects" }
+            (facts(&[
+                ("Module", canary.digest.clone()),
+                ("Since", canary.since.clone()),
+                ("Faulty runs", format!("{} of {}", canary.faults, canary.runs)),
+                ("Waits for", canary.awaits.clone()),
+            ]))
+        }
+    };
+    card("Module", "", body)
+}

@@ -1,0 +1,101 @@
+//! The page of a watched object.
+
+use configurator_core::request::ObjectRef;
+use configurator_host::resource::object_set::ObjectSet;
+use maud::html;
+
+use super::layout::Page;
+use super::{phases, set, steps, timeline};
+use crate::problems::{Problems, findings_of_machine};
+use crate::queries::sets::{is_of, join_pages};
+use crate::reader::Reader;
+use crate::watched::Watched;
+use crate::widgets::events::events;
+use crate::widgets::{Tone, causes};
+use crate::{Error, actions};
+
+/// Shows what the user can see. A tenant may see a set without its ClusterConfigurator, and a failure may outlast its object.
+pub(super) async fn page(
+    reader: &Reader,
+    configurator: &ObjectRef,
+    key: &ObjectRef,
+) -> Result<Page, Error> {
+    let mut page = Page {
+        title: key.to_string(),
+        ..Page::default()
+    };
+    let (mut problems, mut object, mut mode) = (Problems::default(), None, None);
+    if let Ok(found) = reader.configurator(configurator) {
+        problems.add_status(found, reader.now);
+        if let Some(watched) = Watched::of(reader, found).await
+            && let Some(current) = watched.get(key).await
+        {
+            page.offers = actions::for_object(reader, &watched, &current).await;
+            page.subtitle = format!(
+                "{} in {}",
+                watched.resource.kind, watched.resource.api_version
+            );
+            if let Some(Err(reason)) = &current.state {
+                reader.report_gap(format!("The console cannot read the state: {reason}."));
+            }
+            (object, mode) = (Some(current), watched.mode);
+        }
+    }
+    let uid = object.as_ref().map(|object| object.uid.clone());
+    let set = set_of(reader, configurator, key, uid.as_deref()).await;
+    let events = match uid.or_else(|| Some(set.as_ref()?.spec.owner.uid.clone())) {
+        Some(uid) => Some(events(reader, &key.namespace, &uid).await),
+        None => None,
+    };
+
+    let state = object.as_ref().and_then(|object| object.readable_state());
+    for finding in state.into_iter().flat_map(findings_of_machine) {
+        problems.add(configurator, Some(key.clone()), finding);
+    }
+    if let Some(set) = &set {
+        problems.add_set(set, reader.now);
+    }
+    problems.retain_objects(|object| object == key);
+    if events.is_none() && problems.iter().all(|(subject, _)| subject.object.is_none()) {
+        return Err(Error::not_found(format!(
+            "The object {key} does not exist, or this console cannot see it."
+        )));
+    }
+    let machine = mode
+        .as_ref()
+        .map(|mode| &*mode.machine)
+        .zip(state.filter(|state| !state.phase.is_empty()));
+    page.badge = html! {
+        @if let Some((machine, state)) = machine { (phases::appearance(machine, state, &state.phase).0.badge(&state.phase)) }
+        @if let Some(status) = set.as_ref().and_then(|set| set.status.as_ref()) { (set::tone(&status.state).badge(&status.state)) }
+        @if object.as_ref().is_some_and(|object| object.is_deleting) { (Tone::Active.badge("Being deleted")) }
+    };
+    page.body = html! {
+        (causes::causes(reader, &problems))
+        @if let Some((machine, state)) = machine {
+            (phases::phases(reader, machine, state))
+            (steps::steps(reader, machine, state))
+            (timeline::timeline(reader, machine, state))
+        }
+        @if let Some(set) = &set { (set::set(reader, set)) }
+        (events.unwrap_or_default())
+    };
+    Ok(page)
+}
+
+async fn set_of(
+    reader: &Reader,
+    configurator: &ObjectRef,
+    key: &ObjectRef,
+    uid: Option<&str>,
+) -> Option<ObjectSet> {
+    let pages = reader.set_pages().await;
+    let own = pages.values().filter(|page| {
+        let owner = &page.spec.owner;
+        owner.name == key.name
+            && owner.namespace == key.namespace
+            && uid.is_none_or(|uid| owner.uid == uid)
+            && is_of(page, configurator)
+    });
+    join_pages(own.map(|page| ObjectSet::clone(page)).collect()).pop()
+}

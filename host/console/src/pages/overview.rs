@@ -1,0 +1,137 @@
+//! The overview: what needs a person, and all Configurators.
+
+use std::collections::HashSet;
+use std::sync::Arc;
+
+use configurator_host::resource::Configurator;
+use futures::future::join_all;
+use maud::{Markup, html};
+
+use super::configurator::{counts, health};
+use super::layout::Page;
+use crate::problems::{Problems, Subject};
+use crate::reader::Reader;
+use crate::route::Route;
+use crate::watched::{Object, Summary, Watched};
+use crate::widgets::causes::causes;
+use crate::widgets::table::paged;
+use crate::widgets::{Tone, card, figures, forms};
+
+pub(super) async fn page(reader: &Reader) -> Page {
+    let problems = all_problems(reader).await;
+    let subjects = |is_failure: bool| {
+        let matching = problems
+            .iter()
+            .filter(|(_, finding)| finding.cause.is_failure() == is_failure);
+        matching
+            .map(|(subject, _)| subject)
+            .collect::<HashSet<&Subject>>()
+            .len() as u64
+    };
+    let objects = reader
+        .configurators
+        .values()
+        .map(|found| counts(found).objects)
+        .fold(0, u64::saturating_add);
+    let numbers = [
+        (
+            "Configurators",
+            reader.configurators.len() as u64,
+            Tone::Idle,
+        ),
+        ("Objects", objects, Tone::Idle),
+        (
+            "Failing",
+            subjects(true) + unlisted_failures(reader),
+            Tone::Bad,
+        ),
+        ("Waiting", subjects(false), Tone::Waiting),
+    ];
+    let is_complete = reader.gaps().is_empty() && reader.app.cluster.outage().is_none();
+    let body = html! {
+        (figures(&numbers))
+        @if problems.0.is_empty() && is_complete {
+            div.banner.good data-key="calm" { (Tone::Good.icon()) p { "Nothing needs your attention." } }
+        }
+        (causes(reader, &problems))
+        (configurators(reader))
+    };
+    Page {
+        title: "Overview".to_owned(),
+        subtitle: "What needs your attention, by cause".to_owned(),
+        body,
+        ..Page::default()
+    }
+}
+
+/// Counts the failed and delayed objects that no status has room for.
+fn unlisted_failures(reader: &Reader) -> u64 {
+    let shown = reader
+        .configurators
+        .iter()
+        .filter(|(key, _)| reader.namespace.is_empty() || !key.namespace.is_empty());
+    shown
+        .map(|(_, found)| u64::from(super::configurator::unlisted(found)))
+        .sum()
+}
+
+async fn all_problems(reader: &Reader) -> Problems {
+    let (mut problems, mut listings) = (Problems::default(), Vec::new());
+    for configurator in reader.configurators.values() {
+        problems.add_status(configurator, reader.now);
+        listings.push(machines(reader, configurator));
+    }
+    let listings = join_all(listings).await;
+    let sets = reader.set_pages().await;
+    for (key, objects) in reader.configurators.keys().zip(listings) {
+        problems.add_machines(key, &objects.unwrap_or_default());
+    }
+    for set in sets.values() {
+        problems.add_set(set, reader.now);
+    }
+    problems.retain_objects(|object| reader.shows(object));
+    problems
+}
+
+async fn machines(
+    reader: &Reader,
+    configurator: &Configurator,
+) -> Option<Vec<Arc<Object<Summary>>>> {
+    configurator.spec.machine.as_ref()?;
+    Some(Watched::of(reader, configurator).await?.list().await)
+}
+
+fn configurators(reader: &Reader) -> Markup {
+    let mut rows = Vec::from_iter(
+        reader
+            .configurators
+            .iter()
+            .map(|(key, found)| (key, found, health(found))),
+    );
+    let filter = forms::filter(reader, rows.iter().map(|(_, _, (_, state))| *state));
+    rows.retain(|(key, found, (_, state))| {
+        forms::passes(reader, state, &[&key.to_string(), &found.spec.watch.kind])
+    });
+    let columns = ["Name", "State", "Watches", "Objects", "Failed", "Module"];
+    let table = paged(
+        reader,
+        "page",
+        &columns,
+        &rows,
+        |&(key, found, (tone, state))| {
+            let module = found
+                .status
+                .as_ref()
+                .and_then(|status| status.module.as_deref());
+            html! {
+                td.name { a href=(Route::Configurator(key.clone())) { (key) } }
+                td { (tone.badge(state)) }
+                td { (found.spec.watch.kind) }
+                td { (counts(found).objects) }
+                td { (counts(found).failed) }
+                td { @if let Some(module) = module { code { (module) } } }
+            }
+        },
+    );
+    card("Configurators", "", html! { (filter) (table) })
+}

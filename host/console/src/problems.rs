@@ -1,0 +1,243 @@
+//! Finds what needs a person, in the statuses of Configurators, sets and machines.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use configurator_core::machine::state::State;
+use configurator_core::request::ObjectRef;
+use configurator_core::time::Timestamp;
+use configurator_host::resource::Configurator;
+use configurator_host::resource::object_set::ObjectSet;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
+
+use crate::cause::{Cause, Finding};
+use crate::queries::machines::{awaits_approval, leaves};
+use crate::queries::sets::{configurator_of, owner_of};
+use crate::watched::{Object, Summary};
+
+/// The time for which a set or a new Configurator may be unready before it counts as a problem.
+const GRACE: Duration = Duration::from_secs(10);
+
+/// The place of a problem.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(crate) struct Subject {
+    pub configurator: ObjectRef,
+    /// `None` stands for the Configurator itself.
+    pub object: Option<ObjectRef>,
+}
+
+/// Findings by cause and subject. The first finding for each pair wins, because several statuses may report the same failure.
+#[derive(Default)]
+pub(crate) struct Problems(pub BTreeMap<Cause, BTreeMap<Subject, Finding>>);
+
+impl Problems {
+    pub(crate) fn add(
+        &mut self,
+        configurator: &ObjectRef,
+        object: Option<ObjectRef>,
+        finding: Finding,
+    ) {
+        let subject = Subject {
+            configurator: configurator.clone(),
+            object,
+        };
+        self.0
+            .entry(finding.cause)
+            .or_default()
+            .entry(subject)
+            .or_insert(finding);
+    }
+
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (&Subject, &Finding)> {
+        self.0.values().flatten()
+    }
+
+    /// Keeps the problems of the Configurators themselves, and those of the selected objects.
+    pub(crate) fn retain_objects(&mut self, is_selected: impl Fn(&ObjectRef) -> bool) {
+        self.0.retain(|_, group| {
+            group.retain(|subject, _| subject.object.as_ref().is_none_or(&is_selected));
+            !group.is_empty()
+        });
+    }
+
+    pub(crate) fn add_status(&mut self, configurator: &Configurator, now: Timestamp) {
+        let key = configurator.key();
+        let Some(status) = &configurator.status else {
+            let created = configurator.metadata.creation_timestamp.as_ref();
+            let since = created.map(|time| Timestamp::from_millis(time.0.as_millisecond()));
+            if is_overdue(since, now) {
+                let message = "No host has reported a status. Check that a host runs and selects this Configurator.".to_owned();
+                self.add(
+                    &key,
+                    None,
+                    Finding {
+                        cause: Cause::NotRunning,
+                        message,
+                        since,
+                    },
+                );
+            }
+            return;
+        };
+        for finding in status.conditions.iter().filter_map(finding_of_condition) {
+            self.add(&key, None, finding);
+        }
+        let failed = status.failures.iter().chain(&status.retrying);
+        let failed = failed.map(|item| {
+            (
+                &item.namespace,
+                &item.name,
+                &item.kind,
+                &item.message,
+                &item.time,
+            )
+        });
+        let delayed = status.delayed.iter().map(|item| {
+            (
+                &item.namespace,
+                &item.name,
+                &item.kind,
+                &item.message,
+                &item.time,
+            )
+        });
+        for (namespace, name, kind, message, time) in failed.chain(delayed) {
+            let object = ObjectRef {
+                namespace: namespace.clone(),
+                name: name.clone(),
+            };
+            let finding = Finding {
+                cause: Cause::of_fault(kind, message),
+                message: message.clone(),
+                since: time.parse().ok(),
+            };
+            self.add(&key, Some(object), finding);
+        }
+    }
+
+    pub(crate) fn add_set(&mut self, set: &ObjectSet, now: Timestamp) {
+        let Some(status) = &set.status else { return };
+        let cause = match status.state.as_str() {
+            "Failed" => Cause::MemberFailed,
+            "Unconfirmed" | "Kept" | "Drifted" => Cause::SetHeld,
+            "Progressing" | "Deleting" => Cause::MemberNotReady,
+            _ => return,
+        };
+        let ready = status
+            .conditions
+            .iter()
+            .find(|condition| condition.type_ == "Ready");
+        let since = ready.and_then(|condition| condition.last_transition_time.parse().ok());
+        let cause = Cause::of_message(&status.waiting_for).unwrap_or(cause);
+        if cause != Cause::MemberNotReady || is_overdue(since, now) {
+            let message = match status.state.as_str() {
+                "Progressing" | "Failed" => status.waiting_for.clone(),
+                state => format!("{state}: {}", status.waiting_for),
+            };
+            self.add(
+                &configurator_of(set),
+                Some(owner_of(set)),
+                Finding {
+                    cause,
+                    message,
+                    since,
+                },
+            );
+        }
+    }
+
+    pub(crate) fn add_machines(
+        &mut self,
+        configurator: &ObjectRef,
+        objects: &[Arc<Object<Summary>>],
+    ) {
+        for object in objects {
+            for finding in object
+                .readable_state()
+                .into_iter()
+                .flat_map(|summary| &summary.findings)
+            {
+                self.add(configurator, Some(object.key.clone()), finding.clone());
+            }
+        }
+    }
+}
+
+fn is_overdue(since: Option<Timestamp>, now: Timestamp) -> bool {
+    since.is_none_or(|since| now.since(since) >= GRACE)
+}
+
+fn finding_of_condition(condition: &Condition) -> Option<Finding> {
+    let fallback = match (
+        condition.type_.as_str(),
+        condition.status.as_str(),
+        condition.reason.as_str(),
+    ) {
+        // The user chose this state, or another part of the status has the details.
+        (
+            _,
+            _,
+            "Suspended" | "PermissionsDenied" | "RunningPrevious" | "ObjectsFailed"
+            | "ObjectsRetrying" | "ObjectsDelayed",
+        ) => return None,
+        ("Ready", "False", _) => Cause::NotRunning,
+        ("Degraded", "True", _) | ("Permitted" | "Durable" | "Cached", "False", _) => {
+            Cause::Degraded
+        }
+        _ => return None,
+    };
+    Some(Finding {
+        cause: Cause::of_condition(&condition.reason, &condition.message).unwrap_or(fallback),
+        message: condition.message.clone(),
+        since: Some(Timestamp::from_millis(
+            condition.last_transition_time.0.as_millisecond(),
+        )),
+    })
+}
+
+/// Returns the steps that have failed or wait for approval, in the current and in the unfinished phase.
+pub(crate) fn findings_of_machine(state: &State) -> Vec<Finding> {
+    let mut findings = Vec::new();
+    let unfinished = state
+        .unfinished
+        .as_ref()
+        .filter(|phase| **phase != state.phase);
+    for (path, node) in [&state.phase]
+        .into_iter()
+        .chain(unfinished)
+        .flat_map(|phase| leaves(state, phase))
+    {
+        let since = node.end_time.or(node.start_time);
+        if awaits_approval(node) {
+            findings.push(Finding {
+                cause: Cause::Approval,
+                message: format!("{path} waits for approval"),
+                since,
+            });
+        } else if let Some(error) = node.error() {
+            let cause = match node.leaf.is_unknown {
+                true => Cause::UnknownOutcome,
+                false => Cause::of_message(&error).unwrap_or(Cause::Step),
+            };
+            findings.push(Finding {
+                cause,
+                message: format!("{path}: {error}"),
+                since,
+            });
+        }
+    }
+    if let Some(phase) = state.unfinished.as_ref().filter(|_| findings.is_empty()) {
+        let root = state.nodes.get(phase);
+        let reason = root
+            .and_then(|root| root.error())
+            .unwrap_or_else(|| "it can be resumed".to_owned());
+        let message = format!("{phase} was interrupted: {reason}");
+        findings.push(Finding {
+            cause: Cause::Interrupted,
+            message,
+            since: root.and_then(|root| root.end_time),
+        });
+    }
+    findings
+}

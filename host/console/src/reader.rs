@@ -1,0 +1,214 @@
+//! Reads the data for one page, and collects what it could not read. A page shows the rest.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use configurator_core::companion::companion_namespace;
+use configurator_core::request::ObjectRef;
+use configurator_core::time::Timestamp;
+use configurator_host::clock::{Clock as _, SystemClock};
+use configurator_host::declaration::FlowSet;
+use configurator_host::resource::flow::{ClusterFlow, Flow};
+use configurator_host::resource::object_set::ObjectSet;
+use configurator_host::resource::{ClusterConfigurator, Configurator, Stored};
+use k8s_openapi::api::core::v1::Event;
+use kube::Resource;
+use kube::api::DynamicObject;
+use parking_lot::Mutex;
+use serde::de::DeserializeOwned;
+use tokio::sync::OnceCell;
+
+use crate::Error;
+use crate::mirror::{Freshness, Items, Reduce, Selection};
+use crate::route::{Query, Route};
+use crate::server::App;
+
+/// The context of one page.
+pub(crate) struct Reader {
+    pub app: Arc<App>,
+    pub route: Route,
+    pub query: Query,
+    pub now: Timestamp,
+    pub user: String,
+    /// The namespace that the console shows. Empty means all.
+    pub namespace: String,
+    /// The Configurators and ClusterConfigurators that the user can see.
+    pub configurators: BTreeMap<ObjectRef, Arc<Configurator>>,
+    flows: OnceCell<FlowSet>,
+    gaps: Mutex<BTreeSet<String>>,
+}
+
+impl Reader {
+    pub(crate) async fn new(app: Arc<App>, route: Route, query: Query) -> Self {
+        let mut reader = Self {
+            user: app.cluster.user().await,
+            namespace: shown_namespace(&app).await,
+            app,
+            route,
+            query,
+            now: SystemClock.now(),
+            configurators: BTreeMap::new(),
+            flows: OnceCell::new(),
+            gaps: Mutex::default(),
+        };
+        let selection = Selection::of::<Configurator>(&reader.namespace);
+        let namespaced = reader
+            .list(selection, stored::<Configurator, Configurator>())
+            .await;
+        let selection = Selection::of::<ClusterConfigurator>("");
+        let cluster = reader
+            .list_if_allowed(selection, stored::<ClusterConfigurator, Configurator>())
+            .await;
+        reader.configurators.extend(Arc::unwrap_or_clone(cluster));
+        reader
+            .configurators
+            .extend(Arc::unwrap_or_clone(namespaced));
+        reader
+    }
+
+    /// Returns the URL of this page with another value for one parameter.
+    pub(crate) fn link(&self, name: &str, value: impl ToString) -> String {
+        format!("{}{}", self.route, self.query.with(name, value))
+    }
+
+    /// Returns whether an object lies in the namespaces that the console shows.
+    pub(crate) fn shows(&self, object: &ObjectRef) -> bool {
+        self.namespace.is_empty()
+            || object.namespace.is_empty()
+            || object.namespace == self.namespace
+    }
+
+    /// Returns the reasons why the page is incomplete.
+    pub(crate) fn gaps(&self) -> BTreeSet<String> {
+        self.gaps.lock().clone()
+    }
+
+    pub(crate) fn report_gap(&self, reason: String) {
+        self.gaps.lock().insert(reason);
+    }
+
+    pub(crate) fn configurator(&self, key: &ObjectRef) -> Result<&Configurator, Error> {
+        let found = self.configurators.get(key).map(|found| &**found);
+        found.ok_or_else(|| {
+            Error::not_found(format!(
+                "The Configurator {key} does not exist, or this console cannot see it."
+            ))
+        })
+    }
+
+    /// Returns objects. Reports a gap unless they are current.
+    pub(crate) async fn list<T: Send + Sync + 'static>(
+        &self,
+        selection: Selection,
+        reduce: Reduce<T>,
+    ) -> Items<T> {
+        let (items, freshness) = self.app.cluster.mirrors.read(&selection, reduce).await;
+        self.report(&selection, &freshness);
+        items
+    }
+
+    /// Works like [`list`](Self::list), for kinds that a tenant usually may not read.
+    async fn list_if_allowed<T: Send + Sync + 'static>(
+        &self,
+        selection: Selection,
+        reduce: Reduce<T>,
+    ) -> Items<T> {
+        let (items, freshness) = self.app.cluster.mirrors.read(&selection, reduce).await;
+        if freshness != Freshness::Denied || self.namespace.is_empty() {
+            self.report(&selection, &freshness);
+        }
+        items
+    }
+
+    fn report(&self, selection: &Selection, freshness: &Freshness) {
+        let (plural, namespace) = (&selection.resource.plural, &selection.namespace);
+        self.report_gap(match freshness {
+            Freshness::Current => return,
+            Freshness::Loading => format!("The console is still loading {plural}."),
+            Freshness::Denied if namespace.is_empty() => format!("You may not list {plural} cluster-wide. Ask for the permission, or pass --namespace."),
+            Freshness::Denied => format!("You may not list {plural} in the namespace {namespace}."),
+            Freshness::NotServed => format!("The cluster does not serve {plural}. Install their CustomResourceDefinition."),
+            Freshness::Failed(reason) => format!("The console cannot list {plural}, and retries: {reason}"),
+        });
+    }
+
+    pub(crate) async fn flows(&self) -> &FlowSet {
+        self.flows.get_or_init(|| self.list_flows()).await
+    }
+
+    async fn list_flows(&self) -> FlowSet {
+        let cluster = self
+            .list_if_allowed(
+                Selection::of::<ClusterFlow>(""),
+                stored::<ClusterFlow, Flow>(),
+            )
+            .await;
+        let namespaced = self
+            .list_if_allowed(
+                Selection::of::<Flow>(&self.namespace),
+                stored::<Flow, Flow>(),
+            )
+            .await;
+        cluster
+            .values()
+            .chain(namespaced.values())
+            .map(|flow| Flow::clone(flow))
+            .collect()
+    }
+
+    /// Returns the pages of all inventories.
+    pub(crate) async fn set_pages(&self) -> Items<ObjectSet> {
+        let (selection, reduce) = (
+            Selection::of::<ObjectSet>(&self.namespace),
+            typed::<ObjectSet>(),
+        );
+        let has_sets = self
+            .configurators
+            .values()
+            .any(|found| found.spec.sets.is_some());
+        match has_sets {
+            true => self.list(selection, reduce).await,
+            // A ClusterConfigurator that the user cannot see may have sets here.
+            false => self.list_if_allowed(selection, reduce).await,
+        }
+    }
+
+    /// Returns the Events about an object.
+    pub(crate) async fn events(&self, namespace: &str, uid: &str) -> Items<Event> {
+        let mut selection = Selection::of::<Event>(companion_namespace(namespace));
+        selection.fields = format!("involvedObject.uid={uid}");
+        self.list(selection, typed::<Event>()).await
+    }
+}
+
+async fn shown_namespace(app: &App) -> String {
+    if let Some(namespace) = &app.options.namespace {
+        return namespace.clone();
+    }
+    let everywhere = Selection::of::<Configurator>("");
+    match app
+        .cluster
+        .mirrors
+        .read(&everywhere, stored::<Configurator, Configurator>())
+        .await
+        .1
+    {
+        Freshness::Denied => app.options.client.default_namespace().to_owned(),
+        _ => String::new(),
+    }
+}
+
+fn parse<K: DeserializeOwned>(mut object: DynamicObject) -> Option<K> {
+    object.metadata.managed_fields = None;
+    serde_json::from_value(serde_json::to_value(object).ok()?).ok()
+}
+
+fn typed<K: DeserializeOwned + 'static>() -> Reduce<K> {
+    Arc::new(parse::<K>)
+}
+
+/// Reads a resource without the fields that this version cannot read.
+fn stored<K: Resource<DynamicType = ()> + DeserializeOwned + Into<T> + 'static, T: 'static>()
+-> Reduce<T> {
+    Arc::new(|object| Some(parse::<Stored<K>>(object)?.0.into()))
+}
