@@ -77,7 +77,7 @@ define! {
         "Objects in each phase of a machine.";
     OldestWait: Gauge "waiting_oldest_seconds" ["on"]
         "Age of the oldest step that waits on an `approval`, another `signal`, an `object` or a `timer`. For `resume` and \
-         `unknown_outcome`, the time since a phase stopped and needs a Command.";
+         `unknown_outcome`, the time since a phase stopped and needs a Command. 0 if nothing waits.";
     Phases: Counter "phases_entered" ["phase"]
         "Times that an object entered a phase of a machine.";
     Flows: Counter "flows" ["flow", "outcome"]

@@ -5,6 +5,7 @@ mod control;
 mod failures;
 mod flows;
 mod lineage;
+mod metrics;
 mod phases;
 mod records;
 mod requesters;
