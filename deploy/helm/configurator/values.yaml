@@ -93,6 +93,23 @@ serviceMonitor:
   enabled: false
   interval: 30s
   labels: {}
+# Alerts. Requires the Prometheus Operator. See docs/how-to/monitor.md.
+prometheusRule:
+  enabled: false
+  labels: {}
+  # The names of alerts to omit.
+  disabled: []
+  # The URL of your copy of docs/how-to/runbook.md.
+  runbookUrl: ""
+  # The scrape job. Defaults to that of the ServiceMonitor.
+  job: ""
+# A ConfigMap for Grafana's dashboard sidecar.
+grafanaDashboard:
+  enabled: false
+  # Defaults to {grafana_dashboard: "1"}.
+  labels: {}
+  # Defaults to the namespace of the release.
+  namespace: ""
 
 # Lets Configurators validate, default and convert their kinds. See docs/how-to/webhooks.md.
 webhooks:
