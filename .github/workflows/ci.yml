@@ -44,6 +44,7 @@ jobs:
         with:
           init-shell: none
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy,rustfmt --target wasm32-unknown-unknown
+      - run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends prometheus
       - if: env.IS_FULL == 'false'
         run: .ci/run
       - name: Run the full tier

@@ -10,6 +10,7 @@ pub mod endpoint;
 pub mod fake_module_source;
 pub mod gate;
 pub mod guests;
+pub mod incidents;
 pub mod intercepted;
 pub mod machine;
 pub mod operator;

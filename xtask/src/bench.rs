@@ -65,6 +65,8 @@ enum Benchmark {
     },
     /// Measure 200 database Clusters on one host: the CPU time of one change, and the order of 50 deletions.
     Cluster,
+    /// Measure warm pages of the console, with 10,000 objects and a set of 1,000 members on a real API server.
+    Console,
     /// Measure 100,000 objects on a real control plane: the time until ready, compared with a bare watcher, and the memory per idle object.
     Objects,
     /// Measure 5,000 simulated Pods on 500 Nodes, compared with the real kube-controller-manager and KWOK (Kubernetes WithOut Kubelet).
@@ -208,6 +210,12 @@ impl Bench {
                 peers.prepare(&profile)?
             }
             Benchmark::Operators => return compare_operators(),
+            Benchmark::Console => {
+                variables = controlplane::packaged()?.variables();
+                variables.push(("PATH".into(), kubectl::install()?));
+                build_program(&profile)?;
+                vec!["console".to_owned()]
+            }
             Benchmark::Objects => {
                 variables = controlplane::build(Optimize::Everything)?.variables();
                 vec!["objects".to_owned()]

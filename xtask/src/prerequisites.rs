@@ -19,6 +19,7 @@ pub struct Tool {
 }
 
 pub const CC: Tool = Tool::new("a C compiler", "${CC:-cc} --version", "gcc libc6-dev");
+pub const CHROMIUM: Tool = Tool::new("Chromium", "chromium --version", "chromium");
 pub const CURL: Tool = Tool::new("curl", "curl --version", "curl");
 pub const CXX: Tool = Tool::new("a C++ compiler", "${CXX:-c++} --version", "g++");
 pub const GIT: Tool = Tool::new("git", "git --version", "git");
@@ -28,6 +29,13 @@ pub const KUBECTL: Tool = Tool::new("kubectl", "kubectl version --client", "kube
 pub const MAVEN: Tool = Tool::new("Maven", "mvn --version", "maven");
 pub const NODE: Tool =
     Tool::new("Node.js with npm", "node -v && npm -v", "nodejs npm").since(&[20]);
+/// The package on conda-forge lacks promtool.
+pub const PROMETHEUS: Tool = Tool::new(
+    "Prometheus with promtool",
+    "prometheus --version 2>&1 && promtool --version",
+    "prometheus",
+)
+.since(&[2, 42]);
 pub const PYTHON: Tool = Tool::new(
     "Python with pip and venv",
     "python3 -V && python3 -c 'import ensurepip, pip'",

@@ -356,7 +356,7 @@ async fn a_new_subscriber_waits_for_the_sync_and_sees_no_predecessor() {
 
 #[tokio::test(start_paused = true)]
 async fn a_watch_lists_again_after_a_denial_but_not_after_an_outage() {
-let restarts = RESTARTS.get();
+    let restarts = RESTARTS.get();
     for (code, expected) in [(403, "init"), (503, "applied a")] {
         let fixture = Fixture::new().await;
         let mut events = relisting_after_denial(fixture.client.clone(), |client| {
@@ -369,5 +369,5 @@ let restarts = RESTARTS.get();
         fixture.cut(None);
         assert_eq!(next(&mut events).await, expected);
     }
-assert!(RESTARTS.get() > restarts);
+    assert!(RESTARTS.get() > restarts);
 }

@@ -80,7 +80,14 @@ struct Position {
 /// A value of the label `on`, and the start of the wait. The start is part of the stored state, so it survives a restart.
 type Wait = (&'static str, Timestamp);
 
-const WAITS: [&str; 6] = ["approval", "signal", "object", "timer", "resume", "unknown_outcome"];
+const WAITS: [&str; 6] = [
+    "approval",
+    "signal",
+    "object",
+    "timer",
+    "resume",
+    "unknown_outcome",
+];
 
 impl Positions {
     pub(crate) fn update(&self, uid: &str, state: &State) {
@@ -106,7 +113,9 @@ impl Positions {
     pub(super) fn add_to(&self, table: &mut Table, now: Timestamp) {
         let mut oldest = BTreeMap::<&str, Timestamp>::new();
         for position in self.0.lock().values() {
-if oldest.is_empty() { oldest.extend(WAITS.map(|on| (on, now))); }
+            if oldest.is_empty() {
+                oldest.extend(WAITS.map(|on| (on, now)));
+            }
             table.add(Metric::Machines, &[&position.phase], 1);
             for &(on, since) in &position.waits {
                 let first = oldest.entry(on).or_insert(since);

@@ -233,7 +233,9 @@ mod tests {
     fn metrics_show_the_size_and_the_failed_writes() {
         let folder = tempfile::tempdir().unwrap();
         let metrics = RecordingMetrics::default();
-        let recorder = Recorder::new(folder.path(), 100).unwrap().with_metrics(metrics.clone());
+        let recorder = Recorder::new(folder.path(), 100)
+            .unwrap()
+            .with_metrics(metrics.clone());
         recorder.write(|ring| ring.add_module("sha256:a", &[0; 60]));
         assert_eq!((metrics.bytes.get(), metrics.failed.get()), (60, 0));
         recorder.write(|ring| ring.add_module("sha256:b", &[0; 60]));

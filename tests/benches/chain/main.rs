@@ -35,6 +35,7 @@ use serde_json::{Value, json};
 
 mod baseline;
 mod cluster;
+mod console;
 mod fairness;
 mod flow;
 mod graph;
@@ -201,6 +202,9 @@ fn main() -> Result<()> {
         .find_map(|word| word.strip_prefix("chainsaw="))
     {
         runtime.block_on(testplane::measure(chainsaw, &mut figures))?;
+    }
+    if is_named("console") {
+        runtime.block_on(console::measure(&mut figures))?;
     }
     if is_named("objects") {
         runtime.block_on(objects::measure(&mut figures))?;

@@ -67,7 +67,13 @@ fn metrics_count_runs_calls_and_requests() -> Result<()> {
             );
             response.body.contains(&line)
         };
-        let is_finished = objects("existing", 2) && objects("running", 0) && ["Ready", "Bootstrapped", "Permitted"].iter().all(|name| response.body.contains(&format!("type=\"{name}\",status=\"True\"")));
+        let is_finished = objects("existing", 2)
+            && objects("running", 0)
+            && ["Ready", "Bootstrapped", "Permitted"].iter().all(|name| {
+                response
+                    .body
+                    .contains(&format!("type=\"{name}\",status=\"True\""))
+            });
         Ok::<_, anyhow::Error>(is_finished.then_some(response))
     };
     let response = until("both Pods are counted", WAIT_TIMEOUT, counted)?;
@@ -84,8 +90,8 @@ fn metrics_count_runs_calls_and_requests() -> Result<()> {
         .map(|line| match line.split_once(' ') {
             // These numbers depend on the machine.
             Some((name, _)) if name.ends_with("_bytes") || name.starts_with("process_") => name,
-// These labels depend on the build.
-Some((name, _)) if name.contains("_info{") => name.split('{').next().unwrap_or(name),
+            // These labels depend on the build.
+            Some((name, _)) if name.contains("_info{") => name.split('{').next().unwrap_or(name),
             _ => line,
         })
         .collect();

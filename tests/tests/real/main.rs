@@ -19,6 +19,7 @@ mod end_to_end;
 mod everyday;
 mod faults;
 mod foreign_clients;
+mod incidents;
 mod manifests;
 mod registry;
 mod samples;

@@ -5,7 +5,7 @@ use std::process::Command;
 
 use serde::Deserialize;
 
-use crate::prerequisites::{CURL, GIT, GO, JAVA, MAVEN, NODE, PYTHON, Tool};
+use crate::prerequisites::{CHROMIUM, CURL, GIT, GO, JAVA, MAVEN, NODE, PROMETHEUS, PYTHON, Tool};
 
 /// A set of tests. Each tier includes the tiers before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -36,6 +36,8 @@ pub enum Need {
     Tools,
     Servers,
     Languages,
+    Browser,
+    Prometheus,
     Slow,
     Examples,
     Upstream,
@@ -48,7 +50,9 @@ impl Need {
     pub fn tier(self) -> Tier {
         match self {
             Self::Data | Self::Linux | Self::Mount => Tier::Quick,
-            Self::Tools | Self::Servers | Self::Languages => Tier::Ci,
+            Self::Tools | Self::Servers | Self::Languages | Self::Browser | Self::Prometheus => {
+                Tier::Ci
+            }
             Self::Slow | Self::Examples | Self::Upstream | Self::Clients | Self::Release => {
                 Tier::Full
             }
@@ -64,6 +68,8 @@ impl Need {
             Self::Tools => "kubectl, Helm or other tools",
             Self::Servers => "real servers",
             Self::Languages => "Go, Node.js and Python",
+            Self::Browser => "Chromium and Node.js",
+            Self::Prometheus => "Prometheus",
             Self::Slow => "much time",
             Self::Examples => "the example operators in Go and Python",
             Self::Upstream => "servers built from source",
@@ -79,6 +85,8 @@ impl Need {
             Self::Tools => &[CURL, GIT],
             Self::Servers | Self::Upstream => &[GO],
             Self::Languages | Self::Examples => &[GO, NODE, PYTHON],
+            Self::Browser => &[CHROMIUM, NODE],
+            Self::Prometheus => &[PROMETHEUS],
             Self::Clients => &[GO, JAVA, MAVEN, PYTHON],
             Self::Release => &[GIT],
         }

@@ -77,6 +77,9 @@ pub fn prepare(
             guests::precompile(&guests::build_slow_operators(&languages::tools()?)?)
         })?;
     }
+    if needs.contains(&Need::Browser) {
+        languages::install_npm_packages("browser", "tests/incidents")?;
+    }
     if needs.contains(&Need::Clients) {
         stages.run("clients", || {
             controlplane::build_clients()?;

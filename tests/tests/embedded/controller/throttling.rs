@@ -44,8 +44,11 @@ async fn two_configurators_that_trigger_each_other_are_throttled_and_reported() 
     let message = until_reason(&world, "ping", "Degraded", "HotLoop").await?;
     expect!["default/ball keeps changing because each run causes another change; the host delays these runs"]
         .assert_eq(&message);
-    assert_eq!(world.metric_sum("configurator_looping_objects", "\"ping\""), 1);
-// Each Configurator gets six unthrottled runs. Without throttling, there would be hundreds by now.
+    assert_eq!(
+        world.metric_sum("configurator_looping_objects", "\"ping\""),
+        1
+    );
+    // Each Configurator gets six unthrottled runs. Without throttling, there would be hundreds by now.
     assert!(runs.0.load(Ordering::Relaxed) < 40);
     // The host does not throttle another object.
     world

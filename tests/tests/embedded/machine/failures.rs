@@ -127,7 +127,9 @@ async fn a_send_once_request_with_a_lost_response_has_an_unknown_outcome() -> Re
             bind: fatal, error "the outcome of its requests is unknown, and the host may send them only once; check the server, then skip the step or resume"
     "#]].assert_eq(&things.render_state("one").await?);
     assert_eq!(gate.refused(), 1, "the request must not be resent");
-things.until_metric("waiting_oldest", "unknown_outcome", |age| age > 0).await?;
+    things
+        .until_metric("waiting_oldest", "unknown_outcome", |age| age > 0)
+        .await?;
     things.world.stop().await
 }
 

@@ -291,7 +291,12 @@ async fn a_faulty_canary_is_rolled_back() -> Result<()> {
         .await?;
     let message = event(&world, "ModuleRolledBack").await?;
     assert!(message.contains("runs failed"), "{message}");
-for name in ["configurator_module_swaps_total", "configurator_module_info"] { assert_eq!(world.metric_sum(name, "rolled_back"), 1, "{name}"); }
+    for name in [
+        "configurator_module_swaps_total",
+        "configurator_module_info",
+    ] {
+        assert_eq!(world.metric_sum(name, "rolled_back"), 1, "{name}");
+    }
 
     // A plan uses the stable module, although the source still has the rolled-back one.
     let request = PreviewRequest::new(ObjectRef::cluster_scoped("scripted"), Subject::All);

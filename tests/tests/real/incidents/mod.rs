@@ -1,0 +1,4 @@
+//! What the console and Prometheus show of the incidents in `tests/incidents`.
+
+mod browser;
+mod monitoring;
