@@ -86,6 +86,15 @@ fn go_has_a_program_name_and_time_zones() -> Result<()> {
 }
 
 #[test]
+fn a_go_module_with_kubernetes_types_compiles_under_the_default_limits() -> Result<()> {
+    let script = r#"cp "$MODULES/cronjob.wasm" conformance.wasm
+        CONFIGURATOR_MODULE_CACHE=$PWD/empty configurator run --modules . -f configurator.yaml --until-settled || true"#;
+    let printed = run("go", "reconcile", script)?;
+    ensure!(printed.contains("probe runs sha256:"), "{printed}");
+    Ok(())
+}
+
+#[test]
 fn javascript_has_url_structured_clone_and_async_functions() -> Result<()> {
     let url = "https://xn--bcher-kva.example/c%20d?q=%C3%A9%26";
     assert_eq!(
