@@ -10,6 +10,7 @@
 
 mod cache;
 mod conformance;
+mod console;
 mod crash;
 mod debugging;
 mod demo;

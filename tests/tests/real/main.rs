@@ -14,6 +14,7 @@ mod fixture;
 mod api_conformance;
 mod bad_servers;
 mod cluster_store;
+mod console;
 mod deploy;
 mod end_to_end;
 mod everyday;
