@@ -30,22 +30,7 @@ fn a_module_built_for_0_1_still_runs() {
     let path = guests::folder().unwrap().join("compat_v0_1.wasm");
     let bytes = fs::read(&path)
         .unwrap_or_else(|error| panic!("{}: {error}: run `cargo xtask guests`", path.display()));
-    let runtime = GuestRuntime::new(GuestOptions {
-        parallel_calls: 1,
-        module_cache: Some(guests::cache().unwrap().join("modules")),
-        ..GuestOptions::default()
-    })
-    .unwrap();
-    let module = runtime.load_blocking(&bytes, "compat").unwrap();
-    let mut text = format!("{:#?}\n", module.description());
-    let mut record_call = |name: &str, handler: &str, input: &HandlerInput| {
-        let rendered = render_call(&runtime, &module, handler, input);
-        writeln!(text, "\n# {name}\n{rendered}").unwrap();
-    };
-    let plain = input("{}", Cause::Entered);
-    record_call("requests", "requests", &plain);
-    record_call("output", "output", &plain);
-    for outcome in [
+    let outcomes = [
         "done",
         "again",
         "again-after",
@@ -57,11 +42,36 @@ fn a_module_built_for_0_1_still_runs() {
         "delete",
         "wipe-out",
         "error",
-    ] {
+    ];
+    expect_file![folder.join("golden.txt")].assert_eq(&transcript(
+        &bytes,
+        &outcomes,
+        &full_input(),
+    ));
+}
+
+/// Calls every handler of a contract's module, and renders what it receives and returns.
+pub fn transcript(bytes: &[u8], outcomes: &[&str], everything: &HandlerInput) -> String {
+    let runtime = GuestRuntime::new(GuestOptions {
+        parallel_calls: 1,
+        module_cache: Some(guests::cache().unwrap().join("modules")),
+        ..GuestOptions::default()
+    })
+    .unwrap();
+    let module = runtime.load_blocking(bytes, "compat").unwrap();
+    let mut text = format!("{:#?}\n", module.description());
+    let mut record_call = |name: &str, handler: &str, input: &HandlerInput| {
+        let rendered = render_call(&runtime, &module, handler, input);
+        writeln!(text, "\n# {name}\n{rendered}").unwrap();
+    };
+    let plain = input("{}", Cause::Entered);
+    record_call("requests", "requests", &plain);
+    record_call("output", "output", &plain);
+    for outcome in outcomes {
         let input = input(&format!("{outcome:?}"), Cause::Entered);
         record_call(outcome, "outcome", &input);
     }
-    record_call("everything", "echo", &full_input());
+    record_call("everything", "echo", everything);
     for cause in [
         Cause::Retry,
         Cause::Again,
@@ -81,7 +91,7 @@ fn a_module_built_for_0_1_still_runs() {
     ] {
         record_call(&format!("{cause:?}"), "echo", &input("{}", cause));
     }
-    expect_file![folder.join("golden.txt")].assert_eq(&text);
+    text
 }
 
 fn document(text: &str) -> Document {
@@ -115,7 +125,7 @@ fn input(parameters: &str, cause: Cause) -> HandlerInput {
 }
 
 /// Returns an input with every field, and every variant of every type except the causes.
-fn full_input() -> HandlerInput {
+pub fn full_input() -> HandlerInput {
     let watched = [
         WatchEvent::Added,
         WatchEvent::Modified,

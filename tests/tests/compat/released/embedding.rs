@@ -12,7 +12,7 @@ use serde_json::json;
 use super::fixture::Fixture;
 
 /// Runs an example with a file of resources, and returns what it prints.
-fn run(name: &str, fixture: &Fixture, resources: &str) -> Result<String> {
+pub fn run(name: &str, fixture: &Fixture, resources: &str) -> Result<String> {
     let example = target_path(&format!("examples/{name}"));
     // Cargo builds no examples if you select one test program.
     if !example.is_file() {

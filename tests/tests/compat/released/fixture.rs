@@ -23,7 +23,7 @@ pub fn unpack_into(archive: &str, folder: &Path) -> Result<()> {
     unpack_archive("68d71fbf", archive, folder)
 }
 
-fn unpack_archive(commit: &str, archive: &str, folder: &Path) -> Result<()> {
+pub fn unpack_archive(commit: &str, archive: &str, folder: &Path) -> Result<()> {
     let file = fs::File::open(frozen(commit).join(format!("{archive}.tar.gz")))?;
     Ok(tar::Archive::new(GzDecoder::new(file)).unpack(folder)?)
 }

@@ -10,7 +10,7 @@ use serde_json::Value;
 use super::fixture::Fixture;
 
 /// Returns what a script can rely on in a help text: flags, whether they take a value, arguments, defaults, variables and possible values.
-fn promises(help: &str) -> Result<BTreeSet<String>> {
+pub fn promises(help: &str) -> Result<BTreeSet<String>> {
     let entry = Regex::new(r"(?m)^ {2,6}(?:(-\w, )?(--[\w-]+(?: <)?)|[<\[]\S+)(.*)$")?;
     let note = Regex::new(r"\[(default|env|possible values|alias)(?:es)?: ([^\]]*)\]")?;
     let mut promises = BTreeSet::new();
@@ -37,7 +37,7 @@ fn promises(help: &str) -> Result<BTreeSet<String>> {
 }
 
 /// Returns the number of values that a command requires.
-fn required(help: &str) -> usize {
+pub fn required(help: &str) -> usize {
     let usage = help.lines().find(|line| line.starts_with("Usage:"));
     usage.unwrap().matches('<').count()
 }

@@ -1,10 +1,10 @@
 //! Opens and runs what a user of commit 68d71fbf has.
 
 pub mod data;
-mod embedding;
+pub mod embedding;
 mod files;
 pub mod fixture;
-mod interface;
+pub mod interface;
 mod projects;
 mod sdks;
 pub mod servers;
