@@ -60,7 +60,7 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- if .Values.policy }}
 {{- $_ := set $settings "policy" "/config/policy.yaml" }}
 {{- end }}
-{{- if .Values.recordings.volume }}
+{{- if (.Values.recordings).volume }}
 {{- $_ := set $settings "record" "/recordings/runs" }}
 {{- end }}
 {{- if not (hasKey $settings "log_format") }}

@@ -154,7 +154,7 @@ spec:
             - name: data
               mountPath: /data
             {{- end }}
-            {{- if .Values.recordings.volume }}
+            {{- if (.Values.recordings).volume }}
             - name: recordings
               mountPath: /recordings
             {{- end }}
@@ -191,7 +191,7 @@ spec:
           persistentVolumeClaim:
             claimName: {{ .Values.persistence.existingClaim | default (include "configurator.name" .) | quote }}
         {{- end }}
-        {{- with .Values.recordings.volume }}
+        {{- with (.Values.recordings).volume }}
         - name: recordings
           {{- toYaml . | nindent 10 }}
         {{- end }}
