@@ -1,5 +1,6 @@
 description: A schedule runs an object once a day, also on the day that lacks its time
 start: 2026-03-28T00:00:00.000Z
+limit: 72h
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator
