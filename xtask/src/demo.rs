@@ -46,7 +46,15 @@ impl Demo {
         );
         cargo::build_program()?;
         let workspace = cargo::workspace();
-        let data = std::env::temp_dir().join(format!("configurator-demo-{}", std::process::id()));
+        // The embedded stores stay until the next demo, for the console.
+        let data = match self.real {
+            true => std::env::temp_dir().join(format!("configurator-demo-{}", std::process::id())),
+            false => cache::dir()?.join("demo-data"),
+        };
+        if data.is_dir() {
+            std::fs::remove_dir_all(&data)
+                .with_context(|| format!("cannot remove {}", data.display()))?;
+        }
         let servers = self
             .real
             .then(|| controlplane::packaged()?.start(1))
@@ -65,7 +73,7 @@ impl Demo {
             .context("cannot run the demo")?;
         let removed = match &servers {
             Some(_) => std::fs::remove_file(&data),
-            None => std::fs::remove_dir_all(&data),
+            None => Ok(()),
         };
         drop(servers);
         ensure!(status.success(), "the demo failed: see the output above");
@@ -103,6 +111,15 @@ impl Demo {
         if !self.all {
             println!("  cargo xtask demo --all");
         }
+        let (subject, data) = match self.real {
+            true => ("the host of the first command", "demo-data".into()),
+            false => ("the result of this demo", data),
+        };
+        println!(
+            "\nSee {subject} in a browser:\n  {} console --data-dir {}",
+            program.display(),
+            data.display()
+        );
         Ok(())
     }
 }

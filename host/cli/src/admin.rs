@@ -44,7 +44,8 @@ impl Drop for AdminSocket {
     }
 }
 
-fn path_of(settings: &Settings) -> Option<PathBuf> {
+/// Returns the path of the socket, if the settings define one.
+pub fn path_of(settings: &Settings) -> Option<PathBuf> {
     settings
         .admin_socket
         .clone()

@@ -96,6 +96,15 @@ impl ConnectionArgs {
     }
 }
 
+impl From<ConnectionArgs> for NamespaceArgs {
+    fn from(connection: ConnectionArgs) -> Self {
+        Self {
+            connection,
+            namespace: None,
+        }
+    }
+}
+
 impl NamespaceArgs {
     /// Returns a client whose default namespace is the selected one.
     ///

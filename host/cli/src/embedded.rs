@@ -9,7 +9,7 @@ use configurator_background::work::Background;
 use configurator_host::clock::{Clock as _, SystemClock};
 use configurator_host::sinks::configstore::EmbeddedConfigStore;
 use configurator_host::sinks::secretstore::{EmbeddedSecretStore, SealingKey};
-use configurator_store::{Store, StoreOptions, format};
+use configurator_store::{OpenError, Store, StoreOptions, format};
 use kube::Client;
 
 use crate::settings::{Settings, user_folder};
@@ -59,6 +59,34 @@ pub async fn open_api(settings: &Settings, background: Background) -> anyhow::Re
     ApiServer::open(store, api_options(settings, background))
         .await
         .context("cannot open the embedded API")
+}
+
+/// Opens a copy of a folder's API in memory, so that a host can still start on the folder. Returns `None` while a host runs on it.
+///
+/// # Errors
+/// Fails if the folder has no API, or its file is unreadable.
+pub async fn snapshot_api(settings: &Settings, folder: &Path) -> anyhow::Result<Option<ApiServer>> {
+    let file = folder.join("cluster.redb");
+    anyhow::ensure!(
+        file.exists(),
+        "{} has no embedded API; if its host runs on a cluster, also pass --kubeconfig or --context",
+        folder.display()
+    );
+    let entries = match Store::open(&file, StoreOptions::default()) {
+        Err(OpenError::HeldByAnotherProcess { .. }) => return Ok(None),
+        opened => opened?.range(&[], usize::MAX)?,
+    };
+    let copy = Store::memory();
+    copy.write(|transaction| {
+        for (key, value) in entries {
+            transaction.put(key, value);
+        }
+        Ok::<(), std::convert::Infallible>(())
+    })
+    .await?;
+    Ok(Some(
+        ApiServer::open(copy, api_options(settings, background(settings))).await?,
+    ))
 }
 
 fn api_options(settings: &Settings, background: Background) -> ApiServerOptions {

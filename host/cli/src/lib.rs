@@ -11,6 +11,7 @@ mod cluster_store;
 mod compat;
 mod configurators;
 mod connection;
+mod console;
 mod dev;
 mod doctor;
 mod embedded;
@@ -113,6 +114,8 @@ enum Command {
     LoadReplay(load_replay::LoadReplayArgs),
     /// List, verify and prune the cache of compiled modules.
     Cache(cache::CacheArgs),
+    /// Serve a web console on this computer: problems, objects, runs and plans.
+    Console(console::ConsoleArgs),
     /// List Configurators and their health.
     Get(get::GetArgs),
     /// Show the conditions of a Configurator, and its failed and delayed objects.
@@ -235,6 +238,7 @@ pub fn main() -> ExitCode {
         Command::Replay(args) => replay::replay(&args),
         Command::LoadReplay(args) => load_replay::load_replay(&args),
         Command::Cache(args) => cache::cache(&args),
+        Command::Console(args) => console::console(&args),
         Command::Get(args) => get::get(&args),
         Command::Status(args) => status::status(&args),
         Command::Events(args) => events::events(&args),

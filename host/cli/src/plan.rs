@@ -84,7 +84,7 @@ struct CommonArgs {
 }
 
 #[derive(Args, Serialize)]
-struct HostArgs {
+pub struct HostArgs {
     /// Data folder of the host.
     #[arg(long, value_name = "DIR")]
     #[serde(skip_serializing_if = "Option::is_none")]

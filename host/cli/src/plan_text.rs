@@ -1,9 +1,8 @@
 //! Shows the preview of `configurator plan` or `configurator undo` on a terminal.
 
-use std::collections::BTreeMap;
 use std::fmt;
 
-use configurator_core::count::counted;
+use configurator_console::queries::plans;
 use configurator_host::preview::{Change, ChangeAction, OwnerPreview, Preview};
 use serde_json::Value;
 
@@ -40,7 +39,7 @@ impl PlanText<'_> {
     }
 
     fn write_change(&self, f: &mut fmt::Formatter<'_>, change: &Change) -> fmt::Result {
-        let (style, verb) = style_and_verb(change.action);
+        let (style, verb) = (style_of(change.action), plans::verb(change.action));
         let approximate = change
             .approximate
             .map(|reason| format!("; approximate: {reason}"))
@@ -90,25 +89,7 @@ impl PlanText<'_> {
         owners
             .iter()
             .try_for_each(|owner| self.write_owner(f, owner))?;
-        let mut counts = BTreeMap::<ChangeAction, usize>::new();
-        for change in self.preview.writes() {
-            *counts.entry(change.action).or_default() += 1;
-        }
-        let mut parts: Vec<String> = counts
-            .into_iter()
-            .map(|(action, count)| format!("{count} to {}", style_and_verb(action).1))
-            .collect();
-        match owners
-            .iter()
-            .filter(|owner| !owner.errors.is_empty())
-            .count()
-        {
-            0 if parts.is_empty() => parts.push("no changes".to_owned()),
-            0 => {}
-            failing => parts.push(format!("{failing} failing")),
-        }
-        let count = counted(owners.len(), "owner");
-        writeln!(f, "Plan for {count}: {}.", parts.join(", "))?;
+        writeln!(f, "{}", plans::summary(self.preview))?;
         if self.preview.is_truncated {
             writeln!(
                 f,
@@ -131,14 +112,13 @@ fn write_lines(
     })
 }
 
-const fn style_and_verb(action: ChangeAction) -> (Style, &'static str) {
+const fn style_of(action: ChangeAction) -> Style {
     match action {
-        ChangeAction::Create => (GOOD, "create"),
-        ChangeAction::Update => (WAITING, "update"),
-        ChangeAction::Adopt => (WAITING, "adopt"),
-        ChangeAction::Delete => (BAD, "delete"),
-        ChangeAction::Release => (WAITING, "release"),
-        ChangeAction::Send => (WAITING, "send"),
-        ChangeAction::Wait => (FAINT, "wait"),
+        ChangeAction::Create => GOOD,
+        ChangeAction::Delete => BAD,
+        ChangeAction::Wait => FAINT,
+        ChangeAction::Update | ChangeAction::Adopt | ChangeAction::Release | ChangeAction::Send => {
+            WAITING
+        }
     }
 }

@@ -208,6 +208,11 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
         }));
     }
     let _admin_socket = admin::serve(settings, host.previewer()).await;
+    // Only `dev` watches a manifest. The URL has a token, which must not reach a log collector.
+    if args.watched_manifest.is_some() && is_interactive {
+        crate::console::serve_with_host(settings, client.clone(), host.previewer(), stop.clone())
+            .await;
+    }
     let tasks = host.tasks();
     let host_webhooks = host.webhooks();
     let running = tokio::spawn(host.run(stop.clone().cancelled_owned()));

@@ -117,6 +117,9 @@ fn check(setup: &LanguageSetup) -> Result<()> {
         greeted.with_context(|| format!("{}{}", dev.stdout(), dev.stderr()))
     };
     until_greeted("hello, shop")?;
+    let console = configurator_tests::console::ConsoleClient::of(&dev)?;
+    tokio::runtime::Runtime::new()?
+        .block_on(console.until("", &["Embedded API", "<td>Namespace</td>"]))?;
 
     walkthrough.save(&format!("{}{}\n", walkthrough.text, setup.broken_line))?;
     let stderr = dev.until_stderr_within("the previous build keeps running", BUILD_TIMEOUT)?;

@@ -3,8 +3,9 @@
 use std::path::Path;
 use std::process::Command;
 
+use configurator_tests::console::ConsoleClient;
 use configurator_tests::controlplane::{ControlPlane, ControlPlaneOptions};
-use configurator_tests::program::{Running, target_path};
+use configurator_tests::program::{Program, Running, target_path};
 use configurator_tests::world::WAIT_TIMEOUT;
 use configurator_tests::{guests, tutorial};
 
@@ -26,8 +27,8 @@ fn demo(location: &Path, flags: &[&str]) -> String {
     demo.stdout()
 }
 
-#[test]
-fn the_short_demo_shows_the_stores_a_reload_and_a_set() {
+#[tokio::test]
+async fn the_short_demo_shows_the_stores_a_reload_and_a_set() {
     let folder = tempfile::tempdir().unwrap();
     let output = demo(folder.path(), &[]);
     for part in [
@@ -40,6 +41,17 @@ fn the_short_demo_shows_the_stores_a_reload_and_a_set() {
         assert!(output.contains(part), "{output}");
     }
     assert!(!output.contains(SET_DELETED), "{output}");
+
+    let console = Program::new("console")
+        .arg("--data-dir")
+        .arg(folder.path())
+        .start()
+        .unwrap();
+    let client = ConsoleClient::of(&console).unwrap();
+    client
+        .until("configurators/-/pod-config", &["shop/orders-0"])
+        .await
+        .unwrap();
 }
 
 #[test]

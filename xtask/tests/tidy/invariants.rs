@@ -153,6 +153,7 @@ fn only_the_listed_files_branch_on_the_kind_of_a_fault() {
         &["host"],
         r"[=!]=\s+(Some\()?FaultKind::|FaultKind::\w+[\s,.)}]*(=>|\|\s|if\s|[=!]?=\s)|matches!\([^;{]*FaultKind::",
         expect![[r#"
+            host/console/src/cause.rs
             host/core/src/authorization.rs
             host/core/src/ceiling.rs
             host/core/src/plan.rs
@@ -287,6 +288,11 @@ fn the_modules_of_the_host_and_the_embedded_api_form_no_cycle() {
 fn the_embedded_api_knows_nothing_about_configurators() {
     let known = r"configurator_(core|host|guest)";
     check(&["host/apiserver/src"], known, expect![[""]]);
+}
+
+#[test]
+fn the_console_never_turns_text_into_markup() {
+    check(&["host/console/src"], "PreEscaped", expect![""]);
 }
 
 #[test]
@@ -477,8 +483,9 @@ fn crates_depend_on_each_other_as_the_diagram_shows() {
         host/apiserver: background schema store yaml
         host/background:
         host/build: files wasmtime
-        host/cli: apiserver background build core etcd files guest host schema simulator store vault yaml
+        host/cli: apiserver background build console core etcd files guest host schema simulator store vault yaml
         host/cluster: core network tasks yaml
+        host/console: core guest host yaml
         host/core:
         host/etcd: core network sinks store
         host/files:

@@ -2,11 +2,10 @@
 
 use std::process::ExitCode;
 
-use anyhow::{Result, ensure};
-use configurator_host::configurator::reconciler::RETRY_ANNOTATION;
-use serde_json::json;
+use anyhow::Result;
+use configurator_console::queries::control;
 
-use super::{ConfiguratorArgs, patch};
+use super::ConfiguratorArgs;
 use crate::style::{GOOD, NAME};
 
 /// Asks the hosts to retry all objects that failed permanently. Does not wait for the runs.
@@ -16,13 +15,7 @@ use crate::style::{GOOD, NAME};
 pub fn retry(args: &ConfiguratorArgs) -> Result<ExitCode> {
     args.run(async |client, found| {
         let key = found.key();
-        ensure!(
-            !found.spec.suspend,
-            "{key} is suspended; run `configurator resume {key}` first"
-        );
-        let now = jiff::Timestamp::now().to_string();
-        let change = json!({"metadata": {"annotations": {RETRY_ANNOTATION: now}}});
-        patch(client, &key, &change).await?;
+        control::retry(client, &found).await?;
         outln!("{GOOD}✓{GOOD:#} {NAME}{key}{NAME:#}: retry requested");
         Ok(ExitCode::SUCCESS)
     })
@@ -35,7 +28,7 @@ pub fn retry(args: &ConfiguratorArgs) -> Result<ExitCode> {
 pub fn set_suspended(args: &ConfiguratorArgs, suspend: bool) -> Result<ExitCode> {
     args.run(async |client, found| {
         let key = found.key();
-        patch(client, &key, &json!({"spec": {"suspend": suspend}})).await?;
+        control::set_suspended(client, &found, suspend).await?;
         let result = match (found.spec.suspend, suspend) {
             (false, true) => "suspended",
             (true, true) => "already suspended",

@@ -4,9 +4,9 @@ use std::process::ExitCode;
 
 use anyhow::Result;
 use clap::Args;
+use configurator_console::queries::events::{last_seen, occurrences};
 use configurator_core::request::ObjectRef;
 use configurator_host::resource::Configurator;
-use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Event;
 use kube::ResourceExt as _;
 use kube::api::{Api, ListParams};
@@ -65,14 +65,6 @@ fn is_relevant(event: &Event, configurator: &Configurator) -> bool {
             && object.api_version.as_ref() == Some(&watch.api_version)
 }
 
-fn last_seen(event: &Event) -> Option<Timestamp> {
-    let repeated = event
-        .series
-        .as_ref()
-        .and_then(|series| series.last_observed_time.as_ref());
-    repeated.or(event.event_time.as_ref()).map(|time| time.0)
-}
-
 fn row(event: &Event) -> Row<7> {
     let text = |field: &Option<String>| field.clone().unwrap_or_default();
     let object = &event.involved_object;
@@ -80,7 +72,6 @@ fn row(event: &Event) -> Row<7> {
         namespace: text(&object.namespace),
         name: text(&object.name),
     };
-    let count = event.series.as_ref().and_then(|series| series.count);
     Row {
         name: configurator_host::resource::key_of(event).to_string(),
         cells: [
@@ -89,7 +80,7 @@ fn row(event: &Event) -> Row<7> {
             text(&event.reason),
             format!("{} {key}", text(&object.kind)),
             text(&event.message),
-            count.unwrap_or(1).to_string(),
+            occurrences(event).to_string(),
             text(&event.action),
         ],
         item: serde_json::json!(event),

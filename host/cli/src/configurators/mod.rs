@@ -14,8 +14,6 @@ use configurator_core::request::ObjectRef;
 use configurator_host::objects;
 use configurator_host::resource::{self, Configurator};
 use kube::Client;
-use kube::api::{Patch, PatchParams};
-use serde_json::Value;
 
 use crate::connection::NamespaceArgs;
 
@@ -91,14 +89,6 @@ pub async fn find(client: &Client, text: &str) -> Result<Configurator> {
         (None, _, Some(denied)) => Err(denied.context(missing())),
         (None, _, None) => bail!(missing()),
     }
-}
-
-/// Sends a JSON merge patch for a Configurator.
-async fn patch(client: &Client, key: &ObjectRef, patch: &Value) -> Result<()> {
-    let api = objects::api_for(client.clone(), &resource::kind_of(key), &key.namespace);
-    let (params, patch) = (PatchParams::default(), Patch::Merge(patch));
-    let patched = api.patch(&key.name, &params, &patch).await;
-    patched.map(drop).map_err(|error| explain(&error))
 }
 
 /// Returns whether the API denied a request for lack of a permission.

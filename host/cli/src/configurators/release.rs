@@ -4,11 +4,12 @@ use std::process::ExitCode;
 
 use anyhow::{Result, ensure};
 use clap::Args;
+use configurator_console::queries::control::patch;
 use configurator_host::deletion::holders::{self, Holder, KINDS_ANNOTATION, kind_name};
 use kube::ResourceExt as _;
 use serde_json::json;
 
-use super::{ConfiguratorArgs, patch};
+use super::ConfiguratorArgs;
 use crate::escape::Escaped;
 
 /// End the deletions that wait for a Configurator, without their cleanup.
@@ -62,7 +63,7 @@ pub fn release(args: &ReleaseArgs) -> Result<ExitCode> {
         }
         let lists_other_kinds = found.annotations().get(KINDS_ANNOTATION).is_some_and(|kinds| *kinds != watched);
         if !args.dry_run && lists_other_kinds && others.iter().all(|holder| holder.kind == watched) {
-            patch(client, &key, &json!({"metadata": {"annotations": {KINDS_ANNOTATION: watched}}})).await?;
+            patch(client, &found, json!({"metadata": {"annotations": {KINDS_ANNOTATION: watched}}})).await?;
         }
         if due.is_empty() {
             outln!("no deletion waits for {key}");

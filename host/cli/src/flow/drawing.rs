@@ -3,11 +3,13 @@
 //! A machine moves an object through phases. Each active phase runs a tree of nodes, whose leaves are handlers.
 
 use std::fmt::Write as _;
-use std::time::Duration;
 
+use configurator_console::queries::machines::{
+    Activity, PhaseTree, format_duration, summary_parts,
+};
 use configurator_core::machine::phase::{Machine, Phase, PhaseKind};
-use configurator_core::machine::state::{Execution, LeafStatus, NodeState, State};
-use configurator_core::machine::tree::{Node, NodeKind};
+use configurator_core::machine::state::{Execution, NodeState, State};
+use configurator_core::machine::tree::Node;
 use configurator_core::time::Timestamp;
 
 use crate::escape::Escaped;
@@ -54,65 +56,30 @@ fn draw_phase(machine: &Machine, phase: &Phase, state: &State, now: Timestamp, t
     } else {
         ""
     };
-    match &phase.kind {
-        PhaseKind::Active {
-            tree: Some(tree), ..
-        } => {
-            let mut root = state.nodes.get(&phase.name).cloned();
-            if let Some(root) = &mut root {
-                let is_stopped = phase.name != state.phase || state.is_halted;
-                fill_end_times(root, is_stopped);
-            }
-            let root = root.as_ref();
-            match root.filter(|root| machine.missing_tree(&phase.name, root).is_some()) {
-                None => draw_node(machine, tree, root, now, 0, current_marker, text),
-                Some(root_state) => {
-                    let tree = tree_from_state(&phase.name, root_state);
-                    draw_node(machine, &tree, root, now, 0, current_marker, text);
-                    let _ = writeln!(
-                        text,
-                        "  {WAITING}the phase continues with the definition that it started with{WAITING:#}"
-                    );
-                }
-            }
-        }
-        PhaseKind::Active { tree: None, .. } | PhaseKind::Stable(_) => {
-            let _ = writeln!(text, "{NAME}{}{NAME:#}{current_marker}", phase.name);
-        }
-        PhaseKind::Terminal => {
-            let _ = writeln!(
-                text,
-                "{NAME}{}{NAME:#} (terminal){current_marker}",
-                phase.name
-            );
-        }
+    let Some(shown) = PhaseTree::of(machine, state, &phase.name) else {
+        let kind = if phase.kind == PhaseKind::Terminal {
+            " (terminal)"
+        } else {
+            ""
+        };
+        let _ = writeln!(text, "{NAME}{}{NAME:#}{kind}{current_marker}", phase.name);
+        return;
+    };
+    draw_node(
+        machine,
+        &shown.tree,
+        shown.root.as_ref(),
+        now,
+        0,
+        current_marker,
+        text,
+    );
+    if shown.is_outdated {
+        let _ = writeln!(
+            text,
+            "  {WAITING}the phase continues with the definition that it started with{WAITING:#}"
+        );
     }
-}
-
-/// Ends the nodes of a stopped tree that lack an end time, as in the states of release 0.1.0. Their duration is unknown.
-fn fill_end_times(state: &mut NodeState, is_stopped: bool) {
-    if is_stopped && state.end_time.is_none() && !state.is_running() {
-        state.end_time = state.start_time.take();
-    }
-    let is_stopped = is_stopped || state.is_finished();
-    for child in state.children.values_mut() {
-        fill_end_times(child, is_stopped);
-    }
-}
-
-/// Uses the stored state to reconstruct a tree that the Configurator no longer declares. Includes the nodes that have started, ordered by
-/// start time.
-fn tree_from_state(name: &str, state: &NodeState) -> Node {
-    let mut started: Vec<(&String, &NodeState)> = state.children.iter().collect();
-    if started.is_empty() {
-        return Node::leaf(name);
-    }
-    started.sort_by_key(|(_, state)| state.start_time);
-    let children = started
-        .into_iter()
-        .map(|(name, state)| tree_from_state(name, state))
-        .collect();
-    Node::new(name, NodeKind::Serial(children))
 }
 
 fn draw_node(
@@ -151,61 +118,17 @@ fn draw_node(
 }
 
 fn mark_of(state: Option<&NodeState>) -> (Style, &'static str) {
-    match state {
-        None => (FAINT, "·"),
-        Some(state) if state.skipped.is_some() => (WAITING, "⤼"),
-        Some(state) if state.leaf.is_unknown => (BAD, "?"),
-        Some(state) if state.fatal => (BAD, "✗"),
-        Some(state) if state.done => (GOOD, "✓"),
-        Some(state) if state.end_time.is_some() => (FAINT, "■"),
-        Some(state) if state.failed => (WAITING, "↻"),
-        Some(state) if matches!(state.leaf.status, LeafStatus::Waiting { .. }) => (WAITING, "‖"),
-        Some(state) if state.start_time.is_some() => (NAME, "▶"),
-        Some(_) => (FAINT, "·"),
+    match Activity::of(state) {
+        Activity::Pending => (FAINT, "·"),
+        Activity::Skipped => (WAITING, "⤼"),
+        Activity::Unknown => (BAD, "?"),
+        Activity::Failed => (BAD, "✗"),
+        Activity::Done => (GOOD, "✓"),
+        Activity::Stopped => (FAINT, "■"),
+        Activity::Retrying => (WAITING, "↻"),
+        Activity::Waiting => (WAITING, "‖"),
+        Activity::Running => (NAME, "▶"),
     }
-}
-
-/// Returns the duration and the attempts of a node, and the events that it waits for.
-fn summary_parts(node: &Node, state: &NodeState, now: Timestamp) -> Vec<String> {
-    let mut parts = Vec::new();
-    if let Some(start) = state.start_time {
-        let end = state.end_time.unwrap_or(now);
-        parts.push(format_duration(end.since(start)));
-    }
-    if node.is_leaf() {
-        let entry = state.leaf.entry;
-        if entry > 1 {
-            parts.push(format!("entry {entry}"));
-        }
-        if state.leaf.failures > 0 {
-            parts.push(format!("consecutive failures: {}", state.leaf.failures));
-        }
-        match &state.leaf.status {
-            LeafStatus::Due { at, .. } => {
-                parts.push(format!("again in {}", format_duration(at.since(now))))
-            }
-            LeafStatus::Waiting {
-                until,
-                signals,
-                objects,
-            } => {
-                let signals = signals.iter().map(|name| format!("signal {name}"));
-                let objects = objects
-                    .iter()
-                    .map(|key| format!("{} {}/{}", key.plural, key.namespace, key.name));
-                let until = until.map(|until| format_duration(until.since(now)));
-                let awaited: Vec<String> = signals.chain(objects).chain(until).collect();
-                parts.push(format!("waits for {}", awaited.join(" or ")));
-            }
-            LeafStatus::Idle | LeafStatus::Ready(_) | LeafStatus::Running { .. } => {}
-        }
-        if let Some(remedy) = &state.leaf.remedy
-            && state.end_time.is_none()
-        {
-            parts.push(format!("{} is being remedied", remedy.code));
-        }
-    }
-    parts
 }
 
 /// Writes the extra lines below a leaf: progress, errors, guidance and details.
@@ -277,24 +200,14 @@ fn draw_execution(execution: &Execution, text: &mut String) {
     }
 }
 
-/// Formats a duration in its two largest units.
-fn format_duration(duration: Duration) -> String {
-    let seconds = duration.as_secs();
-    match seconds {
-        0 => format!("{} ms", duration.as_millis()),
-        1..=59 => format!("{:.1} s", duration.as_secs_f64()),
-        60..=3599 => format!("{} min {} s", seconds / 60, seconds % 60),
-        3600..=86_399 => format!("{} h {} min", seconds / 3600, seconds / 60 % 60),
-        _ => format!("{} d {} h", seconds / 86_400, seconds / 3600 % 24),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use std::collections::BTreeMap;
+    use std::time::Duration;
 
+    use configurator_console::queries::machines::fill_end_times;
     use configurator_core::handler::Progress;
-    use configurator_core::machine::state::NodeError;
+    use configurator_core::machine::state::{LeafStatus, NodeError};
 
     use super::*;
 

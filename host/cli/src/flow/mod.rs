@@ -11,16 +11,14 @@ use std::time::Duration;
 
 use anyhow::{Context as _, bail};
 use clap::{Args, Subcommand, ValueEnum};
-use configurator_core::companion::companion_namespace;
+use configurator_console::queries::commands;
+use configurator_console::queries::machines::position_of;
 use configurator_core::machine::phase::PhaseKind;
-use configurator_core::machine::state::{LeafStatus, NodeState, State};
+use configurator_core::machine::state::State;
 use configurator_core::request::ObjectRef;
 use configurator_host::clock::{Clock as _, SystemClock};
-use configurator_host::resource::command::{Command, CommandPhase, CommandSpec};
+use configurator_host::resource::command::CommandPhase;
 use configurator_host::resource::key_of;
-use configurator_host::resource::kind_of;
-use k8s_openapi::api::authentication::v1::SelfSubjectReview;
-use kube::api::{Api, ApiResource, PostParams};
 use kube::{Client, ResourceExt};
 use serde_json::json;
 
@@ -262,91 +260,40 @@ async fn send_command(
     client: &Client,
     object: &Object,
     requester_args: &RequesterArgs,
-    mut spec: serde_json::Value,
+    spec: serde_json::Value,
 ) -> anyhow::Result<ExitCode> {
     let target = Target::named(client, &object.configurator).await?;
     let key = target.key(&object.object)?;
     let found = target.get(&key).await?;
     let uid = found.uid().unwrap_or_default();
-    let requester = match &requester_args.requested_by {
-        Some(requester) => requester.clone(),
-        None => current_user(client).await,
+    let verb = configurator_host::objects::text(&spec, "/verb").to_owned();
+    let target = commands::Target {
+        configurator: &target.configurator.key,
+        resource: &target.resource,
+        key: &key,
+        uid: &uid,
     };
-    if let serde_json::Value::Object(fields) = &mut spec {
-        let configurator = &target.configurator.key;
-        let kind = kind_of(configurator).kind;
-        fields.insert(
-            "configurator".into(),
-            json!({"kind": kind, "name": configurator.name}),
-        );
-        let ApiResource {
-            api_version, kind, ..
-        } = &target.resource;
-        let target = json!({"apiVersion": api_version, "kind": kind, "name": key.name, "uid": uid});
-        fields.insert("target".into(), target);
-        fields.insert("requestedBy".into(), requester.into());
-        fields.retain(|_, value| !value.is_null());
-    }
-    let spec: CommandSpec = serde_json::from_value(spec)?;
-    let namespace = companion_namespace(&key.namespace);
-    let verb = spec.verb;
-    let mut new_command = Command::new("", spec);
-    new_command.metadata.name = None;
-    new_command.metadata.generate_name = Some(format!("{verb:?}-").to_lowercase());
-    // Kubernetes deletes the Command together with the object.
-    new_command.metadata.owner_references = Some(vec![
-        k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference {
-            api_version: target.resource.api_version.clone(),
-            kind: target.resource.kind.clone(),
-            name: key.name.clone(),
-            uid,
-            ..Default::default()
-        },
-    ]);
-    let api: Api<Command> = Api::namespaced(client.clone(), namespace);
-    let created = api
-        .create(&PostParams::default(), &new_command)
+    let command = commands::create(client, &target, requester_args.requested_by.clone(), spec)
         .await
         .context("the Command was refused")?;
-    let name = created.name_any();
     if requester_args.no_wait {
-        outln!("{NAME}{namespace}/{name}{NAME:#}");
+        outln!("{NAME}{command}{NAME:#}");
         return Ok(ExitCode::SUCCESS);
     }
     let processed =
-        kube::runtime::wait::await_condition(api, &name, |command: Option<&Command>| {
-            let status = command.and_then(|command| command.status.as_ref());
-            let phase = status.and_then(|status| status.phase);
-            phase.is_some_and(|phase| phase != CommandPhase::Pending)
-        });
-    let processed = tokio::time::timeout(RESPONSE_TIMEOUT, processed).await;
+        tokio::time::timeout(RESPONSE_TIMEOUT, commands::response(client, &command)).await;
     let Ok(processed) = processed else {
         bail!(
-            "no host responded within {RESPONSE_TIMEOUT:?}; the Command {namespace}/{name} remains pending until a host processes it"
+            "no host responded within {RESPONSE_TIMEOUT:?}; the Command {command} remains pending until a host processes it"
         );
     };
-    let status = processed?
-        .and_then(|command| command.status)
-        .unwrap_or_default();
+    let status = processed?;
     if status.phase == Some(CommandPhase::Done) {
-        outln!("{GOOD}✓{GOOD:#} {verb:?} {key}");
+        outln!("{GOOD}✓{GOOD:#} {verb} {key}");
         return Ok(ExitCode::SUCCESS);
     }
-    outln!("{BAD}✗{BAD:#} {verb:?} {key}: {}", Escaped(&status.message));
+    outln!("{BAD}✗{BAD:#} {verb} {key}: {}", Escaped(&status.message));
     Ok(ExitCode::FAILURE)
-}
-
-/// Returns the user that the API server authenticates, or else the shell user.
-async fn current_user(client: &Client) -> String {
-    let api: Api<SelfSubjectReview> = Api::all(client.clone());
-    let review = api
-        .create(&PostParams::default(), &SelfSubjectReview::default())
-        .await;
-    let user = review
-        .ok()
-        .and_then(|review| review.status?.user_info?.username);
-    let shell = || std::env::var("USER").unwrap_or_else(|_| "unknown".to_owned());
-    user.unwrap_or_else(shell)
 }
 
 async fn list(client: &Client, args: &ListArgs) -> anyhow::Result<()> {
@@ -386,40 +333,6 @@ fn is_unfinished(target: &Target, state: &State) -> bool {
     let phase = target.mode.machine.phase(&state.phase);
     let is_active = phase.is_none_or(|phase| matches!(phase.kind, PhaseKind::Active { .. }));
     is_active || state.unfinished.is_some()
-}
-
-/// Returns the path and the status of the first unfinished leaf (a node that runs a handler).
-fn position_of(state: &State) -> String {
-    fn find(node: &NodeState, path: &str) -> Option<String> {
-        if node.has_succeeded() {
-            return None;
-        }
-        for (name, child) in &node.children {
-            let path = match path {
-                "" => name.clone(),
-                parent => format!("{parent}/{name}"),
-            };
-            if let Some(found) = find(child, &path) {
-                return Some(found);
-            }
-        }
-        if !node.children.is_empty() || node.start_time.is_none() {
-            return None;
-        }
-        let activity = match &node.leaf.status {
-            _ if node.leaf.is_unknown => "unknown",
-            _ if node.fatal => "failed",
-            LeafStatus::Waiting { .. } => "waits",
-            LeafStatus::Due { .. } => "is retrying",
-            LeafStatus::Idle | LeafStatus::Ready(_) | LeafStatus::Running { .. } => "is running",
-        };
-        let progress = node.leaf.progress.as_ref();
-        let progress = progress.map(|progress| format!(", {} %", progress.percent));
-        Some(format!("{path} {activity}{}", progress.unwrap_or_default()))
-    }
-    let phase = state.unfinished.as_ref().unwrap_or(&state.phase);
-    let root = state.nodes.get(phase);
-    root.and_then(|root| find(root, "")).unwrap_or_default()
 }
 
 fn render(target: &Target, key: &ObjectRef, state: &State) -> String {

@@ -6,9 +6,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
 use anyhow::bail;
-use configurator_host::resource::object_set::{
-    MAX_LISTED_MEMBERS, MemberSpec, MemberStatus, ObjectSet, ObjectSetStatus,
-};
+use configurator_console::queries::sets::{members, unlisted_state};
+use configurator_host::resource::object_set::{MemberStatus, ObjectSet, ObjectSetStatus};
 
 use crate::escape::Escaped;
 use crate::style::{BAD, FAINT, GOOD, NAME, Style, WAITING};
@@ -17,30 +16,8 @@ use crate::style::{BAD, FAINT, GOOD, NAME, Style, WAITING};
 pub(super) fn tree(set: &ObjectSet) -> String {
     let status = set.status.clone().unwrap_or_default();
     let mut text = header(&status);
-    let mut unready: BTreeMap<&str, &MemberStatus> = BTreeMap::new();
-    for member in &status.members {
-        unready.insert(&member.object, member);
-    }
-    let mut members: Vec<&MemberSpec> = set.spec.members.iter().collect();
-    // The reverse of the deletion order is the creation order. The host deletes members with an unknown position (`wave`) last, so they
-    // come first.
-    members.sort_by_key(|member| {
-        let wave = member.wave.unwrap_or(u32::MAX);
-        (std::cmp::Reverse(wave), member.entry.as_str())
-    });
-    for member in members {
-        let object = member.key().to_string();
-        let line = match unready.remove(object.as_str()) {
-            Some(unready) => Line::unready(unready),
-            None => Line::unlisted(&status, &object, &member.entry),
-        };
-        line.draw(0, &mut text);
-    }
-    // Draw the entries that are not in the inventory yet.
-    for member in status.members.iter() {
-        if unready.contains_key(member.object.as_str()) {
-            Line::unready(member).draw(0, &mut text);
-        }
+    for member in members(set) {
+        Line::of(&member.status).draw(0, &mut text);
     }
     text
 }
@@ -86,7 +63,7 @@ fn draw_waiting<'a>(
     if !drawn.insert(&member.object) {
         return;
     }
-    let line = Line::unready(member);
+    let line = Line::of(member);
     // A member drawn below its blocker needs no separate reason.
     let line = if depth == 0 {
         line
@@ -125,7 +102,7 @@ fn draw_path(
     };
     for depth in 0..=status.members.len() {
         let next = find(&member.waits_for).filter(|_| !member.waits_for.is_empty());
-        let line = Line::unready(member);
+        let line = Line::of(member);
         let Some(next) = next else {
             line.draw(depth, text);
             break;
@@ -176,16 +153,15 @@ struct Line<'a> {
 impl<'a> Line<'a> {
     /// Returns the line for a member that the status does not list. The member is ready, unless the list is full and may be truncated.
     fn unlisted(status: &ObjectSetStatus, object: &'a str, entry: &'a str) -> Self {
-        let is_full = status.members.len() >= MAX_LISTED_MEMBERS;
         Self {
             object,
             entry,
-            state: if is_full { "Unknown" } else { "Ready" },
+            state: unlisted_state(&status.members),
             reason: "",
         }
     }
 
-    fn unready(member: &'a MemberStatus) -> Self {
+    fn of(member: &'a MemberStatus) -> Self {
         Self {
             object: &member.object,
             entry: &member.entry,
@@ -222,6 +198,7 @@ impl<'a> Line<'a> {
 
 #[cfg(test)]
 mod tests {
+    use configurator_host::resource::object_set::MAX_LISTED_MEMBERS;
     use expect_test::{Expect, expect};
     use serde_json::json;
 

@@ -5,13 +5,13 @@
 
 mod drawing;
 
-use std::collections::HashMap;
 use std::process::ExitCode;
 
 use anyhow::{Context as _, bail};
 use clap::{Args, Subcommand};
+use configurator_console::queries::sets::join_pages;
 use configurator_host::resource::key_of;
-use configurator_host::resource::object_set::{MemberSpec, ObjectSet, ObjectSetSpec};
+use configurator_host::resource::object_set::ObjectSet;
 use kube::api::{Api, ListParams};
 use kube::{Client, ResourceExt as _};
 
@@ -100,30 +100,7 @@ async fn all_sets(client: &Client, namespace: &str) -> anyhow::Result<Vec<Object
     };
     let found = api.list(&ListParams::default()).await;
     let found = found.context("cannot read the ObjectSets")?;
-    let (mut sets, extra_pages): (Vec<ObjectSet>, Vec<ObjectSet>) =
-        found.items.into_iter().partition(|set| set.spec.pages > 0);
-    let mut members: HashMap<(String, String), Vec<MemberSpec>> = HashMap::new();
-    for page in extra_pages {
-        members
-            .entry(inventory_of(&page))
-            .or_default()
-            .extend(page.spec.members);
-    }
-    for set in &mut sets {
-        let extra_pages = members.remove(&inventory_of(set));
-        set.spec.members.extend(extra_pages.unwrap_or_default());
-    }
-    Ok(sets)
-}
-
-/// Returns the uids of the owner and the Configurator, which identify the inventory that a page belongs to.
-fn inventory_of(page: &ObjectSet) -> (String, String) {
-    let ObjectSetSpec {
-        owner,
-        configurator,
-        ..
-    } = &page.spec;
-    (owner.uid.clone(), configurator.uid.clone())
+    Ok(join_pages(found.items))
 }
 
 async fn list(client: &Client, namespace: &str, unready: bool) -> anyhow::Result<Listing<7>> {

@@ -88,7 +88,11 @@ pub(crate) fn rollback_target(found: &Configurator, to: Option<&str>) -> Result<
     Ok(target)
 }
 
-async fn patch(client: &Client, found: &Configurator, change: Value) -> Result<(), Error> {
+/// Sends a JSON merge patch.
+///
+/// # Errors
+/// Fails if the cluster rejects the change.
+pub async fn patch(client: &Client, found: &Configurator, change: Value) -> Result<(), Error> {
     let key = found.key();
     let api = objects::api_for(client.clone(), &kind_of(&key), &key.namespace);
     api.patch(&key.name, &PatchParams::default(), &Patch::Merge(change))

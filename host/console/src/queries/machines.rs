@@ -202,7 +202,7 @@ pub fn format_duration(duration: Duration) -> String {
 }
 
 /// Ends the nodes of a stopped tree that lack an end time, as in the states of release 0.1.0. Their duration is unknown.
-fn fill_end_times(state: &mut NodeState, is_stopped: bool) {
+pub fn fill_end_times(state: &mut NodeState, is_stopped: bool) {
     if is_stopped && state.end_time.is_none() && !state.is_running() {
         state.end_time = state.start_time.take();
     }
