@@ -5,7 +5,7 @@
 #   PROGRAM       `configurator`, built from commit 18dd30a
 #   CHECKOUT      a checkout of that commit
 #   SERVERS.json  the description that the launcher of the test servers prints
-# Needs cargo, kubectl, etcdctl, curl, jq and GNU tar. Set WORK to keep the intermediate files between steps.
+# Needs cargo, kubectl, curl, jq and GNU tar. Set WORK to keep the intermediate files between steps.
 set -euo pipefail
 program=$(realpath "$1") checkout=$(realpath "$2") servers=$(realpath "$3")
 shift 3
@@ -88,8 +88,9 @@ step_servers() {
     CONFIGURATOR_VAULT__ADDRESSES=$(server .vault.url) CONFIGURATOR_VAULT__CA=$(server .ca) CONFIGURATOR_VAULT__PREFIX=released \
     CONFIGURATOR_VAULT__AUTH__METHOD=token CONFIGURATOR_VAULT__AUTH__TOKEN=$(server .vault.token) \
     populate --etcd-endpoint "$(server '.store.endpoints[0]')" --etcd-prefix released/
-  etcdctl --endpoints "$(server '.store.endpoints[0]')" --cacert "$(server .ca)" --cert "$(server .store.cert)" \
-    --key "$(server .store.key)" get --prefix released/ --write-out json |
+  jq --null-input '{key: "released/", range_end: "released0"} | map_values(@base64)' |
+    curl -fsS --cacert "$(server .ca)" --cert "$(server .store.cert)" --key "$(server .store.key)" --data @- \
+      "$(server '.store.endpoints[0]')/v3/kv/range" |
     jq '.kvs | map({key: (.key | @base64d | ltrimstr("released/")), value: (.value // "" | @base64d)}) | from_entries' > etcd.json
   print_secrets "" | jq --slurp . > vault.json
   pack servers data etcd.json vault.json

@@ -3,6 +3,7 @@
 use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
+use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use clap::Args;
@@ -26,6 +27,9 @@ pub struct MigrateArgs {
     /// Folder for the backup of a cluster. Each attempt adds a file.
     #[arg(long, value_name = "DIR")]
     backup: Option<PathBuf>,
+    /// Time to wait for a running host to react to a temporary Configurator. 0 skips this check.
+    #[arg(long, value_name = "SECONDS", default_value_t = 5)]
+    probe_seconds: u64,
     #[command(flatten)]
     options: MigrationOptions,
     #[command(flatten)]
@@ -125,7 +129,9 @@ async fn migrate_cluster(args: &MigrateArgs, mut settings: Settings) -> Result<V
             .with_context(|| format!("cannot write a backup to {}", backup.display()))?;
         outln!("the backup is {}", file.display());
         let _spinner = progress::spinner("migrating".to_owned());
-        migration.check_stopped().await?;
+        migration
+            .check_stopped(Duration::from_secs(args.probe_seconds))
+            .await?;
         migration.apply().await.context(
             "the migration is incomplete; keep the hosts stopped, and repeat the command",
         )?;

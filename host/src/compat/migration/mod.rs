@@ -13,6 +13,7 @@ mod states;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use configurator_core::count::counted;
 use configurator_core::fault::Fault;
@@ -178,15 +179,14 @@ impl Migration {
         })
     }
 
-    /// Checks for a few seconds that no host of 18dd30a reacts to a temporary Configurator. A host without shards holds no Lease.
+    /// Checks that no host of 18dd30a reacts to a temporary Configurator within `wait`. A host without shards holds no Lease.
     ///
     /// # Errors
     /// Fails if a host is running, or the API refuses a request.
-    pub async fn check_stopped(&self) -> Result<(), Fault> {
-        let has_begun = self.resources.iter().any(|resource| resource.is_created);
-        match has_begun || !self.definitions.accepts_old_configurators() {
+    pub async fn check_stopped(&self, wait: Duration) -> Result<(), Fault> {
+        match wait.is_zero() || !self.definitions.accepts_old_configurators() {
             true => Ok(()),
-            false => probe::check(&self.client).await,
+            false => probe::check(&self.client, wait).await,
         }
     }
 
@@ -207,7 +207,6 @@ impl Migration {
                 );
             }
         }
-        // A converted state no longer shows which records it needs, so they come first.
         let put = |(key, value)| self.config.write(vec![Write::Put(key, value)], &[]);
         api::concurrently(records.into_iter().map(put)).await?;
         api::concurrently(

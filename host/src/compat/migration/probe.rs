@@ -1,5 +1,7 @@
 //! Detects a running host of 18dd30a by the status that it gives a new Configurator.
 
+use std::time::Duration;
+
 use configurator_core::fault::Fault;
 use kube::Client;
 use serde_json::json;
@@ -8,10 +10,8 @@ use super::api::{Collection, MANAGER, POLL_INTERVAL, failure};
 
 /// The name of the temporary Configurator.
 pub(super) const NAME: &str = "configurator-migration-probe";
-/// The number of reads of its status. They take at least three seconds.
-const POLLS: usize = 30;
 
-pub(super) async fn check(client: &Client) -> Result<(), Fault> {
+pub(super) async fn check(client: &Client, wait: Duration) -> Result<(), Fault> {
     let configurators = Collection::own(client, "Configurator", "");
     let probe = json!({
         "apiVersion": "configurator.dev/v1alpha1", "kind": "Configurator", "metadata": {"name": NAME},
@@ -21,7 +21,7 @@ pub(super) async fn check(client: &Client) -> Result<(), Fault> {
     configurators.delete(NAME).await?;
     configurators.apply(MANAGER, &probe).await?;
     let mut result = Ok(());
-    for _ in 0..POLLS {
+    for _ in 0..wait.as_millis().div_ceil(POLL_INTERVAL.as_millis()) {
         tokio::time::sleep(POLL_INTERVAL).await;
         if configurators
             .get(NAME)

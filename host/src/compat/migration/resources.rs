@@ -33,8 +33,6 @@ pub(super) struct OldResource {
     pub(super) old: Value,
     /// The converted document.
     pub(super) new: Value,
-    /// True if an earlier attempt has created the new resource.
-    pub(super) is_created: bool,
     /// True if a user has deleted this resource, as opposed to its definition.
     is_deleted: bool,
 }
@@ -79,7 +77,7 @@ pub(super) async fn read(
             resources.push(OldResource {
                 old,
                 new,
-                is_created: existing.is_some(),
+
                 is_deleted,
             });
         }

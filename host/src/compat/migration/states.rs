@@ -70,9 +70,7 @@ impl States {
                 // An old seal does not name its Configurator, so the records decide whose state it is.
                 let is_own = recorded.is_some()
                     || (stored.names_configurator && !recorded_uids.contains(stored.uid.as_str()));
-                let is_converted = records.contains_key(&stored.record("revisions"))
-                    && !stored.memento.starts_with("1.");
-                if !is_own || is_converted {
+                if !is_own {
                     continue;
                 }
                 let subject = format!("{}:{}", resource.name(), stored.object);
@@ -90,14 +88,12 @@ impl States {
                             "the state of {subject} is missing, outdated or has an invalid seal, so hosts will refuse it; use `configurator flow restart`"
                         ));
                         // Without a record, a host would start the machine from the beginning.
-                        if !records.contains_key(&stored.record("revisions")) {
-                            states.record_revision(&stored, recorded.unwrap_or(1), "untrusted");
-                        }
+                        states.record_revision(&stored, recorded.unwrap_or(1), "untrusted");
                     }
                 }
             }
         }
-        if has_untrusted && states.converted == 0 && !is_key_proven(key, resources) {
+        if has_untrusted && states.converted == 0 {
             findings
                 .mismatches
                 .push("the secret store lacks the key that sealed the machine states".to_owned());
@@ -123,7 +119,7 @@ impl States {
                 format!("{prefix}/phase"),
                 json!({"phase": stored.phase, "memento": memento}).to_string(),
             );
-        } else {
+        } else if stored.memento != memento {
             self.writes.push((stored, memento));
         }
     }
@@ -150,20 +146,21 @@ impl States {
     }
 }
 
-/// Returns whether an earlier attempt has passed the check of the key. It may have left only the untrusted states.
-fn is_key_proven(key: Option<&StateKey>, resources: &[OldResource]) -> bool {
-    key.is_some() && resources.iter().any(|resource| resource.is_created)
-}
-
-/// Returns `None` unless the state is complete and has a valid seal of format 1.
+/// Returns `None` unless the state is complete and has a valid seal of format 1. Also accepts a state that an earlier attempt has
+/// converted, because an old host that ran meanwhile has removed its new records.
 fn reseal(
     stored: &StoredState,
     resource: &OldResource,
     records: &Records,
     key: &StateKey,
 ) -> Option<Resealed> {
-    let (number, rest) = stored.memento.strip_prefix("1.")?.split_once('.')?;
-    let (base, inline_engine) = rest.split_once('.')?;
+    let (format, rest) = stored.memento.split_once('.')?;
+    let (number, rest) = rest.split_once('.')?;
+    let (base, rest) = rest.split_once('.')?;
+    let inline_engine = match format {
+        "1" => rest,
+        _ => rest.split_once('.')?.1,
+    };
     let (uid, phase) = (stored.uid.as_str(), stored.phase.as_str());
     let (offloaded, content): (_, Value) = match inline_engine {
         "" => {

@@ -4,7 +4,8 @@ use std::fs;
 
 use anyhow::{Result, ensure};
 use configurator_apiserver::{ApiServer, ApiServerOptions};
-use configurator_host::sinks::configstore::ConfigStore as _;
+use configurator_core::layers::Write;
+use configurator_host::sinks::configstore::{ConfigStore as _, EmbeddedConfigStore};
 use configurator_host::{objects, resource};
 use configurator_store::{Store, StoreOptions};
 use configurator_tests::controlplane::{ControlPlane, ControlPlaneOptions};
@@ -105,7 +106,12 @@ impl Cluster {
     }
 
     fn migrate(&self) -> Program {
-        self.program("migrate").args("--backup backup")
+        self.migrate_with_probe(0)
+    }
+
+    fn migrate_with_probe(&self, seconds: u8) -> Program {
+        self.program("migrate")
+            .args(&format!("--backup backup --probe-seconds {seconds}"))
     }
 
     fn check_host_refuses(&self) -> Result<()> {
@@ -133,11 +139,16 @@ impl Cluster {
     }
 
     /// Kills the migration before and after each of its writes to the API.
-    async fn migrate_with_crashes(&self) -> Result<()> {
-        while self.is_killed(self.migrate()).await? {
+    async fn migrate_with_crashes(&self, after_crash: impl AsyncFn() -> Result<()>) -> Result<()> {
+        // The probe has three writes, and would only delay the later attempts.
+        while self
+            .is_killed(self.migrate_with_probe(u8::from(self.points.kills() < 6)))
+            .await?
+        {
             if self.points.kills() == 1 {
                 self.check_backup()?;
             }
+            after_crash().await?;
         }
         assert!(self.points.kills() > 60, "{}", self.points.kills());
         self.check_backup()?;
@@ -175,7 +186,7 @@ async fn migrate_a_real_cluster(migrate: impl AsyncFn(&Cluster) -> Result<()>) -
     cluster.check_host_refuses()?;
     assert!(
         !cluster
-            .is_killed(cluster.migrate().arg("--dry-run"))
+            .is_killed(cluster.migrate_with_probe(1).arg("--dry-run"))
             .await?,
         "the dry run wrote to the API"
     );
@@ -210,14 +221,33 @@ async fn real_cluster_migrates_after_the_new_crds_were_applied() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn real_cluster_survives_a_crash_at_every_write() -> Result<()> {
-    migrate_a_real_cluster(async |cluster| cluster.migrate_with_crashes().await).await
+    migrate_a_real_cluster(async |cluster| cluster.migrate_with_crashes(async || Ok(())).await)
+        .await
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn embedded_cluster_survives_a_crash_at_every_write() -> Result<()> {
     let cluster = Cluster::embedded().await?;
     cluster.check_host_refuses()?;
-    cluster.migrate_with_crashes().await?;
+    // The config store may also miss writes, or an old host may remove them as the records of unknown Configurators.
+    let lose_new_records = async || {
+        if super::work::resource(&cluster.client, "Command", "noted").await?["spec"]["by"]
+            .is_string()
+        {
+            let config = EmbeddedConfigStore::open(&cluster.fixture.path("data/config.redb"))?;
+            let prefixes = ["revisions/in-", "states/in-", "trees/in-"];
+            config
+                .write(
+                    prefixes
+                        .map(|prefix| Write::DeletePrefix(prefix.into()))
+                        .into(),
+                    &[],
+                )
+                .await?;
+        }
+        Ok(())
+    };
+    cluster.migrate_with_crashes(lose_new_records).await?;
     cluster.finish().await
 }
 
@@ -259,7 +289,7 @@ async fn a_host_without_a_lease_stops_the_migration() -> Result<()> {
     const PROBE: &str = "configurator-migration-probe";
     let cluster = Cluster::embedded().await?;
     let api = objects::api(&cluster.client, GROUP, "Configurator", "").await?;
-    let mut migration = cluster.migrate().start()?;
+    let mut migration = cluster.migrate_with_probe(90).start()?;
     let status = json!({"apiVersion": GROUP, "kind": "Configurator", "metadata": {"name": PROBE}, "status": {"observedGeneration": 1}});
     let params = PatchParams::apply("configurator-host");
     until("the probe gets a status", WAIT_TIMEOUT, async || {

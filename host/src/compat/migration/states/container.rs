@@ -88,10 +88,14 @@ async fn read_one(
         };
     Ok(match text(&resource.old, "/spec/state/in") {
         "ConfigMap" => {
-            let map = config_maps(client, &key)
-                .get(&format!("{name}-{uid}"))
-                .await?
-                .unwrap_or_default();
+            let maps = config_maps(client, &key);
+            let map = match maps.get(&format!("{name}-{uid}")).await? {
+                Some(map) => map,
+                None => maps
+                    .get(&format!("ccfgr-{name}-{uid}"))
+                    .await?
+                    .unwrap_or_default(),
+            };
             let nodes = text(&map, "/data/state").parse().ok();
             stored(
                 Container::ConfigMap(map.clone()),
@@ -170,14 +174,15 @@ impl StoredState {
                 }
             }
             Container::ConfigMap(old) => {
+                let old_name = format!("{}-{}", self.configurator, self.uid);
                 let new = json!({
                     "apiVersion": "v1", "kind": "ConfigMap",
-                    "metadata": {"name": format!("ccfgr-{}", name_of(old)), "ownerReferences": items(old, "/metadata/ownerReferences")},
+                    "metadata": {"name": format!("ccfgr-{old_name}"), "ownerReferences": items(old, "/metadata/ownerReferences")},
                     "data": {"phase": self.phase, "state": self.nodes.to_string(), "memento": memento},
                 });
                 let api = config_maps(client, &self.object);
                 api.apply(&manager, &new).await?;
-                api.delete(name_of(old)).await
+                api.delete(&old_name).await
             }
             Container::ConfigStore => Ok(()),
         }
