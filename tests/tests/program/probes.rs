@@ -106,14 +106,26 @@ fn metrics_count_runs_calls_and_requests() -> Result<()> {
         # EOF
         # TYPE configurator_background_waiting gauge
         configurator_background_waiting 0
+        # TYPE configurator_build_info gauge
+        configurator_build_info
         # TYPE configurator_call_cpu_seconds histogram
         configurator_call_cpu_seconds_count{configurator_namespace="",configurator="pod-config"} 4
         # TYPE configurator_calls counter
         configurator_calls_total{configurator_namespace="",configurator="pod-config",outcome="ok"} 4
         # TYPE configurator_compilations_waiting gauge
         configurator_compilations_waiting 0
+        # TYPE configurator_condition gauge
+        configurator_condition{configurator_namespace="",configurator="pod-config",type="Bootstrapped",status="True",reason="Settled"} 1
+        configurator_condition{configurator_namespace="",configurator="pod-config",type="Degraded",status="False",reason="AsExpected"} 1
+        configurator_condition{configurator_namespace="",configurator="pod-config",type="ModuleLoaded",status="True",reason="Loaded"} 1
+        configurator_condition{configurator_namespace="",configurator="pod-config",type="Permitted",status="True",reason="AllAllowed"} 1
+        configurator_condition{configurator_namespace="",configurator="pod-config",type="Ready",status="True",reason="Running"} 1
+        configurator_condition{configurator_namespace="",configurator="pod-config",type="Reconciling",status="False",reason="AsExpected"} 1
+        configurator_condition{configurator_namespace="",configurator="pod-config",type="Stalled",status="False",reason="AsExpected"} 1
         # TYPE configurator_declarative_failed counter
         configurator_declarative_failed_total 0
+        # TYPE configurator_declarative_given_up counter
+        configurator_declarative_given_up_total 0
         # TYPE configurator_declarative_refused counter
         configurator_declarative_refused_total 0
         # TYPE configurator_events_dropped counter
@@ -130,6 +142,16 @@ fn metrics_count_runs_calls_and_requests() -> Result<()> {
         configurator_lease_rollbacks_total 0
         # TYPE configurator_long_calls_waiting gauge
         configurator_long_calls_waiting 0
+        # TYPE configurator_looping_objects gauge
+        configurator_looping_objects{configurator_namespace="",configurator="pod-config"} 0
+        # TYPE configurator_module_info gauge
+        configurator_module_info
+        # TYPE configurator_module_load_seconds histogram
+        configurator_module_load_seconds_count{configurator_namespace="",configurator="pod-config"} 1
+        # TYPE configurator_module_swaps counter
+        configurator_module_swaps_total{configurator_namespace="",configurator="pod-config",outcome="canary_started"} 0
+        configurator_module_swaps_total{configurator_namespace="",configurator="pod-config",outcome="rolled_back"} 0
+        configurator_module_swaps_total{configurator_namespace="",configurator="pod-config",outcome="swapped"} 0
         # TYPE configurator_objects gauge
         configurator_objects{configurator_namespace="",configurator="pod-config",state="delayed"} 0
         configurator_objects{configurator_namespace="",configurator="pod-config",state="existing"} 2
@@ -137,6 +159,8 @@ fn metrics_count_runs_calls_and_requests() -> Result<()> {
         configurator_objects{configurator_namespace="",configurator="pod-config",state="queued"} 0
         configurator_objects{configurator_namespace="",configurator="pod-config",state="running"} 0
         configurator_objects{configurator_namespace="",configurator="pod-config",state="waiting"} 0
+        # TYPE configurator_queue_wait_seconds histogram
+        configurator_queue_wait_seconds_count{configurator_namespace="",configurator="pod-config"} 2
         # TYPE configurator_read_cache_hits counter
         configurator_read_cache_hits_total{configurator_namespace="",configurator="pod-config"} 2
         # TYPE configurator_read_cache_memory_bytes gauge
@@ -149,8 +173,16 @@ fn metrics_count_runs_calls_and_requests() -> Result<()> {
         configurator_read_cache_skipped_writes_total{configurator_namespace="",configurator="pod-config"} 0
         # TYPE configurator_read_cache_watches gauge
         configurator_read_cache_watches{configurator_namespace="",configurator="pod-config"} 1
+        # TYPE configurator_recordings_bytes gauge
+        configurator_recordings_bytes
         # TYPE configurator_recordings_dropped counter
         configurator_recordings_dropped_total 0
+        # TYPE configurator_recordings_failed counter
+        configurator_recordings_failed_total 0
+        # TYPE configurator_request_duration_seconds histogram
+        configurator_request_duration_seconds_count{sink="configstore"} 4
+        configurator_request_duration_seconds_count{sink="kubernetes"} 4
+        configurator_request_duration_seconds_count{sink="secretstore"} 2
         # TYPE configurator_requests counter
         configurator_requests_total{sink="configstore",outcome="ResourceNotFound"} 2
         configurator_requests_total{sink="configstore",outcome="ok"} 2
@@ -160,12 +192,26 @@ fn metrics_count_runs_calls_and_requests() -> Result<()> {
         configurator_response_memory_bytes
         # TYPE configurator_response_memory_limit_bytes gauge
         configurator_response_memory_limit_bytes
+        # TYPE configurator_run_duration_seconds histogram
+        configurator_run_duration_seconds_count{configurator_namespace="",configurator="pod-config"} 2
         # TYPE configurator_runs counter
         configurator_runs_total{configurator_namespace="",configurator="pod-config",outcome="succeeded"} 2
         # TYPE configurator_shards gauge
         configurator_shards 0
         # TYPE configurator_shards_lost counter
-        configurator_shards_lost_total 0"##]]
+        configurator_shards_lost_total 0
+        # TYPE configurator_watch_restarts counter
+        configurator_watch_restarts_total 0
+        # TYPE process_cpu_seconds counter
+        process_cpu_seconds_total
+        # TYPE process_max_fds gauge
+        process_max_fds
+        # TYPE process_open_fds gauge
+        process_open_fds
+        # TYPE process_resident_memory_bytes gauge
+        process_resident_memory_bytes
+        # TYPE process_start_time_seconds gauge
+        process_start_time_seconds"##]]
     .assert_eq(&lines.join("\n"));
     Ok(())
 }
