@@ -430,6 +430,135 @@ spec:
                     pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                     type: string
                 type: object
+              endpoints:
+                description: >-
+                  HTTP servers that handlers address by name. The host adds their credentials,
+                  which handlers never see.
+                items:
+                  description: An HTTP server whose credentials the host adds.
+                  properties:
+                    basicAuth:
+                      description: A basic login from the keys `username` and `password` of a Secret.
+                      nullable: true
+                      properties:
+                        secret:
+                          description: The Secret.
+                          properties:
+                            name:
+                              description: The name.
+                              minLength: 1
+                              type: string
+                            namespace:
+                              description: >-
+                                The namespace. Defaults to the Configurator's namespace. Required in a
+                                ClusterConfigurator.
+                              type: string
+                          required:
+                          - name
+                          type: object
+                      required:
+                      - secret
+                      type: object
+                    ca:
+                      description: The only certificate authorities to trust. Defaults to those of the system.
+                      nullable: true
+                      properties:
+                        key:
+                          description: The key in the Secret. Defaults to `ca.crt`.
+                          nullable: true
+                          type: string
+                        pem:
+                          description: The certificates in PEM. Set either this or `secret`.
+                          nullable: true
+                          type: string
+                        secret:
+                          description: The Secret with the certificates in PEM.
+                          nullable: true
+                          properties:
+                            name:
+                              description: The name.
+                              minLength: 1
+                              type: string
+                            namespace:
+                              description: >-
+                                The namespace. Defaults to the Configurator's namespace. Required in a
+                                ClusterConfigurator.
+                              type: string
+                          required:
+                          - name
+                          type: object
+                      type: object
+                    clientCertificate:
+                      description: A client certificate from the keys `tls.crt` and `tls.key` of a Secret.
+                      nullable: true
+                      properties:
+                        secret:
+                          description: The Secret.
+                          properties:
+                            name:
+                              description: The name.
+                              minLength: 1
+                              type: string
+                            namespace:
+                              description: >-
+                                The namespace. Defaults to the Configurator's namespace. Required in a
+                                ClusterConfigurator.
+                              type: string
+                          required:
+                          - name
+                          type: object
+                      required:
+                      - secret
+                      type: object
+                    header:
+                      description: A header with a value from a Secret. Not valid with `basicAuth`.
+                      nullable: true
+                      properties:
+                        key:
+                          description: The key in the Secret. Defaults to `token`.
+                          nullable: true
+                          type: string
+                        name:
+                          description: The name of the header. Defaults to `Authorization`.
+                          nullable: true
+                          type: string
+                        prefix:
+                          description: The text before the value, such as `Bearer` and a space.
+                          maxLength: 1024
+                          nullable: true
+                          type: string
+                        secret:
+                          description: The Secret with the value.
+                          properties:
+                            name:
+                              description: The name.
+                              minLength: 1
+                              type: string
+                            namespace:
+                              description: >-
+                                The namespace. Defaults to the Configurator's namespace. Required in a
+                                ClusterConfigurator.
+                              type: string
+                          required:
+                          - name
+                          type: object
+                      required:
+                      - secret
+                      type: object
+                    name:
+                      description: "The name in the URLs of handlers: `endpoint://NAME/PATH`."
+                      type: string
+                    url:
+                      description: >-
+                        The base URL. A handler cannot leave its path. `capabilities.http` must allow
+                        its host.
+                      type: string
+                  required:
+                  - name
+                  - url
+                  type: object
+                maxItems: 64
+                type: array
               instancePolicy:
                 default: Fresh
                 description: "The lifetime of a module instance: one call (`Fresh`), or `limits.instanceCalls` calls (`Reuse`)."
@@ -482,6 +611,15 @@ spec:
                     format: int64
                     maximum: 100000.0
                     minimum: 1.0
+                    type: integer
+                  rounds:
+                    description: >-
+                      The maximum number of times that a straight-line handler may wait for answers
+                      in one attempt. Defaults to 100.
+                    format: int64
+                    maximum: 1000.0
+                    minimum: 1.0
+                    nullable: true
                     type: integer
                 type: object
               machine:
@@ -540,6 +678,33 @@ spec:
                             of the resource.
                           nullable: true
                           type: string
+                        hooks:
+                          description: >-
+                            Handlers that run around the flow and its steps. They receive the parameter
+                            `hook`.
+                          nullable: true
+                          properties:
+                            afterStep:
+                              description: The handler that runs after each step that is done.
+                              nullable: true
+                              type: string
+                            beforeStep:
+                              description: The handler that runs before each step.
+                              nullable: true
+                              type: string
+                            onEnd:
+                              description: The handler that runs after the last step is done.
+                              nullable: true
+                              type: string
+                            onFailure:
+                              description: The handler that runs when the flow fails permanently or is canceled.
+                              nullable: true
+                              type: string
+                            onStart:
+                              description: The handler that runs before the first step.
+                              nullable: true
+                              type: string
+                          type: object
                         recoverFrom:
                           description: The step at which an interrupted flow resumes.
                           enum:
@@ -1983,9 +2148,118 @@ spec:
                     description: "The resync interval: the maximum time between two runs of an unchanged object. `0s` disables resyncs."
                     pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                     type: string
+                  schedule:
+                    description: Runs every object at fixed times, with the event `resync`.
+                    nullable: true
+                    properties:
+                      cron:
+                        description: >-
+                          A cron expression with five fields, such as `30 2 * * MON-FRI`, or a macro such
+                          as `@daily`.
+                        maxLength: 512
+                        minLength: 1
+                        type: string
+                      timeZone:
+                        description: The IANA name of the time zone, such as `Europe/Berlin`. Defaults to `UTC`.
+                        nullable: true
+                        type: string
+                    required:
+                    - cron
+                    type: object
                 required:
                 - apiVersion
                 - kind
+                type: object
+              webhooks:
+                description: >-
+                  Handlers that validate, default or convert objects of the watched kind for the
+                  API server.
+                nullable: true
+                properties:
+                  convert:
+                    description: Converts a custom resource between its versions. Requires a ClusterConfigurator.
+                    nullable: true
+                    properties:
+                      handler:
+                        description: The name of a handler of the main module.
+                        type: string
+                    required:
+                    - handler
+                    type: object
+                  default:
+                    description: Changes an object before the API server validates it.
+                    nullable: true
+                    properties:
+                      failurePolicy:
+                        default: Fail
+                        description: The effect on a write if the handler fails or no host responds.
+                        enum:
+                        - Fail
+                        - Ignore
+                        type: string
+                      handler:
+                        description: The name of a handler of the main module.
+                        type: string
+                      operations:
+                        default:
+                        - Create
+                        - Update
+                        description: The operations that call the handler. Only `validate` supports `Delete`.
+                        items:
+                          description: An operation on an object.
+                          enum:
+                          - Create
+                          - Update
+                          - Delete
+                          type: string
+                        type: array
+                      timeoutSeconds:
+                        default: 10
+                        description: The time for which the API server waits for a response.
+                        format: int64
+                        maximum: 30.0
+                        minimum: 1.0
+                        type: integer
+                    required:
+                    - handler
+                    type: object
+                  validate:
+                    description: Allows or denies a write.
+                    nullable: true
+                    properties:
+                      failurePolicy:
+                        default: Fail
+                        description: The effect on a write if the handler fails or no host responds.
+                        enum:
+                        - Fail
+                        - Ignore
+                        type: string
+                      handler:
+                        description: The name of a handler of the main module.
+                        type: string
+                      operations:
+                        default:
+                        - Create
+                        - Update
+                        description: The operations that call the handler. Only `validate` supports `Delete`.
+                        items:
+                          description: An operation on an object.
+                          enum:
+                          - Create
+                          - Update
+                          - Delete
+                          type: string
+                        type: array
+                      timeoutSeconds:
+                        default: 10
+                        description: The time for which the API server waits for a response.
+                        format: int64
+                        maximum: 30.0
+                        minimum: 1.0
+                        type: integer
+                    required:
+                    - handler
+                    type: object
                 type: object
             required:
             - module
@@ -3031,6 +3305,135 @@ spec:
                     pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                     type: string
                 type: object
+              endpoints:
+                description: >-
+                  HTTP servers that handlers address by name. The host adds their credentials,
+                  which handlers never see.
+                items:
+                  description: An HTTP server whose credentials the host adds.
+                  properties:
+                    basicAuth:
+                      description: A basic login from the keys `username` and `password` of a Secret.
+                      nullable: true
+                      properties:
+                        secret:
+                          description: The Secret.
+                          properties:
+                            name:
+                              description: The name.
+                              minLength: 1
+                              type: string
+                            namespace:
+                              description: >-
+                                The namespace. Defaults to the Configurator's namespace. Required in a
+                                ClusterConfigurator.
+                              type: string
+                          required:
+                          - name
+                          type: object
+                      required:
+                      - secret
+                      type: object
+                    ca:
+                      description: The only certificate authorities to trust. Defaults to those of the system.
+                      nullable: true
+                      properties:
+                        key:
+                          description: The key in the Secret. Defaults to `ca.crt`.
+                          nullable: true
+                          type: string
+                        pem:
+                          description: The certificates in PEM. Set either this or `secret`.
+                          nullable: true
+                          type: string
+                        secret:
+                          description: The Secret with the certificates in PEM.
+                          nullable: true
+                          properties:
+                            name:
+                              description: The name.
+                              minLength: 1
+                              type: string
+                            namespace:
+                              description: >-
+                                The namespace. Defaults to the Configurator's namespace. Required in a
+                                ClusterConfigurator.
+                              type: string
+                          required:
+                          - name
+                          type: object
+                      type: object
+                    clientCertificate:
+                      description: A client certificate from the keys `tls.crt` and `tls.key` of a Secret.
+                      nullable: true
+                      properties:
+                        secret:
+                          description: The Secret.
+                          properties:
+                            name:
+                              description: The name.
+                              minLength: 1
+                              type: string
+                            namespace:
+                              description: >-
+                                The namespace. Defaults to the Configurator's namespace. Required in a
+                                ClusterConfigurator.
+                              type: string
+                          required:
+                          - name
+                          type: object
+                      required:
+                      - secret
+                      type: object
+                    header:
+                      description: A header with a value from a Secret. Not valid with `basicAuth`.
+                      nullable: true
+                      properties:
+                        key:
+                          description: The key in the Secret. Defaults to `token`.
+                          nullable: true
+                          type: string
+                        name:
+                          description: The name of the header. Defaults to `Authorization`.
+                          nullable: true
+                          type: string
+                        prefix:
+                          description: The text before the value, such as `Bearer` and a space.
+                          maxLength: 1024
+                          nullable: true
+                          type: string
+                        secret:
+                          description: The Secret with the value.
+                          properties:
+                            name:
+                              description: The name.
+                              minLength: 1
+                              type: string
+                            namespace:
+                              description: >-
+                                The namespace. Defaults to the Configurator's namespace. Required in a
+                                ClusterConfigurator.
+                              type: string
+                          required:
+                          - name
+                          type: object
+                      required:
+                      - secret
+                      type: object
+                    name:
+                      description: "The name in the URLs of handlers: `endpoint://NAME/PATH`."
+                      type: string
+                    url:
+                      description: >-
+                        The base URL. A handler cannot leave its path. `capabilities.http` must allow
+                        its host.
+                      type: string
+                  required:
+                  - name
+                  - url
+                  type: object
+                maxItems: 64
+                type: array
               instancePolicy:
                 default: Fresh
                 description: "The lifetime of a module instance: one call (`Fresh`), or `limits.instanceCalls` calls (`Reuse`)."
@@ -3083,6 +3486,15 @@ spec:
                     format: int64
                     maximum: 100000.0
                     minimum: 1.0
+                    type: integer
+                  rounds:
+                    description: >-
+                      The maximum number of times that a straight-line handler may wait for answers
+                      in one attempt. Defaults to 100.
+                    format: int64
+                    maximum: 1000.0
+                    minimum: 1.0
+                    nullable: true
                     type: integer
                 type: object
               machine:
@@ -3141,6 +3553,33 @@ spec:
                             of the resource.
                           nullable: true
                           type: string
+                        hooks:
+                          description: >-
+                            Handlers that run around the flow and its steps. They receive the parameter
+                            `hook`.
+                          nullable: true
+                          properties:
+                            afterStep:
+                              description: The handler that runs after each step that is done.
+                              nullable: true
+                              type: string
+                            beforeStep:
+                              description: The handler that runs before each step.
+                              nullable: true
+                              type: string
+                            onEnd:
+                              description: The handler that runs after the last step is done.
+                              nullable: true
+                              type: string
+                            onFailure:
+                              description: The handler that runs when the flow fails permanently or is canceled.
+                              nullable: true
+                              type: string
+                            onStart:
+                              description: The handler that runs before the first step.
+                              nullable: true
+                              type: string
+                          type: object
                         recoverFrom:
                           description: The step at which an interrupted flow resumes.
                           enum:
@@ -4584,9 +5023,118 @@ spec:
                     description: "The resync interval: the maximum time between two runs of an unchanged object. `0s` disables resyncs."
                     pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                     type: string
+                  schedule:
+                    description: Runs every object at fixed times, with the event `resync`.
+                    nullable: true
+                    properties:
+                      cron:
+                        description: >-
+                          A cron expression with five fields, such as `30 2 * * MON-FRI`, or a macro such
+                          as `@daily`.
+                        maxLength: 512
+                        minLength: 1
+                        type: string
+                      timeZone:
+                        description: The IANA name of the time zone, such as `Europe/Berlin`. Defaults to `UTC`.
+                        nullable: true
+                        type: string
+                    required:
+                    - cron
+                    type: object
                 required:
                 - apiVersion
                 - kind
+                type: object
+              webhooks:
+                description: >-
+                  Handlers that validate, default or convert objects of the watched kind for the
+                  API server.
+                nullable: true
+                properties:
+                  convert:
+                    description: Converts a custom resource between its versions. Requires a ClusterConfigurator.
+                    nullable: true
+                    properties:
+                      handler:
+                        description: The name of a handler of the main module.
+                        type: string
+                    required:
+                    - handler
+                    type: object
+                  default:
+                    description: Changes an object before the API server validates it.
+                    nullable: true
+                    properties:
+                      failurePolicy:
+                        default: Fail
+                        description: The effect on a write if the handler fails or no host responds.
+                        enum:
+                        - Fail
+                        - Ignore
+                        type: string
+                      handler:
+                        description: The name of a handler of the main module.
+                        type: string
+                      operations:
+                        default:
+                        - Create
+                        - Update
+                        description: The operations that call the handler. Only `validate` supports `Delete`.
+                        items:
+                          description: An operation on an object.
+                          enum:
+                          - Create
+                          - Update
+                          - Delete
+                          type: string
+                        type: array
+                      timeoutSeconds:
+                        default: 10
+                        description: The time for which the API server waits for a response.
+                        format: int64
+                        maximum: 30.0
+                        minimum: 1.0
+                        type: integer
+                    required:
+                    - handler
+                    type: object
+                  validate:
+                    description: Allows or denies a write.
+                    nullable: true
+                    properties:
+                      failurePolicy:
+                        default: Fail
+                        description: The effect on a write if the handler fails or no host responds.
+                        enum:
+                        - Fail
+                        - Ignore
+                        type: string
+                      handler:
+                        description: The name of a handler of the main module.
+                        type: string
+                      operations:
+                        default:
+                        - Create
+                        - Update
+                        description: The operations that call the handler. Only `validate` supports `Delete`.
+                        items:
+                          description: An operation on an object.
+                          enum:
+                          - Create
+                          - Update
+                          - Delete
+                          type: string
+                        type: array
+                      timeoutSeconds:
+                        default: 10
+                        description: The time for which the API server waits for a response.
+                        format: int64
+                        maximum: 30.0
+                        minimum: 1.0
+                        type: integer
+                    required:
+                    - handler
+                    type: object
                 type: object
             required:
             - module
@@ -5237,6 +5785,33 @@ spec:
                   of the resource.
                 nullable: true
                 type: string
+              hooks:
+                description: >-
+                  Handlers that run around the flow and its steps. They receive the parameter
+                  `hook`.
+                nullable: true
+                properties:
+                  afterStep:
+                    description: The handler that runs after each step that is done.
+                    nullable: true
+                    type: string
+                  beforeStep:
+                    description: The handler that runs before each step.
+                    nullable: true
+                    type: string
+                  onEnd:
+                    description: The handler that runs after the last step is done.
+                    nullable: true
+                    type: string
+                  onFailure:
+                    description: The handler that runs when the flow fails permanently or is canceled.
+                    nullable: true
+                    type: string
+                  onStart:
+                    description: The handler that runs before the first step.
+                    nullable: true
+                    type: string
+                type: object
               recoverFrom:
                 description: The step at which an interrupted flow resumes.
                 enum:
@@ -5540,6 +6115,33 @@ spec:
                   of the resource.
                 nullable: true
                 type: string
+              hooks:
+                description: >-
+                  Handlers that run around the flow and its steps. They receive the parameter
+                  `hook`.
+                nullable: true
+                properties:
+                  afterStep:
+                    description: The handler that runs after each step that is done.
+                    nullable: true
+                    type: string
+                  beforeStep:
+                    description: The handler that runs before each step.
+                    nullable: true
+                    type: string
+                  onEnd:
+                    description: The handler that runs after the last step is done.
+                    nullable: true
+                    type: string
+                  onFailure:
+                    description: The handler that runs when the flow fails permanently or is canceled.
+                    nullable: true
+                    type: string
+                  onStart:
+                    description: The handler that runs before the first step.
+                    nullable: true
+                    type: string
+                type: object
               recoverFrom:
                 description: The step at which an interrupted flow resumes.
                 enum:
@@ -6378,6 +6980,11 @@ spec:
                 items:
                   type: string
                 type: array
+              webhooks:
+                description: >-
+                  Lets Configurators have webhooks, which can deny any user's writes of the
+                  watched kind in their namespace.
+                type: boolean
               weight:
                 description: |-
                   The namespace's share of module CPU time, relative to other namespaces that are waiting for CPU time. Defaults to 1. If several
