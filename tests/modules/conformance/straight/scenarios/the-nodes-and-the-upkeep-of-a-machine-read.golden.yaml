@@ -37,7 +37,7 @@ end:
       level: ""
       listed: 1
       polled: 200
-      ready: 0
+      ready: 1
   - apiVersion: apps/v1
     kind: Deployment
     metadata:
@@ -255,6 +255,106 @@ runs:
     statuses:
     - level: ""
       ready: 0
+  - again: at once
+    attempt: 1
+    cause: entered
+    entry: 1
+    node: Running/straight-members
+    phase: Running
+    reads:
+    - kubernetes: get configmaps default/settings
+      name: read#configmaps default/settings
+    requests: []
+  - again: at once
+    attempt: 1
+    cause: entered
+    entry: 1
+    node: Running/straight-members
+    phase: Running
+    reads:
+    - extension: configurator.dev/member get web
+      name: read#member web
+    requests: []
+  - attempt: 1
+    cause: entered
+    desired:
+      entries:
+      - name: web
+        object:
+          apiVersion: apps/v1
+          kind: Deployment
+          metadata:
+            name: web
+          spec:
+            replicas: 3
+            selector:
+              matchLabels:
+                app: web
+            template:
+              metadata:
+                labels:
+                  app: web
+              spec:
+                containers:
+                - image: web
+                  name: web
+    entry: 1
+    node: Running/straight-members
+    phase: Running
+    requests: []
+    statuses:
+    - level: ""
+      ready: 0
+  - again: at once
+    attempt: 1
+    cause: entered
+    entry: 1
+    node: Running/straight-members
+    phase: Running
+    reads:
+    - kubernetes: get configmaps default/settings
+      name: read#configmaps default/settings
+    requests: []
+  - again: at once
+    attempt: 1
+    cause: entered
+    entry: 1
+    node: Running/straight-members
+    phase: Running
+    reads:
+    - extension: configurator.dev/member get web
+      name: read#member web
+    requests: []
+  - attempt: 1
+    cause: entered
+    desired:
+      entries:
+      - name: web
+        object:
+          apiVersion: apps/v1
+          kind: Deployment
+          metadata:
+            name: web
+          spec:
+            replicas: 3
+            selector:
+              matchLabels:
+                app: web
+            template:
+              metadata:
+                labels:
+                  app: web
+              spec:
+                containers:
+                - image: web
+                  name: web
+    entry: 1
+    node: Running/straight-members
+    phase: Running
+    requests: []
+    statuses:
+    - level: ""
+      ready: 1
   ends:
   - waits for members of its set
   objects:
