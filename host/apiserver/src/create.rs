@@ -13,7 +13,9 @@ use crate::resource::{EVENTS_GROUP, Resource};
 use crate::state::Inner;
 use crate::status::{Result, Status};
 use crate::write::WriteAction;
-use crate::{admission, conversion, crd, event, json_body, object, quota, strict, webhooks};
+use crate::{
+    admission, conversion, crd, dynamic_admission, event, json_body, object, quota, strict,
+};
 
 /// The number of generated names to try.
 const MAX_NAME_ATTEMPTS: usize = 8;
@@ -143,7 +145,7 @@ pub(crate) fn prepare(
         }
         None => {}
     }
-    webhooks::mutate(server, call, &mut object, None)?;
+    mutate(server, call, &mut object, None)?;
     admission::prepare_create(server, resource, &mut object)?;
     if &*resource.storage == crd::STORAGE {
         crd::prepare_create(server, &mut object, call.now());
@@ -162,7 +164,7 @@ pub(crate) fn prepare(
         let name = object::name(&object).to_owned();
         return Err(Status::invalid(resource, &name, &errors));
     }
-    webhooks::validate(server, call, Some(&mut object), None, call.query.dry_run)?;
+    dynamic_admission::validate(server, call, Some(&mut object), None, call.query.dry_run)?;
     warnings.extend(admission::drop_duplicate_owners(&mut object));
     warnings.dedup();
     Ok(object)
@@ -195,6 +197,27 @@ pub(crate) fn record_ownership(
         return;
     }
     managed::record_update(&schema, before, object, writer);
+}
+
+/// Lets the webhooks change an object, and applies the schema to the result.
+pub(crate) fn mutate(
+    server: &Inner,
+    call: &Call,
+    object: &mut Value,
+    old: Option<&Value>,
+) -> Result<()> {
+    if !dynamic_admission::mutate(server, call, object, old)? {
+        return Ok(());
+    }
+    let resource = &call.resource;
+    if !conversion::is_converted(resource)
+        && let Some(schema) = resource.schema()
+    {
+        schema.prune(object);
+        check_fields(call, object, Vec::new(), &mut Vec::new())?;
+    }
+    set_defaults(resource, object);
+    Ok(())
 }
 
 pub(crate) fn set_defaults(resource: &Resource, object: &mut Value) {

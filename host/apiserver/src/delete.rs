@@ -345,7 +345,13 @@ pub(crate) async fn delete(
     server
         .commit(target, deletion.dry_run, |live| {
             let live = live.ok_or_else(|| Status::not_found(resource, &target.name))?;
-            crate::webhooks::validate(server, call, None, Some(&live.value), deletion.dry_run)?;
+            crate::dynamic_admission::validate(
+                server,
+                call,
+                None,
+                Some(&live.value),
+                deletion.dry_run,
+            )?;
             deletion.write_action(resource, &live.value, call.now())
         })
         .await

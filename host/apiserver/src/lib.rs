@@ -39,6 +39,7 @@ mod custom_resource;
 mod delete;
 mod discovery;
 mod document;
+mod dynamic_admission;
 mod error;
 mod event;
 mod eviction;

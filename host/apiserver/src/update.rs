@@ -13,7 +13,7 @@ use crate::resource::Resource;
 use crate::state::Inner;
 use crate::status::{Result, Status};
 use crate::write::{Outcome, WriteAction};
-use crate::{admission, crd, webhooks};
+use crate::{admission, crd, dynamic_admission};
 
 pub(crate) async fn replace(
     server: &Arc<Inner>,
@@ -169,7 +169,7 @@ pub(crate) fn change(
         admission::prepare_update(server, resource, old, &mut desired)?;
     }
     create::set_defaults(resource, &mut desired);
-    webhooks::mutate(server, call, &mut desired, Some(old))?;
+    create::mutate(server, call, &mut desired, Some(old))?;
     if &*resource.storage == crd::STORAGE {
         crd::prepare_update(server, old, &mut desired, call.now());
     }
@@ -215,7 +215,7 @@ pub(crate) fn change(
             sent_fields.unwrap_or_default(),
         );
     }
-    webhooks::validate(
+    dynamic_admission::validate(
         server,
         call,
         Some(&mut desired),

@@ -2,15 +2,13 @@
 
 use std::sync::Arc;
 
-use http::StatusCode;
 use parking_lot::RwLock;
 use serde_json::Value;
 
-use crate::call::Call;
+use crate::object;
+use crate::registry::Registry;
 use crate::resource::Resource;
-use crate::state::Inner;
 use crate::status::{Result, Status};
-use crate::{create, keys, object};
 
 /// The webhooks of an [`ApiServer`](crate::ApiServer). The server calls them outside its transactions, and again if it repeats a write.
 pub trait Webhooks: Send + Sync {
@@ -90,7 +88,7 @@ impl SharedWebhooks {
         *self.0.write() = Some(webhooks);
     }
 
-    fn get(&self) -> Option<Arc<dyn Webhooks>> {
+    pub(crate) fn get(&self) -> Option<Arc<dyn Webhooks>> {
         self.0.read().clone()
     }
 
@@ -128,33 +126,29 @@ impl SharedWebhooks {
         let stored = object::parse_stored(stored)?;
         Ok(self.to_served(resource, &stored)?.unwrap_or(stored))
     }
-}
 
-/// Converts an object to the storage version.
-pub(crate) fn to_stored(server: &Inner, resource: &Resource, object: Value) -> Result<Value> {
-    if resource.custom.is_none() {
-        return Ok(object);
-    }
-    let Some(converted) =
-        server
-            .webhooks
-            .convert(resource, &object, &resource.stored_api_version)?
-    else {
-        return Ok(object);
-    };
-    Ok(
-        match server
-            .registry()
-            .by_kind(&resource.stored_api_version, &resource.kind)
+    /// Converts an object to the storage version.
+    pub(crate) fn to_stored(
+        &self,
+        registry: &Registry,
+        resource: &Resource,
+        object: Value,
+    ) -> Result<Value> {
+        if resource.custom.is_none() {
+            return Ok(object);
+        }
+        let Some(mut converted) = self.convert(resource, &object, &resource.stored_api_version)?
+        else {
+            return Ok(object);
+        };
+        if let Some(stored) = registry.by_kind(&resource.stored_api_version, &resource.kind)
+            && let Some(custom) = &stored.custom
         {
-            Some(stored) => {
-                let mut converted = pruned(&stored, converted);
-                create::set_defaults(&stored, &mut converted);
-                converted
-            }
-            None => converted,
-        },
-    )
+            converted = pruned(&stored, converted);
+            custom.set_defaults(&mut converted);
+        }
+        Ok(converted)
+    }
 }
 
 fn pruned(resource: &Resource, mut object: Value) -> Value {
@@ -162,101 +156,4 @@ fn pruned(resource: &Resource, mut object: Value) -> Value {
         schema.prune(&mut object);
     }
     object
-}
-
-/// Lets the webhooks change an object.
-pub(crate) fn mutate(
-    server: &Inner,
-    call: &Call,
-    object: &mut Value,
-    old: Option<&Value>,
-) -> Result<()> {
-    let Some(webhooks) = admitting(server, call) else {
-        return Ok(());
-    };
-    let resource = &call.resource;
-    let status = resource.status.then(|| object.get("status").cloned());
-    let write = Admission {
-        is_mutating: true,
-        ..admission(server, call, Some(&mut *object), old)?
-    };
-    admit(&*webhooks, call, write)?;
-    if let Some(status) = status {
-        object::set_field(object, "status", status);
-    }
-    if !crate::conversion::is_converted(resource) {
-        *object = pruned(resource, object.take());
-        create::check_fields(call, object, Vec::new(), &mut Vec::new())?;
-    }
-    create::set_defaults(resource, object);
-    Ok(())
-}
-
-/// Lets the webhooks refuse a write.
-pub(crate) fn validate(
-    server: &Inner,
-    call: &Call,
-    object: Option<&mut Value>,
-    old: Option<&Value>,
-    is_dry_run: bool,
-) -> Result<()> {
-    match admitting(server, call) {
-        Some(webhooks) => admit(
-            &*webhooks,
-            call,
-            Admission {
-                is_dry_run,
-                ..admission(server, call, object, old)?
-            },
-        ),
-        None => Ok(()),
-    }
-}
-
-fn admitting(server: &Inner, call: &Call) -> Option<Arc<dyn Webhooks>> {
-    let webhooks = server.webhooks.get()?;
-    (call.path.subresource.is_none() && webhooks.admits(&call.resource.group, &call.resource.kind))
-        .then_some(webhooks)
-}
-
-fn admission<'a>(
-    server: &Inner,
-    call: &'a Call,
-    object: Option<&'a mut Value>,
-    old: Option<&'a Value>,
-) -> Result<Admission<'a>> {
-    let namespace = match &call.path.namespace {
-        Some(name) => {
-            let stored = server
-                .store
-                .get(keys::object("/namespaces", "", name).as_bytes())?;
-            Some(object::parse_stored(
-                &stored.ok_or_else(|| Status::namespace_not_found(name))?,
-            )?)
-        }
-        None => object
-            .as_deref()
-            .or(old)
-            .filter(|_| call.resource.is("", "namespaces"))
-            .cloned(),
-    };
-    Ok(Admission {
-        is_mutating: false,
-        group: &call.resource.group,
-        kind: &call.resource.kind,
-        namespace,
-        object,
-        old,
-        is_dry_run: call.query.dry_run,
-        warnings: Vec::new(),
-    })
-}
-
-fn admit(webhooks: &dyn Webhooks, call: &Call, mut write: Admission<'_>) -> Result<()> {
-    webhooks.admit(&mut write).map_err(|error| match error {
-        WebhookError::Denied(message) => Status::new(StatusCode::FORBIDDEN, "Forbidden", message),
-        WebhookError::Failed(message) => Status::internal(message),
-    })?;
-    call.webhook_warnings.lock().extend(write.warnings);
-    Ok(())
 }

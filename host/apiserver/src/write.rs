@@ -17,7 +17,7 @@ use crate::resource::Resource;
 use crate::state::Inner;
 use crate::status::{Result, Status};
 use crate::target::{self, Target};
-use crate::{admission, cleanup, keys, stored_metadata, webhooks};
+use crate::{admission, cleanup, keys, stored_metadata};
 
 /// The write to perform on an object.
 #[derive(Debug)]
@@ -93,7 +93,9 @@ impl Inner {
                     let revision = object::stored_revision(&live.bytes)
                         .and_then(|revision| revision.parse().ok())
                         .unwrap_or_default();
-                    let value = webhooks::to_stored(self, &target.resource, value)?;
+                    let value =
+                        self.webhooks
+                            .to_stored(&self.registry(), &target.resource, value)?;
                     response_object = Some(
                         EncodedObject::new(&value, &target.resource.stored_api_version)?
                             .with_revision(revision),
@@ -101,7 +103,9 @@ impl Inner {
                     (live.value.clone(), true)
                 }
             };
-            let value = webhooks::to_stored(self, &target.resource, value)?;
+            let value = self
+                .webhooks
+                .to_stored(&self.registry(), &target.resource, value)?;
             let created = live.is_none();
             let plan = self.plan(target, live, &value, remove)?;
             if dry_run {
