@@ -277,6 +277,15 @@ async fn a_failed_registration_shows_in_the_status_and_spares_the_neighbors() ->
     let mut invalid = tenant.clone();
     invalid["metadata"]["name"] = json!("invalid");
     invalid["spec"]["watch"]["labelSelector"] = json!({"matchLabels": {"a": "-"}});
+    let path = cluster.info.dir.join("invalid.yaml");
+    std::fs::write(&path, invalid.to_string())?;
+    cluster.kubectl(
+        "apply -f -",
+        &rbac(
+            &[&file("crd.yaml"), &file("tenant.yaml"), &path],
+            "--webhooks",
+        ),
+    );
     for object in [&policy(true, &["watch", "patch"]), &invalid, &tenant] {
         apply(client, object).await?;
     }
