@@ -8,6 +8,7 @@ mod cause;
 mod cluster;
 mod error;
 mod guard;
+mod hidden_flows;
 mod live;
 mod mirror;
 mod missing_rules;

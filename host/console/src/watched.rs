@@ -10,13 +10,14 @@ use configurator_core::request::ObjectRef;
 use configurator_core::time::Timestamp;
 use configurator_host::machine::{config_map_name, read_unverified};
 use configurator_host::resource::{Configurator, key_of};
-use configurator_host::{declaration, objects};
+use configurator_host::objects;
 use k8s_openapi::api::core::v1::{ConfigMap, Namespace};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use kube::api::{ApiResource, DynamicObject};
 use kube::core::Selector;
 
 use crate::cause::Finding;
+use crate::hidden_flows::check_with_visible_flows;
 use crate::mirror::{Items, Reduce, Selection};
 use crate::problems::findings_of_machine;
 use crate::queries::machines::position_of;
@@ -82,9 +83,9 @@ impl<'a> Watched<'a> {
         };
         let mut mode = None;
         if configurator.spec.machine.is_some() {
-            match declaration::check(configurator, reader.flows().await) {
+            match check_with_visible_flows(configurator, reader.flows().await) {
                 Ok(checked) => mode = checked.machine,
-                Err(error) => reader.report_gap(format!("The console cannot read the machine of {key} with the Flows that you may list: {error}")),
+                Err(error) => reader.report_gap(format!("The console cannot read the machine of {key}: {error}")),
             }
         }
         let watched = Self {

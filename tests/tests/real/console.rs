@@ -8,9 +8,15 @@ use configurator_tests::program::{Program, Running};
 const BACKUPS: &str = "configurators/shop/backups";
 const NIGHTLY: &str = "configurators/shop/gate/objects/shop/nightly";
 
-/// Creates two users who may read the namespace `shop`. The approver may also approve, and change the Configurator `backups`.
+/// Creates two users who may read the namespace `shop`, but not the ClusterFlow. The approver may also approve, and change `backups`.
 const USERS: &str = r#"
 kubectl apply --server-side --namespace shop --filename - <<END
+apiVersion: configurator.dev/v1alpha1
+kind: ClusterFlow
+metadata: {name: review}
+spec:
+  serial: [{name: sign, handler: root, parameters: {scripts: [{wait: {signals: [approved]}}, {}]}}]
+---
 apiVersion: configurator.dev/v1alpha1
 kind: Configurator
 metadata: {name: gate}
@@ -20,7 +26,7 @@ spec:
   serviceAccountName: backups
   machine:
     phases:
-      - {name: Waiting, handler: root, onDone: Open, parameters: {scripts: [{wait: {signals: [approved]}}, {}]}}
+      - {name: Waiting, flow: review, onDone: Open}
       - {name: Open, terminal: true}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -73,7 +79,7 @@ async fn a_user_with_one_namespace_sees_and_does_only_what_rbac_allows() -> Resu
         .await?;
     lacks(&overview, &["incomplete", "marketing", "Quota exceeded"])?;
     lacks(
-        &reader.until(NIGHTLY, &["waits for approval"]).await?,
+        &reader.until(NIGHTLY, &["waits for approval", "<strong>sign</strong>"]).await?,
         &["incomplete", ">Approve<", ">Cancel<"],
     )?;
     reader

@@ -47,7 +47,7 @@ pub(super) fn steps(reader: &Reader, machine: &Machine, state: &State) -> Markup
         div id="steps" {
             @for phase in &trees {
                 ul.tree data-key=(phase.tree.name) { (steps.node(&phase.tree, phase.root.as_ref(), View::None)) }
-                @if phase.is_outdated { p.empty { "The phase continues with the definition that it started with." } }
+                @if phase.is_outdated { p.empty { "Only the started steps appear, because their definition has changed or you may not read it." } }
             }
             @if trees.is_empty() { p.empty { "No step has started." } }
         }
@@ -94,7 +94,7 @@ impl Steps<'_> {
                 }
                 @if let Some(state) = state { (self.findings(node, state, view)) }
                 @if !node.is_leaf() {
-                    ul.checklist[is_check] {
+                    ul {
                         @for child in node.children() { (self.node(child, state_of(child, state), view)) }
                     }
                 }
