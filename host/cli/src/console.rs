@@ -164,7 +164,13 @@ async fn open_folder(settings: &Settings, folder: &Path) -> Result<Options> {
 }
 
 fn server_name(config: &kube::Config) -> String {
-    format!("Cluster {}", config.cluster_url.host().unwrap_or_default())
+    let url = &config.cluster_url;
+    let port = url.port().map(|port| format!(":{port}"));
+    format!(
+        "Cluster {}{}",
+        url.host().unwrap_or_default(),
+        port.unwrap_or_default()
+    )
 }
 
 /// The host behind an admin socket.

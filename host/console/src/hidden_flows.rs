@@ -6,14 +6,22 @@ use configurator_host::resource::{self, flow};
 use serde_json::{Value, json};
 
 /// Checks a Configurator, with a placeholder for each missing flow. The stored state still has the steps that have started.
-pub(crate) fn check_with_visible_flows(configurator: &resource::Configurator, visible: &FlowSet) -> Result<Configurator, DeclarationError> {
+pub(crate) fn check_with_visible_flows(
+    configurator: &resource::Configurator,
+    visible: &FlowSet,
+) -> Result<Configurator, DeclarationError> {
     if let Ok(checked) = declaration::check(configurator, visible) {
         return Ok(checked);
     }
-    let (mut flows, known) = (visible.clone(), visible.of_namespace(&configurator.key().namespace));
+    let (mut flows, known) = (
+        visible.clone(),
+        visible.of_namespace(&configurator.key().namespace),
+    );
     for name in flow_references(&json!([configurator.spec.machine, known])) {
         let step = json!({"handler": "hidden", "description": format!("The flow {name} is missing, or you may not read it.")});
-        let placeholder = flow::read(flow::resource_of(json!({"flowName": name, "serial": [step]})));
+        let placeholder = flow::read(flow::resource_of(
+            json!({"flowName": name, "serial": [step]}),
+        ));
         if let (false, Ok(placeholder)) = (known.contains_key(name), placeholder) {
             flows.insert(placeholder);
         }
@@ -24,7 +32,11 @@ pub(crate) fn check_with_visible_flows(configurator: &resource::Configurator, vi
 fn flow_references(value: &Value) -> Vec<&str> {
     match value {
         Value::Array(items) => items.iter().flat_map(flow_references).collect(),
-        Value::Object(fields) => fields.values().flat_map(flow_references).chain(fields.get("flow").and_then(Value::as_str)).collect(),
+        Value::Object(fields) => fields
+            .values()
+            .flat_map(flow_references)
+            .chain(fields.get("flow").and_then(Value::as_str))
+            .collect(),
         _ => Vec::new(),
     }
 }

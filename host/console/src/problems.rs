@@ -231,6 +231,14 @@ pub(crate) fn findings_of_machine(state: &State) -> Vec<Finding> {
         let root = state.nodes.get(phase);
         let reason = root
             .and_then(|root| root.error())
+            .or_else(|| {
+                state
+                    .history
+                    .last()
+                    .filter(|last| last.phase == *phase)?
+                    .error
+                    .clone()
+            })
             .unwrap_or_else(|| "it can be resumed".to_owned());
         let message = format!("{phase} was interrupted: {reason}");
         findings.push(Finding {

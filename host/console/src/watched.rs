@@ -9,8 +9,8 @@ use configurator_core::machine::state::State;
 use configurator_core::request::ObjectRef;
 use configurator_core::time::Timestamp;
 use configurator_host::machine::{config_map_name, read_unverified};
-use configurator_host::resource::{Configurator, key_of};
 use configurator_host::objects;
+use configurator_host::resource::{Configurator, key_of};
 use k8s_openapi::api::core::v1::{ConfigMap, Namespace};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use kube::api::{ApiResource, DynamicObject};
@@ -85,7 +85,9 @@ impl<'a> Watched<'a> {
         if configurator.spec.machine.is_some() {
             match check_with_visible_flows(configurator, reader.flows().await) {
                 Ok(checked) => mode = checked.machine,
-                Err(error) => reader.report_gap(format!("The console cannot read the machine of {key}: {error}")),
+                Err(error) => reader.report_gap(format!(
+                    "The console cannot read the machine of {key}: {error}"
+                )),
             }
         }
         let watched = Self {

@@ -79,7 +79,9 @@ async fn a_user_with_one_namespace_sees_and_does_only_what_rbac_allows() -> Resu
         .await?;
     lacks(&overview, &["incomplete", "marketing", "Quota exceeded"])?;
     lacks(
-        &reader.until(NIGHTLY, &["waits for approval", "<strong>sign</strong>"]).await?,
+        &reader
+            .until(NIGHTLY, &["waits for approval", "<strong>sign</strong>"])
+            .await?,
         &["incomplete", ">Approve<", ">Cancel<"],
     )?;
     reader

@@ -67,7 +67,8 @@ pub(super) async fn page(reader: &Reader, key: &ObjectRef) -> Result<Page, Error
         (figures(&numbers))
         (causes(reader, &problems))
         (missing_permissions(key, &status, &problems))
-        div.columns data-key="status" { (conditions(reader, configurator, &status)) (module(configurator, &status)) }
+        (conditions(reader, configurator, &status))
+        (module(configurator, &status))
         (object_list::objects(reader, configurator, &objects, &sets, &problems))
         (events)
     };
@@ -159,14 +160,15 @@ fn missing_permissions(
 
 fn conditions(reader: &Reader, configurator: &Configurator, status: &ConfiguratorStatus) -> Markup {
     let rows = table(
-        &["Condition", "Status", "Reason", "Age"],
+        &["Condition", "Status", "Reason", "Message", "Age"],
         &status.conditions,
         |condition| {
             let since = Timestamp::from_millis(condition.last_transition_time.0.as_millisecond());
             html! {
                 td { (condition.type_) }
                 td { (tone_of(condition).badge(&condition.status)) }
-                td.message { (condition.reason) small { (condition.message) } }
+                td { (condition.reason) }
+            td.message.muted { (condition.message) }
                 td { (age(Some(since), reader.now)) }
             }
         },

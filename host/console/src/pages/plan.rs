@@ -15,6 +15,9 @@ use crate::reader::Reader;
 use crate::widgets::table::table;
 use crate::widgets::{Tone, card, forms};
 
+/// The number of fields above which a new object starts collapsed.
+const MAX_OPEN_FIELDS: usize = 12;
+
 pub(super) async fn page(reader: &Reader, key: &ObjectRef) -> Result<Page, Error> {
     let options = &reader.app.options;
     let Some(planner) = options.reachable_planner() else {
@@ -121,5 +124,5 @@ fn change(change: &Change) -> Markup {
             td.value { @if let Some(value) = &field.after { ins { (value) } } @else { span.muted { "absent" } } }
         }
     });
-    html! { details open[change.action != ChangeAction::Create] { summary { (title) } (fields) } }
+    html! { details open[change.action != ChangeAction::Create || change.fields.len() <= MAX_OPEN_FIELDS] { summary { (title) } (fields) } }
 }

@@ -114,9 +114,11 @@ fn trigger(input: &HandlerInput) -> String {
         (Cause::Entered, ResourceObject::One(watched)) => {
             let event = match watched.event {
                 WatchEvent::Added => "was created, or the host saw it for the first time",
-                WatchEvent::Modified => "or something that it depends on changed",
+                WatchEvent::Modified => "changed",
                 WatchEvent::Deleted => "was deleted",
-                WatchEvent::Resync => "was due again without a change of its own",
+                WatchEvent::Resync => {
+                    "was due for a resync, or something that it depends on changed"
+                }
             };
             format!("The object {event}. It entered {}.", input.context.node)
         }
@@ -134,7 +136,15 @@ fn input(call: &RecordedCall) -> Markup {
         "Handler {} · entry {} · attempt {}{secrets}",
         call.handler, context.entry, context.attempt
     );
-    card("Input", &aside, document(&call.input))
+    let object = match &call.input.resource_object {
+        ResourceObject::One(watched) => document(watched),
+        ResourceObject::Batch(all) => document(all),
+    };
+    card(
+        "Input",
+        &aside,
+        html! { div.columns { (object) (document(&call.input)) } },
+    )
 }
 
 fn requests(reader: &Reader, call: &RecordedCall) -> Markup {
@@ -193,13 +203,15 @@ fn output(call: &RecordedCall) -> Markup {
     card("Output", "", body)
 }
 
-/// Renders a structure as YAML, without its empty fields and without the requests, which have their own table.
+/// Renders a structure as YAML, without its empty fields and those that have their own place on the page.
 fn document(value: &impl Serialize) -> Markup {
     let mut value =
         serde_json::to_value(value).unwrap_or_else(|error| Value::from(error.to_string()));
     if let Value::Object(fields) = &mut value {
         fields.retain(|name, field| {
-            name != "requests" && !field.is_null() && !field.as_array().is_some_and(Vec::is_empty)
+            !matches!(name.as_str(), "requests" | "resourceObject")
+                && !field.is_null()
+                && !field.as_array().is_some_and(Vec::is_empty)
         });
     }
     let text = configurator_yaml::to_string(&value).unwrap_or_else(|_| value.to_string());

@@ -55,7 +55,7 @@ pub(crate) fn filter<'a>(reader: &Reader, states: impl Iterator<Item = &'a str>)
     distinct.extend(states);
     html! {
         form.toolbar id="filter" action={ (reader.route) "#filter" } {
-            input type="search" name="filter" aria-label="Filter" placeholder="Filter by name or message" value=(reader.query.get("filter"));
+            input type="search" name="filter" aria-label="Filter" placeholder="Filter" value=(reader.query.get("filter"));
             (select(reader, "State", "All states", &Vec::from_iter(distinct)))
             @if !reader.query.get("object").is_empty() { input type="hidden" name="object" value=(reader.query.get("object")); }
             button { "Apply" }

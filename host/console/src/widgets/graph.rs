@@ -113,6 +113,12 @@ impl Graph {
             to.1 + BOX_HEIGHT / 2,
         );
         let (out, between) = (x + COLUMN_GAP / 2, to.1 - (ROW_HEIGHT - BOX_HEIGHT) / 2);
+        if from.0 == to.0 {
+            return (
+                format!("M{x} {y}C{out} {y} {} {end_y} {x} {end_y}", out + MARGIN),
+                format!("M{x} {end_y}m6-4-6 4 6 4"),
+            );
+        }
         if end_x < x {
             let center = end_x + self.box_width / 2;
             return (

@@ -109,7 +109,9 @@ async fn a_flow_is_approved_once_canceled_and_resumed() -> Result<()> {
         .press(&format!("{WEB}?confirm=cancel"), "cancel")
         .await?;
     lacks(
-        &client.until(WEB, &[">Resume<", "canceled by"]).await?,
+        &client
+            .until(WEB, &[">Resume<", "Work was interrupted"])
+            .await?,
         &[">Approve<", ">Cancel<"],
     )?;
     client.press(WEB, "resume").await?;
