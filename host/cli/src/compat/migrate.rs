@@ -131,7 +131,8 @@ async fn migrate_cluster(args: &MigrateArgs, mut settings: Settings) -> Result<V
         let _spinner = progress::spinner("migrating".to_owned());
         migration
             .check_stopped(Duration::from_secs(args.probe_seconds))
-            .await?;
+            .await
+            .map_err(|fault| anyhow::Error::msg(fault.message))?;
         migration.apply().await.context(
             "the migration is incomplete; keep the hosts stopped, and repeat the command",
         )?;

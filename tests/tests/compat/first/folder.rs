@@ -14,6 +14,7 @@ use configurator_tests::program::{Program, SECRET_KEY};
 use serde_json::json;
 
 use super::work::{Values, finish, stored_objects};
+use crate::released::data::stop;
 use crate::released::fixture::{Fixture, checksums};
 use crate::released::servers::Stores;
 
@@ -154,14 +155,15 @@ async fn changed_and_outdated_states_get_no_new_seal() -> Result<()> {
     ] {
         assert!(printed.contains(part), "{printed}");
     }
-    fixture.host().arg("--until-settled").output()?;
+    let host = fixture.host().start()?;
+    for name in ["status", "map"] {
+        host.until_stderr(&format!(
+            "default/{name} fault=ResourceGeneric: the stored state is not trusted"
+        ))?;
+    }
+    stop(host)?;
     let new = stored_objects(&fixture, "data")?;
     for name in ["status", "map"] {
-        let status = &new[&format!("configurator.dev/clusterconfigurators//in-{name}")]["status"];
-        assert!(
-            text(status, "/failures/0/message").contains("memento"),
-            "{status}"
-        );
         let staged = format!("/configmaps/default/{name}-staged");
         assert_eq!(new[&staged]["data"], old[&staged]["data"]);
     }
@@ -176,10 +178,9 @@ async fn the_next_apply_removes_a_capability_and_keeps_a_suspension() -> Result<
         fixture.path("fewer.yaml"),
         manifests.replacen("secretstore:", "#", 1),
     )?;
-    fixture
-        .host()
-        .args("--until-settled -f fewer.yaml")
-        .succeeds()?;
+    let host = fixture.host().args("-f fewer.yaml").start()?;
+    host.until_printed("objects applied")?;
+    stop(host)?;
     let spec = &stored_objects(&fixture, "data")?["configurator.dev/clusterconfigurators//visitors"]
         ["spec"];
     assert!(
@@ -249,8 +250,9 @@ fn recordings_replay_and_do_not_expire() -> Result<()> {
     let host = fixture
         .host()
         .env("CONFIGURATOR_MAX_RECORDING_AGE_SECONDS", "1");
-    host.args("--until-settled --record recordings")
-        .succeeds()?;
+    let host = host.args("--record recordings").start()?;
+    host.until_printed("✓ guests default/cat")?;
+    stop(host)?;
     let after = checksums(&fixture.path("recordings"))?;
     assert!(
         after.len() > before.len()
