@@ -16,6 +16,7 @@ configurator:
     capabilities:
       configstore: [{prefixes: [basic/], verbs: [update]}]
 objects:
+  - {apiVersion: configurator.dev/v1alpha1, kind: Flow, metadata: {name: spare}, spec: {steps: [{name: only, handler: root}]}}
   - apiVersion: configurator.dev/v1alpha1
     kind: Flow
     metadata: {name: roll}
@@ -27,7 +28,7 @@ objects:
             scripts:
               - {wait: {signals: [go]}}
               - {requests: [{name: note, put: {key: "{name}", value: "{uid} {run} {seed}"}}], event: opened}
-        - {name: check, handler: root, parameters: {script: {fail: {message: no capacity, fatal: true}}}}
+        - {name: check, handler: root, parameters: {script: {fail: {message: no capacity, isFatal: true}}}}
   - {apiVersion: v1, kind: ConfigMap, metadata: {name: web, namespace: default, labels: {tier: gold}}}
   - {apiVersion: v1, kind: ConfigMap, metadata: {name: api, namespace: default, labels: {tier: gold, paused: "true"}}}
 steps:
@@ -38,9 +39,9 @@ steps:
       kind: Command
       metadata: {name: go, namespace: default}
       spec: {configurator: rollouts, target: {name: web, uid: uid-of(ConfigMap default/web)}, verb: Signal, signal: {name: go}, by: tester}
-  - delete: {apiVersion: configurator.dev/v1alpha1, kind: Flow, name: roll}
+  - delete: {apiVersion: configurator.dev/v1alpha1, kind: Flow, name: spare}
 expect:
   objects:
     - {apiVersion: configurator.dev/v1alpha1, kind: Command, metadata: {name: go, namespace: default}, status: {phase: Done}}
     - {apiVersion: configurator.dev/v1alpha1, kind: Configurator, metadata: {name: rollouts}}
-  absent: [{apiVersion: configurator.dev/v1alpha1, kind: Flow, name: roll}]
+  absent: [{apiVersion: configurator.dev/v1alpha1, kind: Flow, name: spare}]
