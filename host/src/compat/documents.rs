@@ -163,7 +163,7 @@ fn watch(fields: &mut Map<String, Value>) -> Result<(), String> {
     let (group, version, labels) = (take("group")?, take("version")?, take("labelSelector")?);
     fields.insert("apiVersion".into(), api_version(&group, &version).into());
     if !labels.is_empty() {
-        let selector = configurator_apiserver::label_selector(&labels)
+        let selector = configurator_schema::labels::label_selector(&labels)
             .map_err(|error| format!("spec.watch.labelSelector: {error}; rewrite the selector"))?;
         fields.insert("labelSelector".into(), selector);
     }
