@@ -110,28 +110,7 @@ impl Outcome {
     #[must_use]
     pub fn unmet(&self, scenario: &Scenario) -> Vec<String> {
         let expect = &scenario.expect;
-        let mut unmet = Vec::new();
-        let mut waiting_message = None;
-        for notice in &self.notices {
-            match notice {
-                Notice::Refused { reason, message } => {
-                    unmet.push(format!(
-                        "the host refused the Configurator: {reason}: {message}"
-                    ));
-                }
-                Notice::Waiting { message } => waiting_message = Some(message),
-                Notice::Started { .. } => waiting_message = None,
-                Notice::Loading { .. }
-                | Notice::Swapped { .. }
-                | Notice::CanaryStarted { .. }
-                | Notice::RolledBack { .. }
-                | Notice::Bootstrapped { .. }
-                | Notice::Stopped => {}
-            }
-        }
-        if let Some(message) = waiting_message {
-            unmet.push(format!("the Configurator does not run: {message}"));
-        }
+        let mut unmet = refusals(&self.notices);
         for (expected, found) in expect.objects.iter().zip(&self.expected_objects) {
             match found {
                 None => unmet.push(format!(
@@ -222,6 +201,33 @@ fn is_same(accepted: &[u8], actual: &str) -> bool {
         remove_reach_advice(&mut actual);
     }
     accepted == actual
+}
+
+/// Returns the reasons why the host refused the Configurator, or still waits to run it.
+pub(crate) fn refusals(notices: &[Notice]) -> Vec<String> {
+    let mut reasons = Vec::new();
+    let mut waiting_message = None;
+    for notice in notices {
+        match notice {
+            Notice::Refused { reason, message } => {
+                reasons.push(format!(
+                    "the host refused the Configurator: {reason}: {message}"
+                ));
+            }
+            Notice::Waiting { message } => waiting_message = Some(message),
+            Notice::Started { .. } => waiting_message = None,
+            Notice::Loading { .. }
+            | Notice::Swapped { .. }
+            | Notice::CanaryStarted { .. }
+            | Notice::RolledBack { .. }
+            | Notice::Bootstrapped { .. }
+            | Notice::Stopped => {}
+        }
+    }
+    if let Some(message) = waiting_message {
+        reasons.push(format!("the Configurator does not run: {message}"));
+    }
+    reasons
 }
 
 /// Removes the advice from refusals of requests to other namespaces, which the golden files of release 0.1.0 lack.

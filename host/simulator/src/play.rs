@@ -127,7 +127,15 @@ pub(super) fn play_with_faults(
             },
         })
     });
-    played.map_err(|error| setup(error.to_string()))
+    played.map_err(|error| {
+        // A step that needs a webhook fails if the Configurator does not run.
+        setup(
+            match crate::outcome::refusals(&recorder.seen().notices).pop() {
+                Some(refusal) => format!("{error}\n{refusal}"),
+                None => error.to_string(),
+            },
+        )
+    })
 }
 
 struct World<'a> {

@@ -296,3 +296,14 @@ fn validate_checks_the_names_of_the_handlers() -> Result<()> {
     }
     Ok(())
 }
+
+#[test]
+fn a_failed_step_of_a_scenario_names_the_missing_module() -> Result<()> {
+    let scenario =
+        guests::workspace().join("tests/scenarios/webhooks-default-validate-and-convert.yaml");
+    let output = Program::new("simulate")
+        .arg(scenario)
+        .without_env("CONFIGURATOR_MODULES")
+        .output()?;
+    contains(&String::from_utf8(output.stdout)?, "webhooks.wasm")
+}
