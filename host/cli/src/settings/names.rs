@@ -380,7 +380,7 @@ mod tests {
                 warning: CONFIGURATOR_ is not a setting and is ignored; the nearest setting is CONFIGURATOR_GRACE_SECONDS
                 warning: CONFIGURATOR_IMAGE is not a setting and is ignored; the nearest setting is CONFIGURATOR_NAMESPACES
                 warning: CONFIGURATOR_VERSION is not a setting and is ignored; the nearest setting is CONFIGURATOR_METRICS_LISTEN
-                warning: CONFIGURATOR_HOME is not a setting and is ignored; the nearest setting is CONFIGURATOR_CONTEXT
+                warning: CONFIGURATOR_HOME is not a setting and is ignored; the nearest setting is CONFIGURATOR_WEBHOOKS__NAME
                 warning: CONFIGURATOR_LOG_LEVEL is not a setting and is ignored; the nearest setting is CONFIGURATOR_LOG
                 warning: CONFIGURATOR_MODULE is not a setting and is ignored; the nearest setting is CONFIGURATOR_MODULES
                 warning: CONFIGURATOR_GRACE is not a setting and is ignored; the nearest setting is CONFIGURATOR_GRACE_SECONDS
