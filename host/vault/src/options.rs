@@ -331,7 +331,7 @@ mod tests {
         check(
             r#"{"address": "https://a", "adress": "b", "auth": {"method": "token"}}"#,
             expect![
-                "unknown field `adress`, expected one of `address`, `addresses`, `namespace`, `mount`, `prefix`, `ca`, `timeout_seconds`, `auth` at line 1 column 33"
+                "unknown field `adress`, expected one of `address`, `addresses`, `namespace`, `mount`, `prefix`, `ca`, `timeout_seconds`, `grants`, `auth` at line 1 column 33"
             ],
         );
     }
