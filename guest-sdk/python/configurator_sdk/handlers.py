@@ -25,6 +25,12 @@ class _Handler(NamedTuple):
 _HANDLERS: dict[str, _Handler] = {}
 
 
+def _check_name(name: object) -> None:
+    # Without parentheses, a decorator receives the function, and would register nothing.
+    if callable(name):
+        raise TypeError(f'a handler needs a name; add ("{getattr(name, "__name__", "NAME")}") to its decorator')
+
+
 def handler(
     name: str,
     *,
@@ -44,6 +50,7 @@ def handler(
     - `capabilities`: the maximum capabilities that the handler needs, in the form of the Configurator's `spec.capabilities`. The host
       refuses to run the module if a Configurator grants less. If omitted, the handler declares no capabilities.
     """
+    _check_name(name)
 
     def register(run: Decorated) -> Decorated:
         if not name:

@@ -4,7 +4,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any
 
-from .handlers import handler
+from .handlers import _check_name, handler
 from .inputs import Input
 from .outputs import Output
 
@@ -53,6 +53,7 @@ def defaulter(name: str) -> Callable[[Review], Review]:
 
 def converter(name: str) -> Callable[[Convert], Convert]:
     """Registers a function that converts an object in place to the version in its second argument. The host then sets `apiVersion`."""
+    _check_name(name)
 
     def register(convert: Convert) -> Convert:
         @handler(name)
@@ -66,6 +67,8 @@ def converter(name: str) -> Callable[[Convert], Convert]:
 
 
 def _admission(name: str, *, is_mutating: bool) -> Callable[[Review], Review]:
+    _check_name(name)
+
     def register(review: Review) -> Review:
         @handler(name)
         def run(input: Input) -> Output:

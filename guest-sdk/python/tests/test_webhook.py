@@ -31,3 +31,8 @@ class WebhookTest(unittest.TestCase):
     def test_a_returned_value_is_a_failure(self):
         with self.assertRaisesRegex(HandlerError, "must return None"):
             call(webhook.validator, lambda app, request: False)
+
+    def test_a_decorator_without_a_name_is_refused(self):
+        for decorator in (handlers.handler, webhook.validator, webhook.defaulter, webhook.converter):
+            with self.subTest(decorator.__name__), self.assertRaisesRegex(TypeError, r'add \("call"\)'):
+                decorator(call)
