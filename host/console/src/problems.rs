@@ -20,7 +20,7 @@ use crate::watched::{Object, Summary};
 const GRACE: Duration = Duration::from_secs(10);
 
 /// The place of a problem.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Subject {
     pub configurator: ObjectRef,
     /// `None` stands for the Configurator itself.

@@ -1,6 +1,5 @@
 //! The overview: what needs a person, and all Configurators.
 
-use std::collections::HashSet;
 use std::sync::Arc;
 
 use configurator_host::resource::Configurator;
@@ -9,7 +8,7 @@ use maud::{Markup, html};
 
 use super::configurator::{counts, health};
 use super::layout::Page;
-use crate::problems::{Problems, Subject};
+use crate::problems::Problems;
 use crate::reader::Reader;
 use crate::route::Route;
 use crate::watched::{Object, Summary, Watched};
@@ -19,14 +18,12 @@ use crate::widgets::{Tone, card, figures, forms};
 
 pub(super) async fn page(reader: &Reader) -> Page {
     let problems = all_problems(reader).await;
-    let subjects = |is_failure: bool| {
-        let matching = problems
+    let count = |is_failure: bool| {
+        let groups = problems
+            .0
             .iter()
-            .filter(|(_, finding)| finding.cause.is_failure() == is_failure);
-        matching
-            .map(|(subject, _)| subject)
-            .collect::<HashSet<&Subject>>()
-            .len() as u64
+            .filter(|(cause, _)| cause.is_failure() == is_failure);
+        groups.map(|(_, group)| group.len() as u64).sum::<u64>()
     };
     let objects = reader
         .configurators
@@ -42,10 +39,10 @@ pub(super) async fn page(reader: &Reader) -> Page {
         ("Objects", objects, Tone::Idle),
         (
             "Failing",
-            subjects(true) + unlisted_failures(reader),
+            count(true) + unlisted_failures(reader),
             Tone::Bad,
         ),
-        ("Waiting", subjects(false), Tone::Waiting),
+        ("Waiting", count(false), Tone::Waiting),
     ];
     let is_complete = reader.gaps().is_empty() && reader.app.cluster.outage().is_none();
     let body = html! {
