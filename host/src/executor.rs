@@ -280,9 +280,9 @@ impl Executor {
                 let sink = request.operation.sink();
                 let span = tracing::info_span!(
                     "request",
-                    name = request.name,
+                    name = redactor.redact(&request.name),
                     sink = sink.name(),
-                    operation = %request.operation,
+                    operation = %redactor.display(&request.operation),
                     fault = tracing::field::Empty,
                 );
                 let mut scope = scope();

@@ -1,7 +1,7 @@
 //! Redacts the secrets that a run has seen from logs and messages.
 
 use std::collections::BTreeSet;
-use std::fmt::Write as _;
+use std::fmt::{self, Display, Write as _};
 use std::sync::OnceLock;
 
 use aho_corasick::{AhoCorasick, MatchKind};
@@ -129,6 +129,14 @@ impl Redactor {
                 finder.replace_all(text, &replacements)
             }
         }
+    }
+
+    /// Returns a value that displays with its secrets redacted. It does no work until then.
+    pub(crate) fn display(&self, value: impl Display) -> impl Display {
+        fmt::from_fn(move |formatter| match self.is_empty() {
+            true => value.fmt(formatter),
+            false => formatter.write_str(&self.redact(&value.to_string())),
+        })
     }
 
     /// Returns the value with its secrets redacted. Strings and field names go through [`redact`](Self::redact), and a number that contains

@@ -153,7 +153,7 @@ impl Driver {
     /// Executes steps until the run ends or pauses. Boxes the futures of optional features, so that other runs do not copy them.
     async fn run_steps(mut self, mut step: Step) -> RunOutcome<Run> {
         loop {
-            self.redact_failed_read(&mut step);
+            self.redact_failure(&mut step);
             step = match step {
                 Step::Call(call) => self.call(&call).await,
                 Step::Execute(plan) if self.context.sets.is_some() && self.run.is_reading() => {

@@ -495,9 +495,9 @@ impl MemberActions<'_> {
         let sink = operation.sink();
         let span = tracing::info_span!(
             "request",
-            name = %name,
+            name = %self.redactor.display(name),
             sink = sink.name(),
-            operation = %operation,
+            operation = %self.redactor.display(operation),
             fault = tracing::field::Empty,
         );
         let mut scope = scope_for(self.run, self.run.members().first(), &name.to_string());

@@ -2,7 +2,9 @@
 
 use anyhow::Result;
 use configurator_tests::program::SECRET_KEY;
+use configurator_tests::{configurator, guests};
 use expect_test::expect;
+use serde_json::json;
 
 use crate::logs::secret_values;
 use crate::sandbox::Sandbox;
@@ -56,6 +58,43 @@ fn runs_calls_and_requests_are_sent_as_spans_without_secrets() -> Result<()> {
     assert_eq!(secrets.len(), 2);
     for secret in secrets.iter().map(String::as_str).chain([SECRET_KEY]) {
         assert!(!contains(&sent, secret), "a secret was sent");
+    }
+    Ok(())
+}
+
+#[test]
+fn a_secret_in_a_key_reaches_neither_a_span_nor_a_refusal() -> Result<()> {
+    let (sandbox, server) = (Sandbox::new()?, Server::start()?);
+    let login = json!({"namespace": "default", "name": "login"});
+    let mut manifests = json!({"apiVersion": "v1", "kind": "Secret", "metadata": login, "stringData": {"parameter": "hunter2hunter2"}}).to_string();
+    for name in ["allowed", "refused"] {
+        let mut manifest = configurator::scripted(
+            name,
+            json!({"apiVersion": "v1", "kind": "Namespace", "fieldSelector": "metadata.name=default"}),
+            json!({"requests": [{"name": "put", "put": {"key": format!("{name}-{{parameter}}"), "value": "1"}}]}),
+            json!({"configstore": [{"prefixes": ["allowed"], "verbs": ["update"]}]}),
+        );
+        manifest["spec"]["parametersFrom"] = json!([{"secret": login}]);
+        manifests += &format!("\n---\n{manifest}");
+    }
+    sandbox.write("keys.yaml", &format!("---\n{manifests}"))?;
+    let mut host = sandbox
+        .host("-f keys.yaml --until-settled --log info --modules")
+        .arg(guests::folder()?)
+        .arg(format!("--otlp-endpoint=http://{}", server.address))
+        .start()?;
+    let mut sent = Vec::new();
+    while !host.has_exited()? {
+        if let Some(request) = server.try_next()? {
+            sent.extend_from_slice(&request.body);
+            request.respond("200 OK")?;
+        }
+    }
+    host.wait_for_exit()?;
+    let shown = String::from_utf8_lossy(&sent).into_owned() + &host.stderr();
+    assert!(!shown.contains("hunter2"), "{shown}");
+    for key in ["allowed-[redacted]", "refused-[redacted]"] {
+        assert!(shown.contains(key), "{key}: {shown}");
     }
     Ok(())
 }

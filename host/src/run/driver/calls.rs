@@ -6,7 +6,7 @@ use std::sync::Arc;
 use configurator_core::document::Document;
 use configurator_core::fault::Fault;
 use configurator_core::handler::{CallFault, CallLimits, HandlerError, HandlerOutput, Outcome};
-use configurator_core::rounds::{READ_PREFIX, is_suspension};
+use configurator_core::rounds::is_suspension;
 use configurator_core::run::{Call, Finish, Pause, Step, host_failure};
 use configurator_guest::log::no_log;
 use configurator_guest::module::Module;
@@ -134,16 +134,14 @@ impl Driver {
         Ok(Some(context.guest.with_random_key(key)))
     }
 
-    /// Redacts the failure of a suspended call's read. The SDK names a read after its target, which may come from a secret.
-    pub(super) fn redact_failed_read(&self, step: &mut Step) {
+    /// Redacts the failure that ends an attempt. A handler may have put a secret into the name or the target of a request.
+    pub(super) fn redact_failure(&self, step: &mut Step) {
         if let Step::Pause(Pause::Resend { failure, .. } | Pause::Park { failure, .. })
         | Step::Finish(
             Finish::Restart { failure, .. }
             | Finish::Failed { failure, .. }
             | Finish::Split { failure },
         ) = step
-            && (failure.request_name.starts_with(READ_PREFIX)
-                || failure.fault.message.contains(READ_PREFIX))
         {
             failure.request_name = self.redactor.redact(&failure.request_name);
             failure.fault.message = self.redactor.redact(&failure.fault.message);
