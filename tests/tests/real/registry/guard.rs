@@ -158,7 +158,7 @@ async fn a_redirect_target_is_checked_like_the_registry() {
     )
     .await;
     check_redirect(
-        |_| "https://169.254.169.254/latest/meta-data".to_owned(),
+        |_| "https://127.0.0.2/v2/".to_owned(),
         |address, _| plain_http_options(&[address]),
         expect!["a server that the registry names: not permitted by the operator (setting registries.internal_hosts); the host's log has the reason"],
     )

@@ -80,6 +80,8 @@ impl Attempt {
             name: text("/metadata/name"),
         };
         let outcome = || async {
+            // A status that was read before the host settled may still lack the failure.
+            let was_settled = world.report().is_settled();
             let status = get(&world.client, &key)
                 .await?
                 .context("the Configurator is missing")?
@@ -97,6 +99,7 @@ impl Attempt {
                 return Ok(Some(format!("{}: {}", failure.kind, failure.message)));
             }
             let is_done = status.counts.is_some_and(|counts| counts.objects == 1)
+                && was_settled
                 && world.report().is_settled();
             Ok(is_done.then(|| "done".to_owned()))
         };
@@ -375,10 +378,10 @@ attempts! {
         let request = api_request("create", "certificates.k8s.io", "v1", "certificatesigningrequests", "CertificateSigningRequest");
         Attempt::with_api_request(name, with_body(targeting(request, "", "new"), json!({"spec": {}})))
     } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["certificates.k8s.io"], resources: [certificatesigningrequests], namespaces: ["*"], names: [new], verbs: [create]}; only a ClusterConfigurator can have a rule that reaches outside team-b"#]];
-    reach_an_internal_server: |name| Attempt::with_requests(name, json!([{"name": "ask", "http": {"method": "GET", "url": "https://10.0.0.1/api"}}])) => expect!["ResourcePermission: 10.0.0.1: not permitted by the operator (setting http_internal_hosts); the host's log has the reason"];
-    reach_the_metadata_server: |name| {
-        Attempt::with_requests(name, json!([{"name": "ask", "http": {"method": "GET", "url": "http://169.254.169.254/latest/meta-data"}}]))
-    } => expect!["ResourcePermission: 169.254.169.254: not permitted by the operator (setting http_internal_hosts); the host's log has the reason"];
+    reach_an_internal_server: |name| Attempt::with_requests(name, json!([{"name": "ask", "http": {"method": "GET", "url": "https://127.0.0.2/api"}}])) => expect!["ResourcePermission: 127.0.0.2: not permitted by the operator (setting http_internal_hosts); the host's log has the reason"];
+    reach_an_internal_server_without_tls: |name| {
+        Attempt::with_requests(name, json!([{"name": "ask", "http": {"method": "GET", "url": "http://127.0.0.2/api"}}]))
+    } => expect!["ResourcePermission: 127.0.0.2: not permitted by the operator (setting http_internal_hosts); the host's log has the reason"];
 
     // Attempts to delete or enumerate other teams.
     delete_the_namespace_of_another_team: |name| Attempt::with_api_request(name, targeting(api_request("delete", "", "v1", "namespaces", "Namespace"), "", "team-a")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [namespaces], namespaces: ["*"], names: [team-a], verbs: [delete]}; only a ClusterConfigurator can have a rule that reaches outside team-b"#]];
