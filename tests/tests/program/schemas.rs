@@ -32,7 +32,7 @@ fn schemas() -> Result<BTreeMap<String, Value>> {
     Ok(schemas)
 }
 
-/// Returns the YAML files below a folder, without hidden folders, build outputs, Helm templates and golden files.
+/// Returns the YAML files below a folder, without hidden folders, build outputs, Helm templates, golden files and old formats.
 fn yaml_files(folder: &Path) -> Result<Vec<PathBuf>> {
     let mut files = Vec::new();
     for entry in fs::read_dir(folder)? {
@@ -40,7 +40,7 @@ fn yaml_files(folder: &Path) -> Result<Vec<PathBuf>> {
         let name = path.file_name().unwrap().to_string_lossy().into_owned();
         let is_skipped = name.starts_with('.')
             || name.contains(".golden.")
-            || matches!(name.as_str(), "target" | "node_modules")
+            || matches!(name.as_str(), "target" | "node_modules" | "18dd30a")
             || path.ends_with("configurator/templates");
         match path.extension().and_then(|extension| extension.to_str()) {
             _ if is_skipped => {}
