@@ -10,7 +10,7 @@ const CORE_INSTANCES: u32 = 32;
 const MEMORIES: u32 = 4;
 /// The maximum number of tables in one component.
 pub(crate) const TABLES: u32 = 8;
-/// The maximum number of elements in one table. The largest table of a JavaScript module has 7,688.
+/// The maximum number of elements in one table. A Go module with the Kubernetes types has about 13,000.
 pub(crate) const TABLE_ELEMENTS: usize = 20_000;
 /// The maximum bytes of a memory that a slot keeps resident between instances, because page faults dominate the cost of an instance. All
 /// slots together keep at most an eighth of the guest memory budget resident. That memory does not count against the budget.
