@@ -12,7 +12,7 @@ use configurator_core::digest::digest_of;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::request::ObjectRef;
 use k8s_openapi::api::core::v1::Namespace;
-use kube::api::{Api, ApiResource, DynamicObject, ListParams};
+use kube::api::{Api, ApiResource, ListParams};
 use kube::core::GroupVersionKind;
 use kube::discovery::{self, Scope};
 use kube::{Client, ResourceExt as _};
@@ -24,7 +24,7 @@ use crate::machine::state_store::{LoadedState, RefusedState, StateStore};
 use crate::objects;
 use crate::resource::flow::{ClusterFlow, Flow};
 use crate::resource::object_set::ObjectSet;
-use crate::resource::{self, ClusterConfigurator, Stored};
+use crate::resource::{self, ClusterConfigurator, Stored, key_of};
 use crate::seal::{Evidence, HostKey, StateKey, random};
 use crate::sets::{InventoryStore, RefusedInventory};
 use crate::sinks::configstore::ConfigStore;
@@ -353,13 +353,6 @@ impl Reviewer<'_> {
             }
         }
         self.review
-    }
-}
-
-fn key_of(object: &DynamicObject) -> ObjectRef {
-    ObjectRef {
-        namespace: object.namespace().unwrap_or_default(),
-        name: object.name_any(),
     }
 }
 
