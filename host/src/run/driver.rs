@@ -496,6 +496,9 @@ impl Driver {
 
     async fn end(mut self, end: RunEnd) -> RunOutcome<Run> {
         self.suspended_log = None;
+        if let Some(message) = self.run.entry_error_mut() {
+            *message = self.redactor.redact(message);
+        }
         let departed = self.run.take_departed();
         if self.machine.is_none() {
             self.publish_progress(&end, &departed).await;

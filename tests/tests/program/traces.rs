@@ -67,7 +67,7 @@ fn a_secret_in_a_key_reaches_neither_a_span_nor_a_refusal() -> Result<()> {
     let (sandbox, server) = (Sandbox::new()?, Server::start()?);
     let login = json!({"namespace": "default", "name": "login"});
     let mut manifests = json!({"apiVersion": "v1", "kind": "Secret", "metadata": login, "stringData": {"parameter": "hunter2hunter2"}}).to_string();
-    for name in ["allowed", "refused"] {
+    for name in ["allowed", "refused", "machine"] {
         let mut manifest = configurator::scripted(
             name,
             json!({"apiVersion": "v1", "kind": "Namespace", "fieldSelector": "metadata.name=default"}),
@@ -75,6 +75,10 @@ fn a_secret_in_a_key_reaches_neither_a_span_nor_a_refusal() -> Result<()> {
             json!({"configstore": [{"prefixes": ["allowed"], "verbs": ["update"]}]}),
         );
         manifest["spec"]["parametersFrom"] = json!([{"secret": login}]);
+        if name == "machine" {
+            let script = manifest["spec"]["parameters"]["root"].take();
+            configurator::make_machine(&mut manifest, script);
+        }
         manifests += &format!("\n---\n{manifest}");
     }
     sandbox.write("keys.yaml", &format!("---\n{manifests}"))?;
@@ -95,6 +99,12 @@ fn a_secret_in_a_key_reaches_neither_a_span_nor_a_refusal() -> Result<()> {
     assert!(!shown.contains("hunter2"), "{shown}");
     for key in ["allowed-[redacted]", "refused-[redacted]"] {
         assert!(shown.contains(key), "{key}: {shown}");
+    }
+    // These files hold the Events and the state of the machine.
+    for file in ["data/cluster.redb", "data/config.redb"] {
+        let stored = std::fs::read(sandbox.path(file))?;
+        assert!(!contains(&stored, "-hunter2"), "{file} has the secret");
+        assert!(contains(&stored, "machine-[redacted]"), "{file}");
     }
     Ok(())
 }

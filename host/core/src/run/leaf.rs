@@ -89,6 +89,11 @@ impl Run {
         (run, step)
     }
 
+    /// Returns the message that the machine will store for a failed entry, so that the host can redact it.
+    pub fn entry_error_mut(&mut self) -> Option<&mut String> {
+        Some(&mut self.leaf.as_mut()?.failure.as_mut()?.error.message)
+    }
+
     /// Takes the result of the entry, and the results for the next leaf. Returns `None` if the run belongs to a chain or has not finished.
     pub fn take_entry_result(&mut self) -> Option<(EntryResult, Vec<(String, ResultEntry)>)> {
         let leaf = self.leaf.as_mut()?;
