@@ -13,6 +13,7 @@ pub mod gate;
 pub mod guests;
 pub mod incidents;
 pub mod intercepted;
+pub mod loopback;
 pub mod machine;
 pub mod operator;
 pub mod pipeline_plan;

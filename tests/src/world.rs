@@ -176,6 +176,7 @@ impl World {
             Some(_) => DefaultPolicy::Allowed,
             None => DefaultPolicy::Denied,
         };
+        crate::loopback::confine();
         let builder = Host::builder()
             .client(cluster)
             .default_policy(default_policy)
@@ -386,7 +387,9 @@ impl World {
     pub async fn kill(self) -> Result<()> {
         self.tasks.abort();
         self.stop.cancel();
-        Ok(self.running.await?)
+        self.running.await?;
+        crate::loopback::assert_nothing_refused();
+        Ok(())
     }
 
     /// Stops the host and returns when it has ended.
@@ -395,7 +398,9 @@ impl World {
     /// Fails if the host's task panicked.
     pub async fn stop(self) -> Result<()> {
         self.stop.cancel();
-        Ok(self.running.await?)
+        self.running.await?;
+        crate::loopback::assert_nothing_refused();
+        Ok(())
     }
 }
 

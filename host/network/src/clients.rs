@@ -17,6 +17,7 @@ use tokio::time::Instant;
 
 use super::address::AddressClass;
 use super::custom_tls::CustomTls;
+use super::loopback::{self, Confined};
 use super::names::{NameResolver, SystemResolver};
 use super::trust::Trust;
 use super::{
@@ -277,11 +278,14 @@ impl Clients {
             .pool_max_idle_per_host(self.options.idle_connections)
             .http2_keep_alive_interval(PING_INTERVAL)
             .http2_keep_alive_timeout(PING_INTERVAL);
-        let builder = match (self.proxy(url), &self.options.egress) {
+        let proxy = self.proxy(url);
+        let builder =
+            loopback::confine(builder, url, proxy.as_deref()).map_err(NetworkError::Unresolved)?;
+        let builder = match (proxy, &self.options.egress) {
             (Some(proxy), _) => builder.proxy(
                 Proxy::all(proxy).map_err(|error| NetworkError::Client(error.without_url()))?,
             ),
-            (None, EgressPolicy::Public(_)) => builder.no_proxy().dns_resolver(guard),
+            (None, EgressPolicy::Public(_)) => builder.no_proxy().dns_resolver(Confined(guard)),
             (None, EgressPolicy::Anywhere) if proxy::is_exempt(url) => builder.no_proxy(),
             // The builder itself reads `ALL_PROXY`.
             (None, EgressPolicy::Anywhere) => builder,
@@ -389,6 +393,81 @@ impl Resolve for Guard {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[derive(Debug)]
+    struct Fixed(Vec<IpAddr>);
+
+    #[async_trait::async_trait]
+    impl NameResolver for Fixed {
+        async fn resolve(&self, _: &str) -> std::io::Result<Vec<IpAddr>> {
+            Ok(self.0.clone())
+        }
+    }
+
+    /// Returns whether the guard permits a name with these addresses. It builds no client.
+    async fn permits(listed: &str, name: &str, addresses: &[&str]) -> bool {
+        let addresses = addresses.iter().map(|address| address.parse().unwrap());
+        let guard = Guard {
+            options: Arc::new(ClientOptions {
+                egress: EgressPolicy::Public(vec![listed.parse().unwrap()]),
+                names: Arc::new(Fixed(addresses.collect())),
+                ..ClientOptions::default()
+            }),
+            domain: String::new(),
+            authority: format!("{name}:4321"),
+        };
+        match guard.resolve(name).await {
+            Ok(_) => true,
+            Err(NetworkError::NotPermitted { .. }) => false,
+            Err(error) => panic!("{error}"),
+        }
+    }
+
+    #[tokio::test]
+    async fn a_name_with_a_forbidden_address_is_refused() {
+        let listed = "*.shop.svc:* = private";
+        for address in [
+            "127.0.0.1",
+            "0.0.0.0",
+            "169.254.169.254",
+            "169.254.170.2",
+            "168.63.129.16",
+            "100.100.100.200",
+            "192.0.0.192",
+            "100.64.0.1",
+            "198.18.0.1",
+            "203.0.113.1",
+            "224.0.0.1",
+            "255.255.255.255",
+            "::",
+            "::1",
+            "::7f00:1",
+            "::ffff:127.0.0.1",
+            "::ffff:169.254.169.254",
+            "64:ff9b::a9fe:a9fe",
+            "64:ff9b:1::a9fe:a9fe",
+            "2001:0:7f00:1::",
+            "2002:a9fe:a9fe::",
+            "2606:4700::5efe:7f00:1",
+            "fd00:ec2::254",
+            "fe80::1",
+            "ff02::1",
+        ] {
+            for name in ["hooks.shop.svc", "hooks.example.com"] {
+                assert!(!permits(listed, name, &[address]).await, "{address}");
+                // An allowed address does not hide a forbidden one.
+                assert!(
+                    !permits(listed, name, &["1.1.1.1", address]).await,
+                    "{address}"
+                );
+            }
+        }
+        assert!(permits(listed, "hooks.example.com", &["1.1.1.1"]).await);
+        assert!(permits(listed, "hooks.shop.svc", &["10.0.0.7"]).await);
+        assert!(!permits(listed, "hooks.example.com", &["10.0.0.7"]).await);
+        let listed = "hooks.shop.svc:* = private 127.0.0.1";
+        assert!(!permits(listed, "hooks.shop.svc", &["169.254.169.254"]).await);
+    }
 
     #[tokio::test(start_paused = true)]
     async fn least_recently_used_clients_and_idle_domains_are_evicted() {

@@ -10,6 +10,7 @@ mod address;
 mod clients;
 mod custom_tls;
 mod internal_host;
+mod loopback;
 mod names;
 pub mod proxy;
 mod trust;
@@ -20,6 +21,8 @@ pub use self::address::AddressClass;
 pub use self::clients::{ClientOptions, Clients, NetworkError, authority, describe_client_error};
 pub use self::custom_tls::CustomTls;
 pub use self::internal_host::{InternalHost, InternalHostError};
+#[doc(hidden)]
+pub use self::loopback::confine_to_loopback;
 pub use self::names::{NameResolver, SystemResolver};
 pub use self::trust::Trust;
 

@@ -132,22 +132,8 @@ impl HttpSink {
         scope: &Scope,
     ) -> Result<SinkResponse, Fault> {
         let target = call.map_or(&request.url, |call| &call.url);
-        // Messages show only the host of a URL, because the rest may hold credentials.
-        let url: reqwest::Url = target
-            .parse()
-            .map_err(|error| generic_fault(format!("the URL cannot be read: {error}")))?;
-        // The connection must go to the same host that passed the capability check.
-        let checked = host_of(target).ok_or_else(|| {
-            generic_fault(
-                "the URL must be http or https, with a host and without credentials".into(),
-            )
-        })?;
+        let url = parse_url(target)?;
         let target_host = authority(&url);
-        if checked != target_host {
-            return Err(generic_fault(format!(
-                "the host of the URL is ambiguous: {checked:?} is parsed as {target_host:?}"
-            )));
-        }
         let method = reqwest::Method::from_bytes(request.method.as_bytes())
             .map_err(|_| generic_fault(format!("{:?} is not an HTTP method", request.method)))?;
         let mut outgoing = self.start(method, url, call, scope)?;
@@ -221,6 +207,25 @@ impl HttpSink {
             changed: !is_safe(&request.method),
         })
     }
+}
+
+/// Parses the URL of a request. Refuses a host that parsers read differently.
+fn parse_url(target: &str) -> Result<reqwest::Url, Fault> {
+    // Messages show only the host of a URL, because the rest may hold credentials.
+    let url: reqwest::Url = target
+        .parse()
+        .map_err(|error| generic_fault(format!("the URL cannot be read: {error}")))?;
+    // The connection must go to the same host that passed the capability check.
+    let checked = host_of(target).ok_or_else(|| {
+        generic_fault("the URL must be http or https, with a host and without credentials".into())
+    })?;
+    let target_host = authority(&url);
+    if checked != target_host {
+        return Err(generic_fault(format!(
+            "the host of the URL is ambiguous: {checked:?} is parsed as {target_host:?}"
+        )));
+    }
+    Ok(url)
 }
 
 /// Validates a header for sending. Error messages name the header but never show its value.
@@ -297,3 +302,6 @@ impl Sink for HttpSink {
         Ok(())
     }
 }
+
+#[cfg(test)]
+mod tests;

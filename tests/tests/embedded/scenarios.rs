@@ -219,7 +219,7 @@ fn an_unplayable_scenario_reports_the_reason() {
         |text| {
             text.replace(
                 "{file: scripted.wasm}",
-                "{oci: {reference: 'ghcr.io/team/scripted:1'}}",
+                "{oci: {reference: '127.0.0.1:0/team/scripted:1'}}",
             )
         },
         expect![

@@ -121,7 +121,7 @@ fn additional_modules_are_checked_like_the_main_one() -> Result<()> {
     )?;
     check(
         "file: extra.wasm",
-        "oci: {reference: a.example/b, pullSecret: {namespace: other, name: c}}",
+        "oci: {reference: '127.0.0.1:0/b', pullSecret: {namespace: other, name: c}}",
         expect![[
             r#"spec.modules.extra.oci.pullSecret.namespace: a Configurator reaches only its namespace, default, not "other": leave it out, or use a ClusterConfigurator"#
         ]],

@@ -152,7 +152,7 @@ fn validate_reports_every_error_with_its_location() -> Result<()> {
     // Only a host checks a remote module.
     let remote = good.replace(
         "{file: pod_config.wasm}",
-        "{oci: {reference: 'ghcr.io/team/pod-config:1'}}",
+        "{oci: {reference: '127.0.0.1:0/team/pod-config:1'}}",
     );
     sandbox.write("elsewhere.yaml", &remote)?;
     expect![[r#"
@@ -213,7 +213,7 @@ spec: {weight: 2, namespaceSelector: {matchExpressions: [{key: team, operator: E
 fn validate_checks_settings() -> Result<()> {
     let sandbox = Sandbox::new()?;
     let shared =
-        "in_cluster = true\netcd.endpoints = [\"https://etcd:2379\"]\nsharding.shards = 2\n";
+        "in_cluster = true\netcd.endpoints = [\"https://127.0.0.1:0\"]\nsharding.shards = 2\n";
     sandbox.write("settings.toml", shared)?;
     let validate = |arguments: &str| sandbox.program("validate", arguments);
     expect![[r#"
@@ -225,7 +225,7 @@ fn validate_checks_settings() -> Result<()> {
           sharding.shards: sharding requires a shared secret store, but the embedded store belongs to one host. Each host would generate its own secrets and reject the states that other hosts sealed; set vault.addresses and vault.auth, or pass --cluster-store
         ✓ pod-config.yaml pod-config
     "#]].assert_eq(&validate("--config settings.toml pod-config.yaml --modules modules").fails()?);
-    let vault = "[vault]\naddresses = [\"https://vault:8200\"]\nauth = {method = \"kubernetes\", role = \"configurator\"}\n";
+    let vault = "[vault]\naddresses = [\"https://127.0.0.1:0\"]\nauth = {method = \"kubernetes\", role = \"configurator\"}\n";
     sandbox.write("settings.toml", &format!("{shared}{vault}"))?;
     expect![[r#"
         ✓ settings.toml

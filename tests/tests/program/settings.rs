@@ -278,8 +278,8 @@ fn variables_of_a_kubernetes_service_with_the_same_name_are_ignored() -> Result<
     let sandbox = Sandbox::new()?;
     let program = sandbox
         .program("run", "-f pod-config.yaml --until-settled")
-        .env("CONFIGURATOR_SERVICE_HOST", "10.0.0.1")
-        .env("CONFIGURATOR_PORT_80_TCP", "tcp://10.0.0.1:80")
+        .env("CONFIGURATOR_SERVICE_HOST", "127.0.0.1")
+        .env("CONFIGURATOR_PORT_80_TCP", "tcp://127.0.0.1:0")
         .env("CONFIGURATOR_MODULES", "nowhere:modules");
     let output = program.output()?;
     assert!(output.status.success(), "{output:?}");

@@ -460,8 +460,8 @@ mod tests {
         };
         let copies = Arc::new(copies);
         let open = registries("{}").copies(copies.clone());
-        let tag = "example.com/team/a:1".to_owned();
-        let other = format!("example.com/team/a@sha256:{}", "0".repeat(64));
+        let tag = "127.0.0.1:0/team/a:1".to_owned();
+        let other = format!("127.0.0.1:0/team/a@sha256:{}", "0".repeat(64));
         // The source rejects a record that is stored under another manifest's name.
         let names = [&tag, &other].map(|name| {
             RecordNames::new(

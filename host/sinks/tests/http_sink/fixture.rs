@@ -13,6 +13,7 @@ use configurator_core::result::SinkResponse;
 use configurator_network::NameResolver;
 use configurator_sinks::Scope;
 use configurator_sinks::http::{HttpOptions, HttpSink};
+use configurator_tests::loopback;
 use configurator_tests::unlimited::execute;
 use configurator_tests::world::WAIT_TIMEOUT;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -203,9 +204,9 @@ pub fn options(internal_hosts: &[&str]) -> HttpOptions {
     }
 }
 
-/// Returns a sink that may connect to any server on this machine.
+/// Returns a sink that may connect to any server on this machine. It resolves no name.
 pub fn local_sink() -> HttpSink {
-    sink(&["* = 127.0.0.1 ::1"])
+    sink_with(&Arc::default(), &["* = 127.0.0.1 ::1"])
 }
 
 /// An in-memory name resolver that queries no DNS server.
@@ -285,9 +286,10 @@ pub async fn send_as(
     scope: &Scope,
 ) -> Result<SinkResponse, Fault> {
     let operation = Operation::Http(request);
-    tokio::time::timeout(WAIT_TIMEOUT, execute(sink, &operation, scope))
-        .await
-        .expect("the sink did not respond")
+    loopback::confine();
+    let result = tokio::time::timeout(WAIT_TIMEOUT, execute(sink, &operation, scope)).await;
+    loopback::assert_nothing_refused();
+    result.expect("the sink did not respond")
 }
 
 /// Renders the result of a request as readable text.

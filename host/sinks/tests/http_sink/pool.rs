@@ -65,8 +65,8 @@ async fn a_name_is_checked_for_each_configurator_and_each_connection() {
     let url = format!("http://hooks.shop.svc{port}/");
     names.set("hooks.shop.svc", &["127.0.0.1"]);
     send_as(&sink, get(&*url), &scope_of("a")).await.unwrap();
-    // The name now resolves to a different address, as in a DNS rebinding attack.
-    names.set("hooks.shop.svc", &["169.254.169.254"]);
+    // The name now also has a forbidden address, as in a DNS rebinding attack. The first address is still the server's.
+    names.set("hooks.shop.svc", &["127.0.0.1", "::1"]);
     // The existing connection still goes to the original address.
     send_as(&sink, get(&*url), &scope_of("a")).await.unwrap();
     let refused = send_as(&sink, get(&*url), &scope_of("b")).await;

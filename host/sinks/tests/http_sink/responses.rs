@@ -150,8 +150,7 @@ async fn an_unreachable_server_is_an_outage() {
     assert_eq!(fault.kind.reaction(), Reaction::Park);
     assert!(fault.message.contains("tcp connect error: "), "{fault}");
 
-    // The label is too long for a DNS name, so the resolver sends no query.
-    let name = format!("{}.invalid", "a".repeat(64));
+    let name = "unknown.invalid";
     let fault = send(&local_sink(), get(format!("http://{name}/")))
         .await
         .unwrap_err();
@@ -192,13 +191,12 @@ async fn faults_do_not_reveal_the_content_of_requests_or_responses() {
         faults.push(send_as(&permissive, request(&server.url("")), &scope).await);
     }
     let refused = format!("http://{}", unused_address().await);
-    let unknown = format!("http://{}.invalid", "a".repeat(64));
     for url in [
-        &refused,
-        &unknown,
-        "http://127.1",
-        "http://u:s3cret@127.0.0.1",
-        "ftp://127.0.0.1",
+        refused.as_str(),
+        "http://unknown.invalid",
+        "http://127.1:0",
+        "http://u:s3cret@127.0.0.1:0",
+        "ftp://127.0.0.1:0",
         "//s3cret",
     ] {
         faults.push(send(&permissive, request(url)).await);

@@ -130,6 +130,7 @@ async fn an_endpoint_receives_only_requests_that_a_rule_allows() {
     let internal = HOSTS.iter().filter_map(|(_, canonical)| *canonical);
     let internal = internal
         .flat_map(|host| ports.map(|port| format!("{host}:{port}=127.0.0.1").parse().unwrap()));
+    configurator_tests::loopback::confine();
     let sink = HttpSink::new(HttpOptions {
         internal_hosts: internal.collect(),
         names: Arc::new(LocalhostResolver),
@@ -197,4 +198,5 @@ async fn an_endpoint_receives_only_requests_that_a_rule_allows() {
         sent > super::cases(200) && refused > super::cases(200),
         "too few cases cover one of the outcomes"
     );
+    configurator_tests::loopback::assert_nothing_refused();
 }

@@ -86,7 +86,7 @@ async fn a_config_map_source_without_a_digest_or_with_a_second_source_is_refused
             "needs a digest",
         ),
         (
-            json!({"file": "a.wasm", "oci": {"reference": "a/b"}}),
+            json!({"file": "a.wasm", "oci": {"reference": "127.0.0.1:0/a/b"}}),
             "needs one source",
         ),
         (json!({}), "needs one source"),

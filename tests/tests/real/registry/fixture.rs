@@ -26,6 +26,7 @@ pub fn variant(number: u8) -> Vec<u8> {
 }
 
 pub fn options(server: &RegistryServer) -> RegistryOptions {
+    configurator_tests::loopback::confine();
     RegistryOptions {
         ca: vec![CaCertificates::from_pem(&std::fs::read(&server.ca).unwrap()).unwrap()],
         egress: EgressPolicy::Public(vec![server.address.parse().unwrap()]),

@@ -8,6 +8,7 @@ use configurator_host::modules::oci::{Login, Reference, Registries, Registry, Re
 use configurator_host::modules::{ModulePolicies, ModulePolicy, ModuleSource as _};
 use configurator_host::network::EgressPolicy;
 use configurator_host::resource::ModuleSpec;
+use configurator_tests::loopback;
 use expect_test::{Expect, expect};
 
 use crate::registry::mock_registry::{
@@ -58,13 +59,16 @@ async fn server(
 
 /// Pulls a module and describes the result.
 async fn pull(address: &str, login: Login, options: &RegistryOptions) -> String {
+    loopback::confine();
     let reference: Reference = format!("{address}/team/a:1").parse().unwrap();
     let registry = Registry::new(reference, login, options).unwrap();
     let pull = async {
         let artifact = registry.artifact().await?;
         registry.component(&artifact).await
     };
-    match pull.await {
+    let result = pull.await;
+    loopback::assert_nothing_refused();
+    match result {
         Ok(bytes) => format!("{} bytes", bytes.len()),
         Err(error) => error.to_string(),
     }
@@ -158,7 +162,7 @@ async fn a_redirect_target_is_checked_like_the_registry() {
     )
     .await;
     check_redirect(
-        |_| "https://127.0.0.2/v2/".to_owned(),
+        |other| format!("https://{other}/v2/"),
         |address, _| plain_http_options(&[address]),
         expect!["a server that the registry names: not permitted by the operator (setting registries.internal_hosts); the host's log has the reason"],
     )
@@ -340,6 +344,7 @@ async fn messages_contain_no_text_from_a_response() {
         format!("HTTP/1.1 {line}\r\nx: {SECRET}\r\ncontent-length: {length}\r\n\r\n{body}")
             .into_bytes()
     };
+    let (forbidden, ..) = server(open_registry).await;
     let responses = [
         error_response("400 s3cret", SECRET),
         error_response("418 s3cret", r#"{"errors": [{"code": "s3cret", "message": "s3cret"}]}"#),
@@ -352,10 +357,10 @@ async fn messages_contain_no_text_from_a_response() {
         error_response("307 s3cret", SECRET),
         unauthorized("Bearer realm=\"s3cret\""),
         unauthorized("Bearer realm=\"s3cret://s3cret/\""),
-        unauthorized("Bearer realm=\"http://s3cret/\""),
-        redirect("http://s3cret/"),
+        unauthorized(&format!("Bearer realm=\"http://{forbidden}/s3cret\"")),
+        redirect(&format!("http://{forbidden}/s3cret")),
         redirect("s3cret://s3cret/"),
-        redirect("https://10.0.0.1/s3cret"),
+        redirect(&format!("https://{forbidden}/s3cret")),
         ok(SECRET.as_bytes()),
         ok(br#"{"schemaVersion": "s3cret"}"#),
         ok(br#"{"schemaVersion": 2, "mediaType": {"s3cret": 1}}"#),
@@ -377,7 +382,7 @@ async fn messages_contain_no_text_from_a_response() {
         .await;
         let raw = String::from_utf8_lossy(&raw);
         assert!(
-            !outcome.contains(SECRET) && !outcome.contains("10.0.0.1"),
+            !outcome.contains(SECRET) && !outcome.contains("127.0.0.1"),
             "{raw}\n{outcome}"
         );
         assert!(!outcome.ends_with("bytes"), "{raw}\n{outcome}");

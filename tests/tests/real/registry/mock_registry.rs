@@ -172,6 +172,7 @@ pub fn module(address: &str) -> Value {
 
 /// Returns the options to reach local servers without TLS.
 pub fn plain_http_options(servers: &[&String]) -> RegistryOptions {
+    configurator_tests::loopback::confine();
     let inner = servers.iter().map(|server| server.parse().unwrap());
     RegistryOptions {
         egress: EgressPolicy::Public(inner.collect()),

@@ -199,10 +199,10 @@ async fn check_later_phases(scene: Scene) -> Result<()> {
     let apply = |name| json!({"name": name, "apply": merged(entry(name, "1")["object"].take(), json!({"metadata": {"namespace": scene.name}}))});
     let request = scene.request_with_spec(&json!({
         "chain": {"phases": [{"name": "root"}, {"name": "second", "handler": "root"}, {"name": "third", "handler": "root"}]},
-        "capabilities": {"http": [{"hosts": ["hooks.example"], "methods": ["POST"]}]},
+        "capabilities": {"http": [{"hosts": ["127.0.0.1:0"], "methods": ["POST"]}]},
         "parameters": {
             "root": {"graph": true, "requests": [merged(apply("c"), json!({"dependsOn": ["b"]})), merged(apply("b"), json!({"readyWhen": "false"}))]},
-            "second": {"requests": [merged(apply("d"), json!({"declarative": true})), {"name": "hook", "http": {"method": "POST", "url": "https://hooks.example/x"}}]},
+            "second": {"requests": [merged(apply("d"), json!({"declarative": true})), {"name": "hook", "http": {"method": "POST", "url": "https://127.0.0.1:0/x"}}]},
             "third": {"requests": [apply("never")]},
         },
     }));
@@ -215,7 +215,7 @@ async fn check_later_phases(scene: Scene) -> Result<()> {
           wait    request "b" (its object must be ready)
           create  ConfigMap NS/c (request "c")
           create  ConfigMap NS/d (request "d"; approximate: it depends on simulated results)
-          send    POST https://hooks.example (request "hook"; approximate: a dry run is unsupported)
+          send    POST https://127.0.0.1:0 (request "hook"; approximate: a dry run is unsupported)
           note: the plan ends before third, which needs the response to a request that was not sent
         Plan for 1 owner: 3 to create, 1 to send.
     "#]],

@@ -24,9 +24,15 @@ impl NameResolver for Loopback {
     }
 }
 
+/// Returns a label that is too long for a DNS query. A client that bypasses the proxy fails without sending one.
+fn long_label() -> String {
+    "a".repeat(64)
+}
+
 async fn send_requests(port: &str) -> Result<()> {
+    configurator_tests::loopback::confine();
     let options = VaultOptions::new(
-        vec!["https://vault.test:8200".into()],
+        vec![format!("https://{}.test:8200", long_label())],
         VaultAuth::token("t"),
     );
     VaultSecretStore::new(options)?.probe().await.unwrap_err();
@@ -59,6 +65,7 @@ async fn send_requests(port: &str) -> Result<()> {
             .client("", &format!("https://127.0.0.1:{port}").parse()?)
             .is_err()
     );
+    configurator_tests::loopback::assert_nothing_refused();
     Ok(())
 }
 
@@ -97,6 +104,6 @@ async fn only_vault_and_the_listed_registries_use_the_proxy() -> Result<()> {
         CONNECT vault.test:8200, login: false
         CONNECT registry.listed.test:443, login: true
     "#]]
-    .assert_eq(&seen.lock().unwrap());
+    .assert_eq(&seen.lock().unwrap().replace(&long_label(), "vault"));
     Ok(())
 }

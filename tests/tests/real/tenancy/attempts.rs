@@ -378,10 +378,10 @@ attempts! {
         let request = api_request("create", "certificates.k8s.io", "v1", "certificatesigningrequests", "CertificateSigningRequest");
         Attempt::with_api_request(name, with_body(targeting(request, "", "new"), json!({"spec": {}})))
     } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["certificates.k8s.io"], resources: [certificatesigningrequests], namespaces: ["*"], names: [new], verbs: [create]}; only a ClusterConfigurator can have a rule that reaches outside team-b"#]];
-    reach_an_internal_server: |name| Attempt::with_requests(name, json!([{"name": "ask", "http": {"method": "GET", "url": "https://127.0.0.2/api"}}])) => expect!["ResourcePermission: 127.0.0.2: not permitted by the operator (setting http_internal_hosts); the host's log has the reason"];
+    reach_an_internal_server: |name| Attempt::with_requests(name, json!([{"name": "ask", "http": {"method": "GET", "url": "https://127.0.0.1:0/api"}}])) => expect!["ResourcePermission: 127.0.0.1:0: not permitted by the operator (setting http_internal_hosts); the host's log has the reason"];
     reach_an_internal_server_without_tls: |name| {
-        Attempt::with_requests(name, json!([{"name": "ask", "http": {"method": "GET", "url": "http://127.0.0.2/api"}}]))
-    } => expect!["ResourcePermission: 127.0.0.2: not permitted by the operator (setting http_internal_hosts); the host's log has the reason"];
+        Attempt::with_requests(name, json!([{"name": "ask", "http": {"method": "GET", "url": "http://127.0.0.1:0/api"}}]))
+    } => expect!["ResourcePermission: 127.0.0.1:0: not permitted by the operator (setting http_internal_hosts); the host's log has the reason"];
 
     // Attempts to delete or enumerate other teams.
     delete_the_namespace_of_another_team: |name| Attempt::with_api_request(name, targeting(api_request("delete", "", "v1", "namespaces", "Namespace"), "", "team-a")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [namespaces], namespaces: ["*"], names: [team-a], verbs: [delete]}; only a ClusterConfigurator can have a rule that reaches outside team-b"#]];
