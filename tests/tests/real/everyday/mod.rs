@@ -4,6 +4,7 @@ mod finalizers;
 mod generated;
 mod keeping;
 mod objects;
+mod promises;
 mod recovery;
 mod stage;
 mod statuses;

@@ -7,7 +7,8 @@ use std::sync::{Arc, Mutex};
 use anyhow::Result;
 use configurator_apiserver::ApiServerOptions;
 use configurator_host::call_mode::CallMode;
-use configurator_host::clock::{Clock as _, VirtualClock};
+use configurator_host::clock::{Clock as _, SystemClock, VirtualClock};
+use configurator_host::host::HostBuilder;
 use configurator_host::objects;
 use configurator_host::resource::definitions;
 use configurator_tests::world::{Servers, StoreLocation, World, apply};
@@ -41,16 +42,7 @@ pub struct Stage {
 impl Stage {
     /// Starts on this cluster, or else on an embedded API in virtual time.
     pub async fn start(cluster: Option<&Cluster>, namespace: &str) -> Result<Self> {
-        let mut servers = StoreLocation::default().open().await?;
-        let clock = VirtualClock::starting_at("2026-01-01T00:00:00Z".parse()?);
-        let options = ApiServerOptions::new(move || {
-            jiff::Timestamp::from_millisecond(clock.now().as_millis()).unwrap()
-        });
-        let server = servers.server.take().unwrap().fork(options).await?;
-        let client = cluster.map_or_else(
-            || Client::new(server, "default"),
-            |cluster| cluster.client.clone(),
-        );
+        let mut stage = Self::open(cluster, namespace).await?;
         let group = format!("{namespace}.example");
         let resources = [
             ("", "configmaps"),
@@ -58,7 +50,6 @@ impl Stage {
             (&*group, "buckets"),
         ];
         let rules = resources.map(|(group, plural)| json!({"apiGroups": [group], "resources": [plural], "verbs": ["get", "apply", "delete", "watch"]}));
-        let object = |kind, name, fields| member(kind, name, fields)["object"].take();
         let spec = json!({
             "serviceAccountName": "keeper",
             "watch": {"apiVersion": "v1", "kind": "ConfigMap", "labelSelector": {"matchLabels": {"owner": "yes"}}},
@@ -74,49 +65,15 @@ impl Stage {
             "keeper",
             json!({"metadata": metadata, "spec": spec}),
         );
-        let file = tempfile::NamedTempFile::with_suffix(".yaml")?;
-        std::fs::write(&file, configurator.to_string())?;
-        let printed: Vec<Value> =
-            configurator_yaml::from_multiple(&rbac(&[file.path()], "--namespace default"))?;
-        let policy = json!({"spec": {"namespaceSelector": {"matchLabels": {"team": namespace}}, "capabilities": {"kubernetes": rules}}});
-        let objects = [
-            buckets(&group, 1),
-            object(
-                ("v1", "Namespace"),
-                namespace,
-                json!({"metadata": {"labels": {"team": namespace}}}),
-            ),
-            object(("v1", "ServiceAccount"), "configurator", json!({})),
-            object(
-                ("v1", "ServiceAccount"),
-                "keeper",
-                json!({"metadata": metadata}),
-            ),
-            object(
-                ("configurator.dev/v1alpha1", "ConfiguratorPolicy"),
-                namespace,
-                policy,
-            ),
-            configurator,
-        ];
-        let definitions = Vec::from_iter(cluster.into_iter().flat_map(|_| definitions()));
-        for object in definitions.iter().chain(&objects).chain(&printed) {
-            apply(&client, object).await?;
-        }
-        let host = match cluster {
-            Some(cluster) => {
-                let kubeconfig = Kubeconfig::from_yaml(
-                    &cluster.kubeconfig("default", &cluster.token("default", "configurator")),
-                )?;
-                Client::try_from(
-                    kube::Config::from_custom_kubeconfig(kubeconfig, &Default::default()).await?,
-                )?
-            }
-            None => client.clone(),
-        };
-        let writes = Arc::<Mutex<Vec<String>>>::default();
+        let (printed, host) = stage
+            .install(
+                cluster,
+                [buckets(&group, 1), configurator],
+                ("default", "configurator"),
+            )
+            .await?;
         let (log, guarded) = (
-            writes.clone(),
+            stage.writes.clone(),
             cluster.is_none().then(|| namespace.to_owned()),
         );
         let service = tower::service_fn(move |request: Request<Body>| {
@@ -127,22 +84,91 @@ impl Stage {
             }
             send(host.clone(), guarded.clone(), request)
         });
-        servers.cluster = Client::new(service, "default").into();
-        let role = printed
+        stage.servers.cluster = Client::new(service, "default").into();
+        stage.role = printed
             .into_iter()
             .find(|object| object["kind"] == "Role" && object["metadata"]["name"] == ROLE_NAME)
             .unwrap();
-        let mut stage = Self {
+        stage.restart().await?;
+        Ok(stage)
+    }
+
+    /// Opens the servers, without a Configurator or a host.
+    pub async fn open(cluster: Option<&Cluster>, namespace: &str) -> Result<Self> {
+        let mut servers = StoreLocation::default().open().await?;
+        let clock = VirtualClock::starting_at("2026-01-01T00:00:00Z".parse()?);
+        let options = ApiServerOptions::new(move || {
+            jiff::Timestamp::from_millisecond(clock.now().as_millis()).unwrap()
+        });
+        let server = servers.server.take().unwrap().fork(options).await?;
+        let client = cluster.map_or_else(
+            || Client::new(server, "default"),
+            |cluster| cluster.client.clone(),
+        );
+        Ok(Self {
             client,
             namespace: namespace.to_owned(),
-            role,
-            writes,
+            role: Value::Null,
+            writes: Arc::default(),
             world: None,
             servers,
             clock: cluster.is_none().then_some(clock),
+        })
+    }
+
+    /// Applies a definition, a Configurator and all that it needs. Returns the printed roles, and a client for this account of the host.
+    pub async fn install(
+        &self,
+        cluster: Option<&Cluster>,
+        [definition, configurator]: [Value; 2],
+        (home, account): (&str, &str),
+    ) -> Result<(Vec<Value>, Client)> {
+        let namespace = &self.namespace;
+        let file = tempfile::NamedTempFile::with_suffix(".yaml")?;
+        std::fs::write(&file, format!("---\n{definition}\n---\n{configurator}"))?;
+        let flags = format!("--namespace {home} --name {account}");
+        let printed: Vec<Value> = configurator_yaml::from_multiple(&rbac(&[file.path()], &flags))?;
+        let mut capabilities = configurator["spec"]["capabilities"].clone();
+        capabilities["kubernetes"].as_array_mut().unwrap().extend([
+            json!({"apiGroups": [definition["spec"]["group"]], "resources": ["*"], "verbs": ["watch"]}),
+            json!({"apiGroups": [""], "resources": ["secrets"], "verbs": ["get"]}),
+        ]);
+        let policy = json!({"spec": {"namespaceSelector": {"matchLabels": {"team": namespace}}, "capabilities": capabilities}});
+        let objects = [
+            definition,
+            object(
+                ("v1", "Namespace"),
+                namespace,
+                json!({"metadata": {"labels": {"team": namespace}}}),
+            ),
+            object(
+                ("v1", "ServiceAccount"),
+                account,
+                json!({"metadata": {"namespace": home}}),
+            ),
+            object(
+                ("v1", "ServiceAccount"),
+                "keeper",
+                json!({"metadata": {"namespace": namespace}}),
+            ),
+            object(
+                ("configurator.dev/v1alpha1", "ConfiguratorPolicy"),
+                namespace,
+                policy,
+            ),
+            configurator,
+        ];
+        let definitions = Vec::from_iter(cluster.into_iter().flat_map(|_| definitions()));
+        for object in definitions.iter().chain(&objects).chain(&printed) {
+            apply(&self.client, object).await?;
+        }
+        let Some(cluster) = cluster else {
+            return Ok((printed, self.client.clone()));
         };
-        stage.restart().await?;
-        Ok(stage)
+        let kubeconfig =
+            Kubeconfig::from_yaml(&cluster.kubeconfig(home, &cluster.token(home, account)))?;
+        let config = kube::Config::from_custom_kubeconfig(kubeconfig, &Default::default()).await?;
+        Ok((printed, Client::try_from(config)?))
     }
 
     pub async fn stop(&mut self) -> Result<()> {
@@ -154,12 +180,27 @@ impl Stage {
 
     pub async fn restart(&mut self) -> Result<()> {
         self.stop().await?;
-        let world = World::start_on(self.servers.clone(), |builder| match self.clock {
-            Some(clock) => builder.clock(clock).call_mode(CallMode::Inline),
-            None => builder,
-        });
-        self.world = Some(world.await?);
+        self.world = Some(self.start_host(|builder| builder).await?);
         Ok(())
+    }
+
+    /// Starts a host that the caller owns.
+    pub async fn start_host(
+        &self,
+        change: impl FnOnce(HostBuilder) -> HostBuilder,
+    ) -> Result<World> {
+        let world = World::start_on(self.servers.clone(), |builder| match self.clock {
+            Some(clock) => change(builder.clock(clock).call_mode(CallMode::Inline)),
+            None => change(builder),
+        });
+        world.await
+    }
+
+    /// Returns the time of the hosts, in milliseconds.
+    pub fn now(&self) -> i64 {
+        self.clock
+            .map_or_else(|| SystemClock.now(), |clock| clock.now())
+            .as_millis()
     }
 
     pub async fn api(&self, (api_version, kind): (&str, &str)) -> Result<Api<DynamicObject>> {
@@ -175,6 +216,10 @@ impl Stage {
         object["metadata"]["namespace"] = json!(self.namespace);
         apply(&self.client, &object).await
     }
+}
+
+pub fn object(kind: (&str, &str), name: &str, fields: Value) -> Value {
+    member(kind, name, fields)["object"].take()
 }
 
 /// Sends a request of the host. In the `guarded` namespace, refuses the tenant without its Role, and new members under a quota.

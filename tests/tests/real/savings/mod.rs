@@ -4,5 +4,5 @@ mod counts;
 mod differential;
 mod equivalence;
 mod stage;
-mod tap;
+pub mod tap;
 mod workloads;

@@ -1,0 +1,150 @@
+//! The features that a seed combines, and their manifests.
+
+use serde_json::{Value, json};
+
+use super::dice::Dice;
+use crate::everyday::stage::object;
+
+pub const SITE: (&str, &str) = ("everyday.example/v1", "Site");
+/// The time between two ticks, in milliseconds.
+pub const TICK: i64 = 60_000;
+
+#[derive(Debug, Clone, Copy)]
+pub struct Combination {
+    pub form: Form,
+    pub cache: bool,
+    pub dependencies: bool,
+    pub schedule: Schedule,
+    pub requeue: bool,
+    pub status: bool,
+    pub conditions: bool,
+    pub set: bool,
+    pub finalizer: bool,
+    pub endpoint: bool,
+    pub tenant: bool,
+    pub hosts: usize,
+    /// The number of Sites. Four make the cache widen its watches.
+    pub sites: usize,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub enum Form {
+    StraightLine,
+    Phases,
+    Batch,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub enum Schedule {
+    None,
+    WithEvents,
+    Only,
+}
+
+impl Combination {
+    pub fn draw(dice: &Dice) -> Self {
+        let form = dice.pick(&[Form::StraightLine, Form::Phases, Form::Batch]);
+        Self {
+            form,
+            cache: !dice.one_in(3),
+            dependencies: !dice.one_in(3),
+            schedule: dice.pick(&[
+                Schedule::None,
+                Schedule::None,
+                Schedule::WithEvents,
+                Schedule::Only,
+            ]),
+            requeue: dice.one_in(4),
+            status: !dice.one_in(3),
+            conditions: dice.one_in(2),
+            set: dice.one_in(2) && form != Form::Batch,
+            finalizer: dice.one_in(2),
+            endpoint: dice.one_in(2),
+            tenant: dice.one_in(2),
+            hosts: dice.pick(&[1, 1, 2]),
+            sites: dice.pick(&[1, 2, 2, 4]),
+        }
+    }
+
+    /// Returns whether a change of something that the handler reads leads to a run, sooner or later.
+    pub fn follows_reads(&self) -> bool {
+        self.dependencies || self.requeue || self.schedule != Schedule::None
+    }
+
+    pub fn kind(&self) -> (&'static str, &'static str) {
+        let kind = if self.tenant {
+            "Configurator"
+        } else {
+            "ClusterConfigurator"
+        };
+        ("configurator.dev/v1alpha1", kind)
+    }
+
+    /// Returns the Configurator, which has the name of the namespace.
+    pub fn configurator(&self, namespace: &str) -> Value {
+        let rule = |group: &str, plural: &str, verbs: &[&str]| json!({"apiGroups": [group], "resources": [plural], "namespaces": [namespace], "verbs": verbs});
+        let mut verbs = vec!["get", "list", "create", "apply", "delete"];
+        verbs.extend(self.set.then_some("watch"));
+        let mut spec = json!({
+            "watch": {"apiVersion": SITE.0, "kind": SITE.1, "namespaces": [namespace], "resyncPeriod": "0s"},
+            "module": {"file": "everyday.wasm"},
+            "chain": {"phases": [{"name": "read"}, {"name": "write"}]},
+            "statusConditions": self.conditions,
+            "deletion": {"phases": [{"name": "clean"}]},
+            "parameters": {"status": self.status, "set": self.set, "endpoint": self.endpoint, "requeue": self.requeue, "ticks": self.schedule == Schedule::Only},
+            "capabilities": {"kubernetes": [rule("", "configmaps", &verbs), rule("everyday.example", "sites", &["list"])]},
+        });
+        let endpoint = json!({
+            "endpoints": [{"name": "billing", "url": "https://billing.example", "header": {"secret": {"name": "billing", "namespace": namespace}}}],
+            "capabilities": {"http": [{"hosts": ["billing.example"], "methods": ["POST"]}]},
+        });
+        let patches = [
+            (
+                self.form == Form::StraightLine,
+                json!({"chain": {"phases": [{"name": "reconcile"}]}}),
+            ),
+            (self.form == Form::Batch, json!({"chain": {"batch": {}}})),
+            (self.cache, json!({"cache": {"reads": true}})),
+            (self.dependencies, json!({"cache": {"dependencies": true}})),
+            (
+                self.schedule != Schedule::None,
+                json!({"watch": {"schedule": {"cron": "* * * * *"}}}),
+            ),
+            (
+                self.schedule == Schedule::Only,
+                json!({"watch": {"events": []}}),
+            ),
+            (self.set, json!({"sets": {}})),
+            (
+                self.finalizer || self.set,
+                json!({"deletion": {"by": "Finalizer"}}),
+            ),
+            (self.endpoint, endpoint),
+            (self.tenant, json!({"serviceAccountName": "keeper"})),
+        ];
+        for (_, patch) in patches.iter().filter(|(applies, _)| *applies) {
+            json_patch::merge(&mut spec, patch);
+        }
+        let metadata = match self.tenant {
+            true => json!({"namespace": namespace}),
+            false => json!({"labels": {"team": namespace}}),
+        };
+        object(
+            self.kind(),
+            namespace,
+            json!({"metadata": metadata, "spec": spec}),
+        )
+    }
+}
+
+/// Returns the definition of [`SITE`].
+pub fn definition() -> Value {
+    let schema = json!({"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": true}});
+    let version = json!({"name": "v1", "served": true, "storage": true, "schema": schema, "subresources": {"status": {}}});
+    let spec = json!({"group": "everyday.example", "scope": "Namespaced", "names": {"kind": "Site", "plural": "sites"}, "versions": [version]});
+    object(
+        ("apiextensions.k8s.io/v1", "CustomResourceDefinition"),
+        "sites.everyday.example",
+        json!({"spec": spec}),
+    )
+}

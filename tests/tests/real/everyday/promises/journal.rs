@@ -1,0 +1,191 @@
+//! The record of what the hosts did.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard};
+
+use async_trait::async_trait;
+use configurator_core::authorization::AuthorizedOperation;
+use configurator_core::fault::Fault;
+use configurator_core::handler::{CallFault, HandlerOutput};
+use configurator_core::plan::Plan;
+use configurator_core::queue::RunCause;
+use configurator_core::result::{RequestResult, SinkResponse};
+use configurator_core::run::{Call, Chain, Finish, Run, RunEnd};
+use configurator_core::time::Timestamp;
+use configurator_host::observer::RunObserver;
+use configurator_host::sinks::{Scope, Sink};
+use serde::Deserialize;
+use serde_json::Value;
+use tokio::time::Instant;
+
+use super::oracles::Promise;
+
+/// The records of one seed. Clones share them.
+#[derive(Clone)]
+pub struct Journal {
+    records: Arc<Mutex<Records>>,
+    start: Instant,
+}
+
+#[derive(Default)]
+pub struct Records {
+    /// The first evidence against each promise.
+    pub broken: BTreeMap<Promise, String>,
+    pub history: Vec<String>,
+    /// The attempts of each Site, in order.
+    pub attempts: BTreeMap<String, Vec<Attempt>>,
+    /// The host of each Site that is in a run.
+    pub running: BTreeMap<String, usize>,
+    pub writes: usize,
+}
+
+/// An attempt whose handler has returned its writes.
+#[derive(Clone)]
+pub struct Attempt {
+    /// The seconds since the start, as in the history.
+    pub at: f32,
+    pub host: usize,
+    pub cause: RunCause,
+    pub site: Value,
+    pub report: Report,
+    /// The idempotency key that the endpoint has received.
+    pub key: Option<String>,
+    pub has_succeeded: bool,
+}
+
+/// The handler's account of one call.
+#[derive(Clone, Deserialize)]
+pub struct Report {
+    /// A secure random number.
+    pub number: String,
+    pub tick: Option<Timestamp>,
+    /// The id for the status: the existing one, or else `number`.
+    pub id: String,
+    /// The data of the Site's copy before the run.
+    pub read: Value,
+    pub written: Value,
+}
+
+impl Journal {
+    pub fn start() -> Self {
+        Self {
+            records: Arc::default(),
+            start: Instant::now(),
+        }
+    }
+
+    pub fn lock(&self) -> MutexGuard<'_, Records> {
+        self.records.lock().unwrap()
+    }
+
+    pub fn seconds(&self) -> f32 {
+        self.start.elapsed().as_secs_f32()
+    }
+
+    pub fn note(&self, line: String) {
+        self.lock()
+            .history
+            .push(format!("{:.3} {line}", self.seconds()));
+    }
+
+    pub fn check(&self, promise: Promise, holds: bool, evidence: impl FnOnce() -> String) {
+        if !holds && !self.lock().broken.contains_key(&promise) {
+            self.note(format!("{promise:?} is broken"));
+            self.lock().broken.insert(promise, evidence());
+        }
+    }
+}
+
+/// The observer and the HTTP endpoint of one host. A restarted host has a new number.
+#[derive(Clone)]
+pub struct Witness {
+    pub journal: Journal,
+    pub host: usize,
+}
+
+impl Witness {
+    fn update_attempt(&self, site: &str, update: impl FnOnce(&mut Attempt)) {
+        let mut records = self.journal.lock();
+        let mut attempts = records.attempts.get_mut(site).into_iter().flatten();
+        if let Some(attempt) = attempts.rfind(|attempt| attempt.host == self.host) {
+            update(attempt);
+        }
+    }
+}
+
+impl RunObserver for Witness {
+    fn after_call(&self, run: &Run, call: &Call, result: &Result<HandlerOutput, CallFault>) {
+        let Self { journal, host } = self;
+        let is_first = call.handler != "write" && call.input.last.is_none();
+        for member in run.members() {
+            let name = member.key.name.to_string();
+            let other = journal.lock().running.insert(name.clone(), *host);
+            let is_alone = other.is_none_or(|other| other == *host && !is_first);
+            journal.check(Promise::OneRunAtOnce, is_alone, || {
+                format!("{name} runs on the hosts {host} and {other:?}")
+            });
+            let mut args = result.iter().flat_map(|output| &output.pass_through_args);
+            if let Some((_, report)) = args.find(|(key, _)| *key == name) {
+                journal.note(format!(
+                    "host {host} runs {name} ({}): {}",
+                    run.cause(),
+                    report.as_str()
+                ));
+                let attempt = Attempt {
+                    at: journal.seconds(),
+                    host: *host,
+                    cause: run.cause().clone(),
+                    site: member.object.to_value(),
+                    report: report.read().unwrap(),
+                    key: None,
+                    has_succeeded: false,
+                };
+                journal
+                    .lock()
+                    .attempts
+                    .entry(name)
+                    .or_default()
+                    .push(attempt);
+            }
+        }
+    }
+
+    fn after_requests(&self, run: &Run, _: &str, _: &Plan, results: &[RequestResult]) {
+        // An object may now leave its batch, which no hook reports.
+        if run.configurator().batch.is_some() && results.iter().any(|result| result.error.is_some())
+        {
+            for member in run.members() {
+                self.journal.lock().running.remove(&*member.key.name);
+            }
+        }
+    }
+
+    fn on_run_end(&self, run: &Run, end: &RunEnd) {
+        for member in run.members() {
+            let name = &*member.key.name;
+            self.journal
+                .note(format!("host {} ends {name}: {end:?}", self.host));
+            self.journal.lock().running.remove(name);
+            if run.chain() == Chain::Phases && *end == RunEnd::Finished(Finish::Succeeded) {
+                self.update_attempt(name, |attempt| attempt.has_succeeded = true);
+            }
+        }
+    }
+}
+
+#[async_trait]
+impl Sink for Witness {
+    async fn execute(&self, _: &AuthorizedOperation, scope: &Scope) -> Result<SinkResponse, Fault> {
+        let (site, _) = scope.request_name.split_once('/').unwrap();
+        self.journal
+            .note(format!("  bill {site}: {}", scope.idempotency_key));
+        self.update_attempt(site, |attempt| {
+            attempt.key = Some(scope.idempotency_key.clone())
+        });
+        Ok(SinkResponse::default())
+    }
+
+    async fn probe(&self) -> Result<(), Fault> {
+        Ok(())
+    }
+}

@@ -1,0 +1,265 @@
+//! The hosts and the objects of one seed, and what its user has asked for.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
+
+use anyhow::Result;
+use configurator_host::scope::HostScope;
+use configurator_host::shards::Sharding;
+use configurator_tests::world::World;
+use kube::Client;
+use kube::api::{Api, DeleteParams, DynamicObject, ListParams, Patch, PatchParams};
+use kube::core::Expression;
+use serde::Serialize;
+use serde_json::{Value, json};
+use tokio::task::JoinSet;
+
+use super::combination::{Combination, SITE, definition};
+use super::dice::Dice;
+use super::journal::{Journal, Witness};
+use super::roles::Roles;
+use super::wire::Wire;
+use crate::deploy::cluster::Cluster;
+use crate::everyday::pass;
+use crate::everyday::stage::{Stage, object};
+use crate::savings::tap::Tap;
+use crate::sets::scene::CONFIG_MAP;
+
+/// The number of ConfigMaps with generated names that each Site keeps.
+pub const POOL: usize = 3;
+/// The field manager of the second writer.
+pub const RIVAL: &str = "rival";
+
+pub struct Scene {
+    pub stage: Stage,
+    pub combination: Combination,
+    pub dice: Dice,
+    pub journal: Journal,
+    pub wire: Arc<Wire>,
+    pub tap: Tap,
+    /// The tasks that end the lags of watches.
+    pub lags: JoinSet<()>,
+    /// The name and the revision of each Site.
+    pub revisions: Vec<(&'static str, u32)>,
+    /// The value in the ConfigMap `settings`, which every Site copies.
+    pub level: u32,
+    pub sites: Api<DynamicObject>,
+    pub maps: Api<DynamicObject>,
+    client: Client,
+    hosts: Vec<(usize, World)>,
+    started_hosts: usize,
+}
+
+/// A place to which the handler writes a Site's data. Each has its own path through the host.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize)]
+pub enum Place {
+    Copy,
+    Member,
+    Status,
+}
+
+impl Place {
+    pub fn all(combination: &Combination) -> Vec<Self> {
+        let mut places = vec![Self::Copy];
+        places.extend(combination.set.then_some(Self::Member));
+        places.extend(combination.status.then_some(Self::Status));
+        places
+    }
+}
+
+impl Scene {
+    pub async fn open(cluster: Option<&Cluster>, seed: u64) -> Result<Self> {
+        let (dice, journal, tap) = (Dice::new(seed), Journal::start(), Tap::default());
+        let combination = Combination::draw(&dice);
+        let name = format!("seed-{seed}");
+        let stage = Stage::open(cluster, &name).await?;
+        let manifests = [definition(), combination.configurator(&name)];
+        let (printed, server) = stage
+            .install(cluster, manifests, ("default", &name))
+            .await?;
+        let host = format!("system:serviceaccount:default:{name}");
+        let wire = Arc::new(Wire {
+            server,
+            roles: cluster.is_none().then_some(Roles { printed, host }),
+            dice: Dice::new(!seed),
+            journal: journal.clone(),
+            losses: 0.into(),
+            refuses: false.into(),
+        });
+        Ok(Self {
+            sites: stage.api(SITE).await?,
+            maps: stage.api(CONFIG_MAP).await?,
+            client: tap.in_front_of(wire.clone().client()),
+            revisions: ["a", "b", "c", "d"].map(|name| (name, 0))[..combination.sites].into(),
+            level: 0,
+            lags: JoinSet::new(),
+            hosts: Vec::new(),
+            started_hosts: 0,
+            stage,
+            combination,
+            dice,
+            journal,
+            wire,
+            tap,
+        })
+    }
+
+    pub async fn start(&mut self) -> Result<()> {
+        let token = json!({"data": {"token": "bm90LWEtcmVhbC10b2tlbg=="}});
+        self.stage
+            .apply(object(("v1", "Secret"), "billing", token))
+            .await?;
+        self.change_settings().await?;
+        self.edit_all().await?;
+        self.start_hosts().await
+    }
+
+    /// Starts the hosts that are missing.
+    pub async fn start_hosts(&mut self) -> Result<()> {
+        while self.hosts.len() < self.combination.hosts {
+            self.started_hosts += 1;
+            let (host, name) = (self.started_hosts, &self.stage.namespace);
+            let witness = Witness {
+                journal: self.journal.clone(),
+                host,
+            };
+            let world = self.stage.start_host(|builder| {
+                let builder = builder
+                    .client(self.client.clone())
+                    .observer(witness.clone())
+                    .http_sink(witness);
+                // The seeds share a real server, so there even a single host needs a scope.
+                let shards = match self.combination.hosts {
+                    1 if self.wire.roles.is_some() => return builder,
+                    1 => 1,
+                    _ => 2,
+                };
+                let team = Expression::Equal("team".into(), name.clone());
+                let sharding = Sharding {
+                    shards,
+                    name: name.clone(),
+                    ..Sharding::new("default", &format!("host-{host}"))
+                };
+                builder
+                    .scope(HostScope::default().selector(team.into()))
+                    .sharding(sharding)
+            });
+            let world = world.await?;
+            self.hosts.push((host, world));
+        }
+        Ok(())
+    }
+
+    /// Ends one of the hosts.
+    pub async fn end_host(&mut self, is_killed: bool) -> Result<()> {
+        let (host, world) = self.hosts.remove(self.dice.below(self.hosts.len()));
+        match is_killed {
+            true => world.kill().await?,
+            false => world.stop().await?,
+        }
+        self.journal.note(format!("host {host} has ended"));
+        self.journal
+            .lock()
+            .running
+            .retain(|_, other| *other != host);
+        Ok(())
+    }
+
+    pub async fn kill_hosts(&mut self) -> Result<()> {
+        while !self.hosts.is_empty() {
+            self.end_host(true).await?;
+        }
+        Ok(())
+    }
+
+    /// Gives a Site its next revision. With `stamp`, each run writes the time to that place.
+    pub async fn edit(&mut self, index: usize, stamp: Option<Place>) -> Result<()> {
+        self.revisions[index].1 += 1;
+        let (name, revision) = self.revisions[index];
+        let spec = json!({"revision": revision.to_string(), "pool": POOL, "stamp": stamp});
+        self.stage
+            .apply(object(SITE, name, json!({"spec": spec})))
+            .await
+    }
+
+    async fn edit_all(&mut self) -> Result<()> {
+        for index in 0..self.revisions.len() {
+            self.edit(index, None).await?;
+        }
+        Ok(())
+    }
+
+    pub async fn change_settings(&mut self) -> Result<()> {
+        self.level += 1;
+        let fields = json!({"data": {"level": self.level.to_string()}});
+        self.stage
+            .apply(object(CONFIG_MAP, "settings", fields))
+            .await
+    }
+
+    /// Changes a field of the handler as a second writer.
+    pub async fn overwrite(&self, site: &str, place: Place) -> Result<()> {
+        if self.data(site, place).await?["color"] != "green" {
+            return Ok(());
+        }
+        let (params, patch) = (PatchParams::apply(RIVAL), json!({"data": {"color": "red"}}));
+        match place {
+            Place::Status => {
+                self.sites
+                    .patch_status(site, &params, &Patch::Merge(json!({"status": patch})))
+                    .await?
+            }
+            _ => {
+                self.maps
+                    .patch(&child(site, place), &params, &Patch::Merge(patch))
+                    .await?
+            }
+        };
+        Ok(())
+    }
+
+    /// Waits until the disturbances have ended. Edits the Sites if nothing else would make them read again.
+    pub async fn calm(&mut self) -> Result<()> {
+        while self.lags.join_next().await.is_some() {}
+        self.wire.losses.store(0, Relaxed);
+        if !self.combination.follows_reads() {
+            pass(15).await;
+            self.edit_all().await?;
+        }
+        self.journal.note("calm".into());
+        Ok(())
+    }
+
+    pub async fn delete_while_down(&mut self) -> Result<()> {
+        self.journal.note("the Sites are deleted".into());
+        self.end_host(false).await?;
+        for (name, _) in &self.revisions {
+            self.sites.delete(name, &DeleteParams::background()).await?;
+        }
+        self.start_hosts().await
+    }
+
+    /// Returns a Site's data at this place, or null.
+    pub async fn data(&self, site: &str, place: Place) -> Result<Value> {
+        Ok(match place {
+            Place::Status => json!(self.sites.get_opt(site).await?)["status"]["data"].take(),
+            _ => json!(self.maps.get_opt(&child(site, place)).await?)["data"].take(),
+        })
+    }
+
+    /// Returns a Site's ConfigMaps with the label `pool` or `job`.
+    pub async fn generated(&self, site: &str, label: &str) -> Result<Vec<DynamicObject>> {
+        let params = ListParams::default().labels(&format!("{label}={site}"));
+        Ok(self.maps.list(&params).await?.items)
+    }
+
+    pub async fn configurator(&self) -> Result<Value> {
+        self.stage
+            .get(self.combination.kind(), &self.stage.namespace)
+            .await
+    }
+}
+
+fn child(site: &str, place: Place) -> String {
+    format!("{site}-{place:?}").to_lowercase()
+}

@@ -1,0 +1,144 @@
+//! A layer between the hosts and their API. It delays requests, responses and events so that they interleave, and fails writes on command.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering::Relaxed};
+
+use anyhow::Result;
+use futures::StreamExt as _;
+use http::request::Parts;
+use http::{Request, Response};
+use http_body_util::{BodyStream, StreamBody};
+use kube::Client;
+use kube::client::Body;
+use serde_json::{Value, json};
+
+use super::dice::Dice;
+use super::journal::Journal;
+use super::oracles::Promise;
+use super::roles::{Access, Roles};
+
+const DELAYS: &[u64] = &[0, 0, 1, 3, 10, 40];
+
+pub struct Wire {
+    pub server: Client,
+    /// `None` if the server enforces the roles.
+    pub roles: Option<Roles>,
+    pub dice: Dice,
+    pub journal: Journal,
+    /// One bit for each of the next writes. If it is set, the write takes effect and its response is an error.
+    pub losses: AtomicU32,
+    /// True while admission refuses all writes of ConfigMaps.
+    pub refuses: AtomicBool,
+}
+
+impl Wire {
+    pub fn client(self: Arc<Self>) -> Client {
+        let service = tower::service_fn(move |request| {
+            let wire = self.clone();
+            async move {
+                wire.dice.pause(DELAYS).await;
+                let (parts, body) = wire.send(request).await?.into_parts();
+                let frames = BodyStream::new(body).then(move |frame| {
+                    let dice = wire.dice.clone();
+                    async move {
+                        dice.pause(DELAYS).await;
+                        frame
+                    }
+                });
+                anyhow::Ok(Response::from_parts(parts, StreamBody::new(frames.boxed())))
+            }
+        });
+        Client::new(service, "default")
+    }
+
+    async fn send(&self, request: Request<Body>) -> Result<Response<Body>> {
+        let (parts, body) = request.into_parts();
+        let Some(access) = Access::of(&parts) else {
+            return Ok(self.server.send(Request::from_parts(parts, body)).await?);
+        };
+        let Access {
+            verb,
+            resource,
+            name,
+            subresource,
+            ..
+        } = &access;
+        let is_write =
+            !parts.method.is_safe() && resource != "leases" && !resource.ends_with("reviews");
+        if is_write && resource == "configmaps" && self.refuses.load(Relaxed) {
+            return failure(403, "Forbidden", "exceeded quota: full");
+        }
+        let response = match &self.roles {
+            Some(roles) => self.send_under(roles, &access, parts, body).await?,
+            None => self.server.send(Request::from_parts(parts, body)).await?,
+        };
+        let code = response.status();
+        self.journal
+            .check(Promise::PrintedRolesSuffice, code != 403, || {
+                format!("{access:?}")
+            });
+        if is_write {
+            self.journal
+                .note(format!("  {verb} {resource} {name} {subresource}: {code}"));
+            self.journal.lock().writes += 1;
+            let losses = self
+                .losses
+                .fetch_update(Relaxed, Relaxed, |bits| Some(bits >> 1));
+            if losses.is_ok_and(|bits| bits & 1 == 1) {
+                self.journal.note("  the response is lost".into());
+                return failure(504, "Timeout", "the response is lost");
+            }
+        }
+        Ok(response)
+    }
+
+    async fn send_under(
+        &self,
+        roles: &Roles,
+        access: &Access,
+        mut parts: Parts,
+        body: Body,
+    ) -> Result<Response<Body>> {
+        let forbidden = || failure(403, "Forbidden", "the printed roles do not allow this");
+        let review = |status| respond(201, &json!({"metadata": {}, "spec": {}, "status": status}));
+        let user = parts.headers.remove("impersonate-user");
+        let user = user
+            .as_ref()
+            .map_or(Ok(&*roles.host), |user| user.to_str())?;
+        match &*access.resource {
+            _ if !roles.let_host_act_as(user) => forbidden(),
+            "selfsubjectreviews" => review(json!({"userInfo": {"username": user}})),
+            "selfsubjectaccessreviews" => {
+                let mut body: Value = serde_json::from_slice(&body.collect_bytes().await?)?;
+                let asked = serde_json::from_value(body["spec"]["resourceAttributes"].take())?;
+                review(json!({"allowed": roles.allow(user, &asked)}))
+            }
+            _ if !roles.allow(user, access) => forbidden(),
+            _ => {
+                let response = self.server.send(Request::from_parts(parts, body)).await?;
+                // An apply that creates its object needs both verbs.
+                let create = Access {
+                    verb: "create".into(),
+                    ..access.clone()
+                };
+                if response.status() == 201 && !roles.allow(user, &create) {
+                    return forbidden();
+                }
+                Ok(response)
+            }
+        }
+    }
+}
+
+fn failure(code: u16, reason: &str, message: &str) -> Result<Response<Body>> {
+    respond(
+        code,
+        &json!({"kind": "Status", "status": "Failure", "code": code, "reason": reason, "message": message}),
+    )
+}
+
+fn respond(code: u16, body: &Value) -> Result<Response<Body>> {
+    Ok(Response::builder()
+        .status(code)
+        .body(Body::from(body.to_string().into_bytes()))?)
+}
