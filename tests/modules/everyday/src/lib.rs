@@ -1,5 +1,6 @@
 //! An ordinary controller of Sites, as phases and as a straight-line handler. It takes no precautions, so it is only right if the host keeps
 //! its guarantees.
+#![allow(missing_docs, reason = "generated bindings")]
 
 use configurator_sdk::kubernetes::CONFIG_MAP;
 use configurator_sdk::{Accepts, Cluster, Handler, HandlerError, Input, Output, reconciler};
