@@ -9,8 +9,6 @@ use std::sync::OnceLock;
 use reqwest::dns::{Addrs, Name, Resolve, Resolving};
 use reqwest::{ClientBuilder, Url};
 
-use crate::names::{NameResolver as _, SystemResolver};
-
 static RECORD: OnceLock<fn(&str)> = OnceLock::new();
 
 /// Confines the clients that this process creates from now on to loopback. Passes each refused destination to the `record` of the first
@@ -85,12 +83,9 @@ struct Unguarded;
 impl Resolve for Unguarded {
     fn resolve(&self, name: Name) -> Resolving {
         Box::pin(async move {
-            let found = SystemResolver.resolve(name.as_str()).await?;
-            Ok(Box::new(
-                found
-                    .into_iter()
-                    .map(|address| std::net::SocketAddr::new(address, 0)),
-            ) as Addrs)
+            check(name.as_str())?;
+            let found = Vec::from_iter(tokio::net::lookup_host((name.as_str(), 0)).await?);
+            Ok(Box::new(found.into_iter()) as Addrs)
         })
     }
 }
@@ -136,7 +131,7 @@ mod tests {
         }
         // The label is too long for a DNS query.
         let name = "a".repeat(64);
-        assert!(SystemResolver.resolve(&name).await.is_err());
+        assert!(Unguarded.resolve(name.parse().unwrap()).await.is_err());
         assert_eq!(
             *REFUSED.lock().unwrap(),
             [
