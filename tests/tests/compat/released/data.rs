@@ -11,7 +11,7 @@ use configurator_tests::program::{Program, Running, SECRET_KEY, WAIT_TIMEOUT};
 use kube::Client;
 use serde_json::Value;
 
-use super::fixture::Fixture;
+use super::fixture::{Fixture, for_each_release};
 
 /// The values that handlers have stored.
 #[derive(Debug, PartialEq)]
@@ -61,7 +61,15 @@ pub async fn until_released(client: &Client, name: &str) -> Result<()> {
     until(
         &format!("the flow of {name} ends"),
         WAIT_TIMEOUT,
-        async || Ok(get(client, "Release", name).await?["status"]["phase"] == "Released"),
+        async || {
+            Ok(match get(client, "Release", name).await?.get("status") {
+                Some(status) => status["phase"] == "Released",
+                // A machine whose state is in the config store writes no status.
+                None => !get(client, "ConfigMap", &format!("{name}-published"))
+                    .await?
+                    .is_null(),
+            })
+        },
     )
     .await?;
     let published = get(client, "ConfigMap", &format!("{name}-published")).await?;
@@ -96,7 +104,7 @@ pub async fn continue_work(
     assert_eq!(stored().await?, before);
 
     let running = host().start()?;
-    running.until_printed("the API is served")?;
+    running.until_printed("✓ shops default/books")?;
     let client = fixture.client().await?;
     fixture
         .program("flow")
@@ -145,14 +153,19 @@ pub async fn continue_work(
     Ok(())
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn the_work_in_a_data_folder_continues() -> Result<()> {
-    let fixture = Fixture::unpack(&["embedded"])?;
+/// Continues the work with all stores in the data folder.
+pub async fn continue_in_folder(fixture: &Fixture) -> Result<()> {
     let key = SealingKey::from_text(SECRET_KEY, "the test")?;
     let stored = async || {
         let config = EmbeddedConfigStore::open(&fixture.path("data/config.redb"))?;
         let secrets = EmbeddedSecretStore::open(&fixture.path("data/secrets.redb"), &key).await?;
         Stored::read(&config, &secrets).await
     };
-    continue_work(&fixture, || fixture.host(), stored).await
+    continue_work(fixture, || fixture.host(), stored).await
 }
+
+async fn the_work_in_a_data_folder_continues(commit: &'static str) -> Result<()> {
+    let fixture = Fixture::of(commit, &["embedded"])?;
+    continue_in_folder(&fixture).await
+}
+for_each_release!(async the_work_in_a_data_folder_continues);

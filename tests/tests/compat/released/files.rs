@@ -3,7 +3,7 @@
 use anyhow::Result;
 use configurator_tests::guests;
 
-use super::fixture::Fixture;
+use super::fixture::{Fixture, for_each_release};
 
 #[test]
 fn scenarios_match_their_golden_files() -> Result<()> {
@@ -28,9 +28,8 @@ fn an_integration_test_passes() -> Result<()> {
     Ok(())
 }
 
-#[test]
-fn recordings_replay() -> Result<()> {
-    let fixture = Fixture::unpack(&["embedded"])?;
+fn recordings_replay(commit: &'static str) -> Result<()> {
+    let fixture = Fixture::of(commit, &["embedded"])?;
     let listed = fixture
         .program("recordings")
         .args("list recordings")
@@ -45,6 +44,7 @@ fn recordings_replay() -> Result<()> {
     );
     Ok(())
 }
+for_each_release!(recordings_replay);
 
 #[test]
 fn settings_and_manifests_are_valid() -> Result<()> {

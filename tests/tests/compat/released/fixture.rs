@@ -13,16 +13,41 @@ use kube::config::{KubeConfigOptions, Kubeconfig};
 use kube::{Client, Config};
 use tempfile::TempDir;
 
+/// Declares one test for each release, from a function that takes the commit.
+macro_rules! for_each_release {
+    ($name:ident) => {
+        for_each_release!($name, |commit| super::$name(commit));
+    };
+    (async $name:ident) => {
+        for_each_release!($name, |commit| tokio::runtime::Runtime::new()?
+            .block_on(super::$name(commit)));
+    };
+    ($name:ident, |$commit:ident| $call:expr) => {
+        mod $name {
+            fn check($commit: &'static str) -> anyhow::Result<()> {
+                $call
+            }
+
+            #[test]
+            fn of_68d71fbf() -> anyhow::Result<()> {
+                check("68d71fbf")
+            }
+
+            #[test]
+            fn of_3c31281c() -> anyhow::Result<()> {
+                check("3c31281c")
+            }
+        }
+    };
+}
+pub(super) use for_each_release;
+
 /// Returns the folder with the frozen files of a commit.
 fn frozen(commit: &str) -> PathBuf {
     guests::workspace().join("tests/compat").join(commit)
 }
 
-/// Unpacks a frozen archive of 68d71fbf into a folder.
-pub fn unpack_into(archive: &str, folder: &Path) -> Result<()> {
-    unpack_archive("68d71fbf", archive, folder)
-}
-
+/// Unpacks a frozen archive of a commit into a folder.
 pub fn unpack_archive(commit: &str, archive: &str, folder: &Path) -> Result<()> {
     let file = fs::File::open(frozen(commit).join(format!("{archive}.tar.gz")))?;
     Ok(tar::Archive::new(GzDecoder::new(file)).unpack(folder)?)
@@ -100,7 +125,7 @@ pub fn checksums(root: &Path) -> Result<BTreeMap<PathBuf, String>> {
 
 #[test]
 fn the_frozen_files_are_unchanged() -> Result<()> {
-    ["18dd30a", "68d71fbf"]
+    ["18dd30a", "68d71fbf", "3c31281c"]
         .into_iter()
         .try_for_each(check_unchanged)
 }

@@ -7,14 +7,16 @@ use configurator_tests::program::Program;
 use regex::Regex;
 use serde_json::Value;
 
-use super::fixture::Fixture;
+use super::fixture::{Fixture, for_each_release};
 
 /// Returns what a script can rely on in a help text: flags, whether they take a value, arguments, defaults, variables and possible values.
 pub fn promises(help: &str) -> Result<BTreeSet<String>> {
     let entry = Regex::new(r"(?m)^ {2,6}(?:(-\w, )?(--[\w-]+(?: <)?)|[<\[]\S+)(.*)$")?;
     let note = Regex::new(r"\[(default|env|possible values|alias)(?:es)?: ([^\]]*)\]")?;
     let mut promises = BTreeSet::new();
-    for (position, entry) in entry.captures_iter(help).enumerate() {
+    // The description of a long flag is on the next line.
+    let help = help.replace("\n          ", "  ");
+    for (position, entry) in entry.captures_iter(&help).enumerate() {
         let name = match entry.get(2) {
             Some(flag) => flag.as_str().replace('<', "VALUE"),
             None => format!("argument {position}"),
@@ -42,9 +44,8 @@ pub fn required(help: &str) -> usize {
     usage.unwrap().matches('<').count()
 }
 
-#[test]
-fn every_command_keeps_its_flags() -> Result<()> {
-    let text = Fixture::unpack(&["sources"])?.read("commands.txt")?;
+fn every_command_keeps_its_flags(commit: &'static str) -> Result<()> {
+    let text = Fixture::of(commit, &["sources"])?.read("commands.txt")?;
     let mut checked = 0;
     for section in text.split("$ configurator").skip(1) {
         let (command, released) = section.split_once('\n').unwrap();
@@ -60,6 +61,7 @@ fn every_command_keeps_its_flags() -> Result<()> {
     assert!(checked > 500, "{checked}");
     Ok(())
 }
+for_each_release!(every_command_keeps_its_flags);
 
 /// Collects the names, types, defaults and possible values below `schema`, which is a part of `root`.
 fn collect_settings(root: &Value, schema: &Value, path: &str, found: &mut BTreeSet<String>) {
@@ -91,17 +93,17 @@ fn collect_settings(root: &Value, schema: &Value, path: &str, found: &mut BTreeS
     }
 }
 
-#[test]
-fn every_setting_keeps_its_type_and_default() -> Result<()> {
+fn every_setting_keeps_its_type_and_default(commit: &'static str) -> Result<()> {
     let settings = |text: String| {
         let schema = serde_json::from_str(&text)?;
         let mut found = BTreeSet::new();
         collect_settings(&schema, &schema, "", &mut found);
         anyhow::Ok(found)
     };
-    let released = settings(Fixture::unpack(&["sources"])?.read("settings.schema.json")?)?;
+    let released = settings(Fixture::of(commit, &["sources"])?.read("settings.schema.json")?)?;
     assert!(released.contains(".vault.auth.role_id"), "{released:#?}");
     let lost = &released - &settings(Program::new("schema").arg("Settings").succeeds()?)?;
     assert!(lost.is_empty(), "{lost:#?}");
     Ok(())
 }
+for_each_release!(every_setting_keeps_its_type_and_default);

@@ -6,18 +6,19 @@ use super::projects::{check, run};
 
 #[test]
 fn go() -> Result<()> {
-    check("go", "go test ./...")
+    check("68d71fbf", "go", "go test ./...")
 }
 
 #[test]
 fn javascript() -> Result<()> {
-    check("javascript", "npm install; npm test")
+    check("68d71fbf", "javascript", "npm install; npm test")
 }
 
 /// Building and compiling a Python module takes over a minute, so the full tier does that.
 #[test]
 fn python() -> Result<()> {
     let printed = run(
+        "68d71fbf",
         "python-tests",
         "python",
         "PYTHONPATH=sdk python3 -m unittest",
@@ -28,5 +29,20 @@ fn python() -> Result<()> {
 
 #[test]
 fn c() -> Result<()> {
-    check("c", "python3 -m venv .venv; sh sdk/test.sh .")
+    check("68d71fbf", "c", "python3 -m venv .venv; sh sdk/test.sh .")
+}
+
+/// The full tier also builds these straight-line handlers.
+#[test]
+fn operators_pass_their_unit_tests() -> Result<()> {
+    for (project, script) in [
+        ("typescript-operator", "npm install; npm test"),
+        (
+            "python-operator",
+            "python3 -m venv .venv; PYTHONPATH=sdk .venv/bin/python -m unittest",
+        ),
+    ] {
+        run("3c31281c", "operator-tests", project, script)?;
+    }
+    Ok(())
 }

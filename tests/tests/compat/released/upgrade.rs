@@ -1,4 +1,4 @@
-//! The released program beside today's. `cargo xtask test --full upgrade` builds it.
+//! The released programs beside today's. `cargo xtask test --full upgrade` builds them.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -17,15 +17,15 @@ use kube::{Api, Client, ResourceExt as _};
 use serde_json::{Value, json};
 
 use super::data::{get, stop, until_released};
-use super::fixture::Fixture;
+use super::fixture::{Fixture, for_each_release};
 use super::servers::Stores;
 
 /// The released program is unoptimized, so it compiles its module slowly.
 const TIMEOUT: Duration = Duration::from_secs(600);
 const SHARDS: usize = 2;
 
-fn released_program() -> Result<PathBuf> {
-    let program = guests::cache()?.join("released-68d71fbf/configurator");
+fn released_program(commit: &str) -> Result<PathBuf> {
+    let program = guests::cache()?.join(format!("released-{commit}/configurator"));
     ensure!(
         program.is_file(),
         "the released program is not built: run `cargo xtask test --full upgrade`"
@@ -157,15 +157,16 @@ impl Group {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn flows_finish_and_no_member_is_rewritten_in_an_upgrade_and_a_rollback() -> Result<()> {
-    let (released, current) = (released_program()?, target_path("configurator"));
+async fn flows_finish_and_no_member_is_rewritten_in_an_upgrade_and_a_rollback(
+    commit: &'static str,
+) -> Result<()> {
+    let (released, current) = (released_program(commit)?, target_path("configurator"));
     // A host runs every Configurator of its cluster, so the test cannot share one.
     let plane = ControlPlane::start(&ControlPlaneOptions::default()).await?;
     let group = Group {
         client: plane.info().client().await?,
         stores: Stores::new(plane.info().clone(), "upgrade"),
-        fixture: Fixture::unpack(&["embedded"])?,
+        fixture: Fixture::of(commit, &["embedded"])?,
         plane,
     };
     let names = Vec::from_iter((0..20).map(|number| format!("shop-{number:02}")));
@@ -210,11 +211,13 @@ async fn flows_finish_and_no_member_is_rewritten_in_an_upgrade_and_a_rollback() 
     );
     Ok(())
 }
+for_each_release!(async flows_finish_and_no_member_is_rewritten_in_an_upgrade_and_a_rollback);
 
-#[test]
-fn the_released_program_reads_a_new_data_folder_and_new_recordings() -> Result<()> {
-    let released = released_program()?;
-    let fixture = Fixture::unpack(&["embedded"])?;
+fn the_released_program_reads_a_new_data_folder_and_new_recordings(
+    commit: &'static str,
+) -> Result<()> {
+    let released = released_program(commit)?;
+    let fixture = Fixture::of(commit, &["embedded"])?;
     let arguments = "--until-settled --data-dir new -f manifests";
     fixture
         .host()
@@ -230,8 +233,34 @@ fn the_released_program_reads_a_new_data_folder_and_new_recordings() -> Result<(
     succeed(command(&released, &fixture, "replay runs"))?;
     Ok(())
 }
+for_each_release!(the_released_program_reads_a_new_data_folder_and_new_recordings);
 
 #[test]
 fn the_python_project_builds_with_the_new_sdk() -> Result<()> {
-    super::projects::check("python", "python3 -m venv .venv")
+    super::projects::check("68d71fbf", "python", "python3 -m venv .venv")
+}
+
+#[test]
+fn every_project_of_3c31281c_builds_with_the_new_sdk() -> Result<()> {
+    let _target = configurator_tests::shell::lock_cargo_target()?;
+    for (language, script) in [
+        ("rust", "cargo test --tests"),
+        ("go", "go test ./..."),
+        ("javascript", "npm install; npm test"),
+        ("typescript", "npm install; npm test"),
+        (
+            "python",
+            "python3 -m venv .venv; PYTHONPATH=sdk .venv/bin/python -m unittest",
+        ),
+        ("c", "python3 -m venv .venv; sh sdk/test.sh ."),
+    ] {
+        let operator = (!matches!(language, "javascript" | "c")).then_some("operator");
+        for template in ["chain", "machine", "batch", "graph"]
+            .into_iter()
+            .chain(operator)
+        {
+            super::projects::check("3c31281c", &format!("{language}-{template}"), script)?;
+        }
+    }
+    Ok(())
 }

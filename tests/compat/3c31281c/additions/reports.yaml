@@ -1,0 +1,29 @@
+apiVersion: v1
+kind: Secret
+metadata: {name: reports, namespace: default}
+stringData: {token: token-of-the-fixture}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: yearly, namespace: default, labels: {role: report}}
+---
+apiVersion: configurator.dev/v1alpha1
+kind: ClusterConfigurator
+metadata: {name: reports}
+spec:
+  watch:
+    apiVersion: v1
+    kind: ConfigMap
+    labelSelector: {matchLabels: {role: report}}
+    schedule: {cron: "30 2 1 JUL *", timeZone: Europe/Berlin}
+  module: {file: scripted.wasm}
+  chain: {phases: [{name: root}]}
+  endpoints:
+    - name: reports
+      url: http://127.0.0.1:0/reports
+      header: {prefix: "Bearer ", secret: {name: reports, namespace: default}}
+  parameters:
+    root:
+      requests: [{name: send, http: {method: POST, url: "endpoint://reports/{name}"}}]
+  capabilities:
+    http: [{hosts: ["127.0.0.1:*"], methods: [POST]}]

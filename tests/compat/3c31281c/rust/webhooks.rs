@@ -1,0 +1,83 @@
+//! Webhooks for a Widget, whose `spec.size` of v1 is `spec.replicas` in v2. `spec.mode` makes the validation misbehave.
+
+use configurator_sdk::configstore::Basic;
+use configurator_sdk::{Handler, HandlerError, Input, Output, Request, webhook};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+configurator_sdk::module! {
+    handlers: [
+        Handler::new("root", root),
+        Handler::new("default", |input| webhook::default(input, default)),
+        Handler::new("validate", misbehave_or_validate),
+        Handler::new("convert", |input| webhook::convert(input, convert)),
+    ],
+}
+
+#[derive(Serialize, Deserialize)]
+struct Widget {
+    spec: Spec,
+}
+
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+struct Spec {
+    replicas: u32,
+    color: Option<String>,
+    mode: String,
+}
+
+fn root(input: &Input) -> Result<Output, HandlerError> {
+    Ok(Output::new().status(json!({"seen": input.object::<Widget>()?.spec.replicas})))
+}
+
+fn default(widget: &mut Widget, _: &mut webhook::Request<Widget>) -> Result<(), HandlerError> {
+    widget.spec.color.get_or_insert_with(|| "blue".to_owned());
+    Ok(())
+}
+
+fn misbehave_or_validate(input: &Input) -> Result<Output, HandlerError> {
+    match input.object::<Widget>()?.spec.mode.as_str() {
+        "trap" => std::process::abort(),
+        "loop" => loop {
+            std::hint::black_box(());
+        },
+        "write" => Ok(Output::new().request(Request::new("write", Basic::new("key").put("value")))),
+        "leak" => Err(HandlerError::fatal(
+            input.parameters::<Value>()?.to_string(),
+        )),
+        _ => webhook::validate(input, validate),
+    }
+}
+
+fn validate(widget: &Widget, request: &mut webhook::Request<Widget>) -> Result<(), HandlerError> {
+    request.warn(format!(
+        "{} by {}",
+        request.operation, request.user_info.username
+    ));
+    let is_recolored = request
+        .old_object
+        .as_ref()
+        .is_some_and(|old| old.spec.color != widget.spec.color);
+    match request.operation.as_str() {
+        "DELETE" if widget.spec.mode == "keep" => Err(webhook::deny("the widget is protected")),
+        "DELETE" => Ok(()),
+        _ if widget.spec.replicas > 10 => Err(webhook::deny("spec.replicas must be at most 10")),
+        _ if is_recolored => Err(webhook::deny("spec.color is immutable")),
+        _ => Ok(()),
+    }
+}
+
+fn convert(widget: &mut Value, api_version: &str) -> Result<(), HandlerError> {
+    let (from, to) = if api_version.ends_with("/v2") {
+        ("size", "replicas")
+    } else {
+        ("replicas", "size")
+    };
+    if let Some(Value::Object(spec)) = widget.get_mut("spec")
+        && let Some(count) = spec.remove(from)
+    {
+        spec.insert(to.to_owned(), count);
+    }
+    Ok(())
+}

@@ -1,0 +1,135 @@
+//! The store in the cluster and the store archive, as 3c31281c wrote them.
+
+use std::fs;
+use std::sync::Arc;
+
+use anyhow::{Context as _, Result};
+use configurator_apiserver::{ApiServer, ApiServerOptions, ServeOptions};
+use configurator_host::objects;
+use configurator_host::sinks::configstore::{
+    ConfigStore as _, EmbeddedConfigStore, KubernetesRecordStore,
+};
+use configurator_host::sinks::secretstore::{KubernetesSecretStore, SecretStore as _};
+use configurator_store::{Store, StoreOptions};
+use kube::Client;
+use serde_json::Value;
+
+use super::data::{Stored, continue_in_folder, continue_work};
+use super::fixture::Fixture;
+
+const NAMESPACE: &str = "configurator";
+const STORES: &str = "--config settings/store.toml --data-dir data";
+const IMPORT: &str = "import stores.archive --passphrase-file passphrase";
+
+fn unpack() -> Result<Fixture> {
+    // The first archive provides the modules.
+    let fixture = Fixture::of("3c31281c", &["embedded"])?;
+    fs::remove_dir_all(fixture.path("data"))?;
+    fixture.add("cluster")?;
+    Ok(fixture)
+}
+
+/// Serves the frozen objects as a cluster, until the test ends.
+async fn serve(fixture: &Fixture) -> Result<Client> {
+    let store = Store::open(&fixture.path("data/cluster.redb"), StoreOptions::default())?;
+    let api = ApiServer::open(store, ApiServerOptions::new(jiff::Timestamp::now)).await?;
+    let options = ServeOptions {
+        addr: "127.0.0.1:0".parse()?,
+        token: None,
+    };
+    let (endpoint, serving) = api.clone().serve(options, std::future::pending()).await?;
+    tokio::spawn(serving);
+    fs::write(fixture.path("data/kubeconfig"), endpoint.kubeconfig())?;
+    Ok(Client::new(api, "default"))
+}
+
+fn records(fixture: &Fixture, client: &Client) -> Result<KubernetesRecordStore> {
+    let handlers = EmbeddedConfigStore::open(&fixture.path("data/config.redb"))?;
+    Ok(KubernetesRecordStore::new(
+        client.clone(),
+        NAMESPACE,
+        Arc::new(handlers),
+    ))
+}
+
+/// Returns the URLs at which the cluster calls the webhooks. Old and new hosts must serve the same ones.
+async fn webhook_urls(client: &Client) -> Result<Vec<String>> {
+    let mut urls = Vec::new();
+    for kind in [
+        "MutatingWebhookConfiguration",
+        "ValidatingWebhookConfiguration",
+    ] {
+        let api = objects::api(client, "admissionregistration.k8s.io/v1", kind, "").await?;
+        let object: Value = objects::get_json(&api, "configurator")
+            .await?
+            .context(kind)?;
+        urls.push(
+            object["webhooks"][0]["clientConfig"]["url"]
+                .as_str()
+                .context(kind)?
+                .to_owned(),
+        );
+    }
+    Ok(urls)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_work_in_the_cluster_continues() -> Result<()> {
+    let fixture = unpack()?;
+    let client = serve(&fixture).await?;
+    let urls = webhook_urls(&client).await?;
+    let secrets = KubernetesSecretStore::new(client.clone(), NAMESPACE);
+    let stored = async || Stored::read(&records(&fixture, &client)?, &secrets).await;
+    continue_work(&fixture, || fixture.program("run").args(STORES), stored).await?;
+    assert_eq!(webhook_urls(&client).await?, urls);
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn every_record_and_secret_has_the_value_that_the_release_exported() -> Result<()> {
+    let fixture = unpack()?;
+    let client = serve(&fixture).await?;
+    let printed = fixture
+        .program("store")
+        .args(IMPORT)
+        .args(STORES)
+        .arg("--dry-run")
+        .succeeds()?;
+    assert!(
+        !printed.contains("would add") && !printed.contains("would overwrite"),
+        "{printed}"
+    );
+
+    // The archive lacks the fence, the secret with a chunk, and the marker of the deleted secret.
+    assert!(
+        printed.contains(r#"would keep the secret "large-token""#),
+        "{printed}"
+    );
+    assert_eq!(records(&fixture, &client)?.scan("fences/").await?.len(), 1);
+    let secrets = KubernetesSecretStore::new(client, NAMESPACE);
+    let large = secrets.get("large-token").await?.context("no secret")?;
+    assert!(large.value.to_value() == "0123456789".repeat(80_000));
+    assert!(secrets.get("deleted-token").await?.is_none());
+    secrets.create("deleted-token", large.value).await?;
+    assert!(
+        secrets
+            .get("deleted-token")
+            .await?
+            .context("no secret")?
+            .version
+            > 1
+    );
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_work_continues_after_an_import_of_the_archive() -> Result<()> {
+    let fixture = unpack()?;
+    fs::remove_file(fixture.path("data/config.redb"))?;
+    fixture
+        .program("store")
+        .args(IMPORT)
+        .args("--config settings/local.toml")
+        .succeeds()?;
+    continue_in_folder(&fixture).await
+}
