@@ -1,10 +1,10 @@
-//! Builds the last release from the git history, so that the full tier can compare today's code with it.
+//! Builds the releases from the git history, so that the full tier can compare today's code with them.
 
 mod api;
 mod signatures;
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
 
 use anyhow::{Context as _, Result};
@@ -13,47 +13,98 @@ pub use self::api::check_api;
 use crate::conda::Package;
 use crate::{cache, cargo, languages, prerequisites};
 
-/// The commit of the release.
-const RELEASE: &str = "68d71fbf";
+/// A release that today's code must stay compatible with.
+struct Release {
+    commit: &'static str,
+    /// The libraries that first appeared in this release, without the prefix `configurator-`.
+    new_crates: &'static [&'static str],
+    /// Whether the build compiles the protocol of etcd with protoc.
+    needs_protoc: bool,
+}
 
-/// The release compiles the protocol of etcd with protoc.
+/// The releases, oldest first.
+const RELEASES: [Release; 2] = [
+    Release {
+        commit: "68d71fbf",
+        new_crates: &[
+            "apiserver",
+            "background",
+            "build",
+            "cli",
+            "cluster",
+            "core",
+            "etcd",
+            "guest",
+            "host",
+            "modules",
+            "network",
+            "resource",
+            "schema",
+            "sdk",
+            "simulator",
+            "sinks",
+            "store",
+            "tasks",
+            "vault",
+        ],
+        needs_protoc: true,
+    },
+    Release {
+        commit: "3c31281c",
+        new_crates: &["console", "files", "yaml"],
+        needs_protoc: false,
+    },
+];
+
 const PROTOC: Package = Package {
     name: "libprotobuf",
     version: "7.35.1",
     program: "protoc",
 };
 
-/// Returns the program of the release. Builds it unless it is in the cache.
+/// Builds the program of each release, unless it is in the cache.
 ///
 /// # Errors
-/// Fails if the git history lacks the release, or the build fails.
-pub fn released_program() -> Result<PathBuf> {
-    let folder = cache::install(&format!("released-{RELEASE}"), &[], &[], |folder| {
-        with_release(|mut cargo, target| {
-            languages::run(cargo.args(["build", "--locked", "--package=configurator-cli"]))?;
-            fs::copy(
-                target.join("debug/configurator"),
-                folder.join("configurator"),
-            )?;
-            Ok(())
-        })
-    })?;
-    Ok(folder.join("configurator"))
+/// Fails if the git history lacks a release, or a build fails.
+pub fn released_programs() -> Result<()> {
+    for release in &RELEASES {
+        cache::install(
+            &format!("released-{}", release.commit),
+            &[],
+            &[],
+            |folder| {
+                with_release(release, |mut cargo, target| {
+                    languages::run(cargo.args([
+                        "build",
+                        "--locked",
+                        "--package=configurator-cli",
+                    ]))?;
+                    fs::copy(
+                        target.join("debug/configurator"),
+                        folder.join("configurator"),
+                    )?;
+                    Ok(())
+                })
+            },
+        )?;
+    }
+    Ok(())
 }
 
 /// Calls `build` with a cargo command in the sources of the release, and with its target folder. Removes both folders after a success,
 /// because they take gigabytes.
-fn with_release(build: impl FnOnce(Command, &Path) -> Result<()>) -> Result<()> {
+fn with_release(release: &Release, build: impl FnOnce(Command, &Path) -> Result<()>) -> Result<()> {
+    let commit = release.commit;
     prerequisites::require(&[prerequisites::GIT])?;
-    let folder = cache::dir()?.join(format!("released-{RELEASE}-build"));
+    let folder = cache::dir()?.join(format!("released-{commit}-build"));
     fs::create_dir_all(&folder).with_context(|| format!("cannot create {}", folder.display()))?;
     let mut archive = Command::new("git");
     archive
-        .args(["archive", RELEASE, "--output"])
+        .args(["archive", commit, "--output"])
         .arg(folder.join("sources.tar"))
         .current_dir(cargo::workspace());
     languages::run(&mut archive).with_context(|| {
-        format!("cannot read commit {RELEASE}; fetch it with `git fetch --unshallow`")
+        format!("cannot read commit {commit}; fetch it with `git fetch --unshallow`")
     })?;
     languages::run(
         Command::new("tar")
@@ -65,11 +116,13 @@ fn with_release(build: impl FnOnce(Command, &Path) -> Result<()>) -> Result<()> 
     let mut cargo = cargo::command();
     cargo
         .current_dir(&folder)
-        .env("PROTOC", PROTOC.download()?)
         .env("CARGO_TARGET_DIR", &target)
         .env("CARGO_INCREMENTAL", "0")
         .env("CARGO_PROFILE_DEV_DEBUG", "false")
         .env("CARGO_PROFILE_DEV_OPT_LEVEL", "0");
+    if release.needs_protoc {
+        cargo.env("PROTOC", PROTOC.download()?);
+    }
     build(cargo, &target)?;
     fs::remove_dir_all(&folder).with_context(|| format!("cannot remove {}", folder.display()))
 }

@@ -1,4 +1,4 @@
-//! Compares the public Rust API with the release.
+//! Compares the public Rust API with each release.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -8,31 +8,8 @@ use std::process::Command;
 use anyhow::{Context as _, Result, ensure};
 use serde_json::Value;
 
-use super::{RELEASE, signatures, with_release};
+use super::{RELEASES, Release, signatures, with_release};
 use crate::{cache, cargo, languages};
-
-/// The libraries of the release, without the prefix `configurator-`.
-const CRATES: [&str; 19] = [
-    "apiserver",
-    "background",
-    "build",
-    "cli",
-    "cluster",
-    "core",
-    "etcd",
-    "guest",
-    "host",
-    "modules",
-    "network",
-    "resource",
-    "schema",
-    "sdk",
-    "simulator",
-    "sinks",
-    "store",
-    "tasks",
-    "vault",
-];
 
 const CHECKER: &str = "cargo-semver-checks";
 const CHECKER_VERSION: &str = "0.51.0";
@@ -46,50 +23,57 @@ const ALLOWED: [&str; 4] = [
     "enum_variant_added",
 ];
 
-/// Checks that no public item of the release is removed, renamed or retyped.
+/// Checks that no public item of a release is removed, renamed or retyped.
 ///
 /// # Errors
 /// Fails with a list of the incompatible changes, or if a build fails.
 pub fn check_api() -> Result<()> {
-    let (baseline, checker) = (baseline()?, checker()?);
+    let checker = checker()?;
     // With the examples, the dependencies have the same features as for clippy, so cargo does not check them again.
     languages::run(document(cargo::in_workspace()?)?.args(["--workspace", "--examples"]))?;
     let documented = cache::target()?.join("doc");
     let mut problems = Vec::new();
-    for name in CRATES {
-        eprintln!("xtask: comparing configurator-{name} with {RELEASE}");
-        let (released, current) = (json_file(&baseline, name), json_file(&documented, name));
-        let mut found = run_checker(&checker, &released, &current)?;
-        found.extend(signatures::changes(&read(&released)?, &read(&current)?));
-        problems.extend(
-            found
-                .iter()
-                .map(|problem| format!("configurator-{name}: {problem}")),
-        );
+    let mut crates = Vec::new();
+    for release in &RELEASES {
+        crates.extend_from_slice(release.new_crates);
+        let (commit, baseline) = (release.commit, baseline(release, &crates)?);
+        for name in &crates {
+            eprintln!("xtask: comparing configurator-{name} with {commit}");
+            let (released, current) = (json_file(&baseline, name), json_file(&documented, name));
+            let mut found = run_checker(&checker, &released, &current)?;
+            found.extend(signatures::changes(&read(&released)?, &read(&current)?));
+            problems.extend(
+                found
+                    .iter()
+                    .map(|problem| format!("configurator-{name} of {commit}: {problem}")),
+            );
+        }
     }
     ensure!(
         problems.is_empty(),
-        "{}\nthese changes break programs written for {RELEASE}; keep the released items, and add new ones beside them",
+        "{}\nthese changes break programs written for a release; keep the released items, and add new ones beside them",
         problems.join("\n")
     );
     Ok(())
 }
 
 /// Returns the folder with the rustdoc JSON of the release. The format of the JSON depends on the version of rustdoc.
-fn baseline() -> Result<PathBuf> {
+fn baseline(release: &Release, crates: &[&str]) -> Result<PathBuf> {
     cache::install(
-        &format!("released-{RELEASE}-api"),
+        &format!("released-{}-api", release.commit),
         &[],
         &["rustdoc", "--version"],
         |folder| {
-            with_release(|cargo, target| {
-                let packages = CRATES.map(|name| format!("--package=configurator-{name}"));
+            with_release(release, |cargo, target| {
+                let packages = crates
+                    .iter()
+                    .map(|name| format!("--package=configurator-{name}"));
                 languages::run(
                     document(cargo)?
                         .args(packages)
                         .arg("--features=configurator-store/testing"),
                 )?;
-                for name in CRATES {
+                for name in crates {
                     fs::copy(
                         json_file(&target.join("doc"), name),
                         json_file(folder, name),

@@ -87,7 +87,7 @@ pub fn prepare(
         })?;
     }
     if needs.contains(&Need::Release) {
-        stages.run("released program", compat::released_program)?;
+        stages.run("released programs", compat::released_programs)?;
     }
     if !needs.contains(&Need::Servers) && !needs.contains(&Need::Upstream) {
         return Ok(None);
