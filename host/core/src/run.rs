@@ -5,7 +5,7 @@
 //! nothing.
 
 use std::any::Any;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use self::identity::{jitter, run_id};
@@ -33,6 +33,7 @@ use crate::retry::Attempts;
 use crate::time::Timestamp;
 
 pub use failure::host_failure;
+pub use origin::{RunOrigin, RunTrigger};
 pub use outcome::{DepartedMember, Finish, Pause, RunEnd, RunOutcome, SetOutcome};
 pub use set::SetRequest;
 pub use unready::{MAX_POLL_INTERVAL, UnreadyPlan};
@@ -42,6 +43,7 @@ mod failure;
 mod identity;
 mod input;
 mod leaf;
+mod origin;
 mod outcome;
 mod pipeline;
 mod results;
@@ -174,6 +176,8 @@ pub struct Run {
     requeue_at: Option<Timestamp>,
     writes: BTreeSet<String>,
     cause: RunCause,
+    /// The origins of the members, by uid.
+    origins: BTreeMap<String, RunOrigin>,
 }
 
 /// A value that the host attaches to a run.
@@ -230,6 +234,7 @@ impl Run {
             requeue_at: None,
             writes: BTreeSet::new(),
             cause: RunCause::default(),
+            origins: BTreeMap::new(),
         }
     }
 
@@ -240,7 +245,7 @@ impl Run {
         &self.id
     }
 
-    /// Returns why the run has started. Handlers do not see it.
+    /// Returns why the run has started. Handlers see the coarser [`RunTrigger`].
     #[must_use]
     pub const fn cause(&self) -> &RunCause {
         &self.cause
