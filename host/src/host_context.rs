@@ -47,6 +47,8 @@ pub(crate) struct HostContext {
     pub(crate) metrics: Arc<Metrics>,
     /// The watches of objects.
     pub(crate) informers: Informers,
+    /// The recent changes of busy objects, which show loops between Configurators.
+    pub(crate) lineage: crate::own_writes::SharedLineage,
     /// True if the keys of handlers are lost with this host.
     pub(crate) has_volatile_config_store: bool,
     pub(crate) seed: u64,

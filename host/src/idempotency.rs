@@ -36,7 +36,7 @@ use crate::sinks::configstore::{ConfigStore, Fence, segments_below};
 use crate::sinks::is_safe;
 
 /// The prefix of causes and requests in the config store.
-const EFFECTS: &str = "effects/";
+pub(crate) const EFFECTS: &str = "effects/";
 /// The last segment of the key of a cause.
 const CAUSE: &str = "cause";
 /// The header that carries the key.
@@ -51,7 +51,7 @@ pub(crate) struct Effects {
     store: Arc<dyn ConfigStore>,
     key: Arc<HostKey>,
     prefix: String,
-    /// True if the Configurator may send HTTP requests.
+    /// True if the Configurator may send HTTP requests, or records its ticks under the same prefix.
     is_enabled: bool,
     clock: SharedClock,
     /// The store keys of requests that got a response but that the host could not remove yet.
@@ -102,6 +102,12 @@ struct CauseRecord {
     cause: String,
 }
 
+/// The part that causes and ticks have in common.
+#[derive(Deserialize)]
+struct AnyRecord {
+    object: ObjectRef,
+}
+
 impl Effects {
     pub(crate) fn new(
         store: Arc<dyn ConfigStore>,
@@ -113,7 +119,12 @@ impl Effects {
             store,
             key,
             prefix: format!("{EFFECTS}{}/", configurator.uid),
-            is_enabled: configurator.capabilities.allows_http(),
+            is_enabled: configurator.capabilities.allows_http()
+                || configurator
+                    .watch
+                    .schedule
+                    .as_ref()
+                    .is_some_and(|schedule| schedule.catch_up),
             clock,
             completed: Mutex::default(),
         }
@@ -245,12 +256,12 @@ impl Effects {
             .await
     }
 
-    /// Returns whether the Configurator may send HTTP requests.
+    /// Returns whether the Configurator's objects may have records.
     pub(crate) fn is_enabled(&self) -> bool {
         self.is_enabled
     }
 
-    /// Returns the objects that have a stored cause, with their uids.
+    /// Returns the objects that have a stored cause or tick, with their uids.
     ///
     /// # Errors
     /// Fails if the config store cannot be read.
@@ -261,7 +272,7 @@ impl Effects {
         let records = self.store.scan(&self.prefix).await?;
         let object = |(key, text): (String, String)| {
             let (uid, _) = key.strip_prefix(&self.prefix)?.split_once('/')?;
-            let record: CauseRecord = serde_json::from_str(&text).ok()?;
+            let record: AnyRecord = serde_json::from_str(&text).ok()?;
             Some((record.object, uid.to_owned()))
         };
         Ok(records.into_iter().filter_map(object).collect())

@@ -46,6 +46,7 @@ pub mod seal;
 mod sets;
 pub mod shards;
 pub mod tenancy;
+mod tick_records;
 #[doc(hidden)]
 pub mod unchanged;
 pub mod webhooks;
@@ -56,6 +57,7 @@ pub mod events;
 pub mod manifest_files;
 pub mod metrics;
 pub mod observer;
+mod own_writes;
 pub mod suspect_requests;
 pub mod testplane;
 mod watched;

@@ -140,6 +140,8 @@ pub struct WorkerReport {
     pub delayed: Vec<DelayStatus>,
     /// Objects that keep changing because of their own runs.
     pub looping: Vec<ObjectRef>,
+    /// The field and the other party in the loop of the first of these objects.
+    pub loop_cause: Option<String>,
     /// The sinks whose server is unavailable to runs, each with the reason.
     pub parked: BTreeMap<SinkName, String>,
     /// The reason why the worker currently cannot watch objects.

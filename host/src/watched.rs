@@ -166,6 +166,14 @@ impl LazyObject {
             .is_some_and(Value::is_string)
     }
 
+    pub(crate) fn created_at(&self) -> Option<configurator_core::time::Timestamp> {
+        self.metadata()
+            .get("creationTimestamp")?
+            .as_str()?
+            .parse()
+            .ok()
+    }
+
     /// Returns whether the object is marked as canceled.
     #[must_use]
     pub fn is_cancelled(&self) -> bool {

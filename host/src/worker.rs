@@ -17,7 +17,9 @@ pub(crate) mod related;
 mod report;
 mod round_robin;
 mod runs;
+mod schedule;
 mod watch_states;
+mod writes;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -44,7 +46,7 @@ use self::listing::Listing;
 use self::machines::Machines;
 use self::report::Reporting;
 use self::runs::Runs;
-use crate::declaration::schedule::CronCalendar;
+
 use crate::declarative::DeclarativeRequests;
 use crate::informers::{Informers, ObjectEvent};
 use crate::machine::commands::CommandEvent;
@@ -220,6 +222,7 @@ impl Worker {
             let event = self.next(is_draining).await;
             let worker = &mut self;
             let step = async move {
+                worker.await_own_writes();
                 if let Some(event) = event {
                     worker.handle(event);
                     worker.reporting.mark_changed();
@@ -243,18 +246,17 @@ impl Worker {
             let actions = self.queue.tick(now);
             self.execute(actions);
         }
+        let loops = &self.parts.context.writes.loops;
+        if loops.sweep(now, |key| self.failures.is_looping(key)) {
+            self.reporting.mark_changed();
+        }
         self.tick_commands(now);
         self.tick_listing(now);
         self.tick_report(now);
     }
 
     fn initialize(&mut self) {
-        // The declaration is valid, so its schedule parses.
-        let schedule = self.parts.configurator.watch.schedule.as_ref();
-        if let Some(Ok(calendar)) = schedule.map(CronCalendar::parse) {
-            let now = self.now();
-            self.queue.follow_calendar(Arc::new(calendar), now);
-        }
+        self.follow_schedule();
         self.on_availability();
         match self.parts.claim.clone() {
             None => self.list(),
@@ -275,6 +277,9 @@ impl Worker {
 
     /// Delivers an event to an object's machine, and schedules a turn unless one is running.
     fn wake_machine(&mut self, key: &ObjectRef, event: InboxEvent) {
+        if let InboxEvent::Command(..) = event {
+            self.queue.lift_throttle(key);
+        }
         self.machines.open_inbox(key).put(event);
         let now = self.now();
         let actions = self.queue.schedule_now(key, now);

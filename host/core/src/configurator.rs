@@ -123,12 +123,16 @@ impl Watch {
 }
 
 /// A cron expression with its time zone.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Schedule {
     /// The cron expression.
     pub cron: String,
     /// The IANA name of the time zone.
     pub time_zone: String,
+    /// True if an object gets the last tick that passed while no host watched it.
+    pub catch_up: bool,
+    /// The age beyond which the host does not catch up a tick.
+    pub starting_deadline: Option<Duration>,
 }
 
 /// The options of the read cache.

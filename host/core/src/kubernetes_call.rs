@@ -6,7 +6,7 @@
 
 mod body;
 mod fields;
-mod generated_name;
+pub(crate) mod generated_name;
 mod patch;
 mod path;
 

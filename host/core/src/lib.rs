@@ -11,6 +11,7 @@ pub mod document;
 pub mod fault;
 pub mod field;
 pub mod handler;
+mod identifiers;
 pub mod related;
 pub mod request;
 pub mod result;

@@ -1,7 +1,19 @@
-//! Throttles the runs of an object that keeps changing because of its own runs.
+//! Throttles the runs of an object that keep causing each other.
+//!
+//! The guard counts two things. An *echo* is a change of the object right after a request of its run wrote something. A *repeat* is a run
+//! in which the `detector` has found a loop or a fight, whatever started the run and whatever it wrote.
+
+mod detector;
+mod fields;
+mod finding;
+mod lineage;
+mod texts;
+mod trace;
 
 use std::time::Duration;
 
+#[doc(hidden)]
+pub use self::{detector::LoopDetector, finding::Finding, lineage::Lineage, trace::TracedWrite};
 use crate::backoff::doubled;
 use crate::handler::WatchEvent;
 use crate::time::Timestamp;
@@ -14,20 +26,49 @@ pub const ECHO_WINDOW: Duration = Duration::from_secs(10);
 /// The maximum delay between two runs.
 pub const MAX_DELAY: Duration = Duration::from_secs(300);
 
-/// The loop detector for one object. An echo is a change of the object right after one of its runs wrote something. From the sixth
+/// The time without a repeat, beyond the current delay, that ends a loop.
+const CALM: Duration = Duration::from_secs(30);
+
+/// The detector's verdict on the runs of an object.
+#[doc(hidden)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Repeats {
+    pub(crate) count: u32,
+    /// True if changes of the object itself belong to the loop. Otherwise such a change need not wait.
+    pub(crate) holds_changes: bool,
+    /// The end of the latest repeat.
+    pub(crate) at: Timestamp,
+}
+
+impl Repeats {
+    fn held_until(self) -> Timestamp {
+        self.at.after(delay_after(self.count))
+    }
+
+    fn calm_at(self) -> Timestamp {
+        self.held_until().after(CALM)
+    }
+}
+
+/// The loop guard for one object. An echo is a change of the object right after one of its runs wrote something. From the sixth
 /// consecutive echo, the next run waits 1 s, 2 s, and so on, up to [`MAX_DELAY`].
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct LoopGuard {
     echoes: u32,
     last_write: Option<Timestamp>,
     is_delayed: bool,
+    /// The time at which the echoes count as ended.
+    echoes_end: Timestamp,
+    repeats: Repeats,
+    /// True if the next run need not wait for the delay of the repeats.
+    is_lifted: bool,
 }
 
 impl LoopGuard {
     /// Returns whether the guard is throttling runs.
     #[must_use]
     pub fn is_looping(&self) -> bool {
-        self.echoes > ALLOWED_ECHOES
+        self.echoes.max(self.repeats.count) > ALLOWED_ECHOES
     }
 
     /// Records that a run wrote something.
@@ -38,6 +79,7 @@ impl LoopGuard {
     /// Records that a run starts.
     pub fn on_start(&mut self, _now: Timestamp) {
         self.is_delayed = false;
+        self.is_lifted = false;
     }
 
     /// Records that the object is due to run because of `event`. Returns how long it must wait. Also returns `Some(true)` if
@@ -64,17 +106,57 @@ impl LoopGuard {
         };
         let delay = self.delay();
         self.is_delayed = !delay.is_zero();
+        self.echoes_end = now.after(delay * 3 + CALM);
         (
             delay,
             (was_looping != self.is_looping()).then_some(self.is_looping()),
         )
     }
 
+    pub(crate) fn set_repeats(&mut self, repeats: Repeats) {
+        self.repeats = repeats;
+    }
+
+    /// Lets the next run start without a delay.
+    pub(crate) fn lift(&mut self) {
+        self.is_lifted = true;
+    }
+
+    /// Returns whether a run with this event may start although the guard is throttling.
+    pub(crate) fn admits(&self, event: Option<WatchEvent>) -> bool {
+        let holds_changes = self.repeats.holds_changes || self.echoes > ALLOWED_ECHOES;
+        self.is_lifted
+            || event == Some(WatchEvent::Deleted)
+            || event == Some(WatchEvent::Modified) && !holds_changes
+    }
+
+    /// Returns the time for which a run with this event must wait because of repeats.
+    pub(crate) fn held_until(
+        &self,
+        event: Option<WatchEvent>,
+        now: Timestamp,
+    ) -> Option<Timestamp> {
+        Some(self.repeats.held_until()).filter(|until| {
+            self.repeats.count > ALLOWED_ECHOES && *until > now && !self.admits(event)
+        })
+    }
+
+    /// Returns the time at which the loop counts as ended, unless it continues.
+    pub(crate) fn calm_at(&self) -> Option<Timestamp> {
+        let echoes = (self.echoes > ALLOWED_ECHOES).then_some(self.echoes_end);
+        echoes.max((self.repeats.count > ALLOWED_ECHOES).then(|| self.repeats.calm_at()))
+    }
+
     fn delay(&self) -> Duration {
-        match self.echoes.checked_sub(ALLOWED_ECHOES + 1) {
-            None => Duration::ZERO,
-            Some(steps) => doubled(Duration::from_secs(1), steps, MAX_DELAY),
-        }
+        delay_after(self.echoes)
+    }
+}
+
+/// Returns the delay after this number of echoes or repeats.
+fn delay_after(count: u32) -> Duration {
+    match count.checked_sub(ALLOWED_ECHOES + 1) {
+        None => Duration::ZERO,
+        Some(steps) => doubled(Duration::from_secs(1), steps, MAX_DELAY),
     }
 }
 

@@ -11,6 +11,7 @@ use crate::digest::digest_of;
 use crate::fault::{Fault, FaultKind, Reaction};
 use crate::field_manager;
 use crate::graph::order::{Node, Order, OrderError};
+use crate::kubernetes_call::generated_name::TakenNames;
 use crate::parking::Server;
 use crate::request::{ExecuteStrategy, ObjectRef, OnError, Operation, Request, Requests};
 use crate::result::{RequestResult, ResultEntry};
@@ -120,10 +121,21 @@ impl PlanRules<'_> {
         &self,
         request: &Request,
     ) -> Result<AuthorizedOperation, AuthorizationError> {
+        self.authorize_named(request, &TakenNames::default(), &|request| {
+            self.entry.effect(&request.name)
+        })
+    }
+
+    fn authorize_named(
+        &self,
+        request: &Request,
+        taken: &TakenNames,
+        effect_of: &dyn Fn(&Request) -> String,
+    ) -> Result<AuthorizedOperation, AuthorizationError> {
         // Only a generated name needs the effect, which is a digest.
         let effect = match &request.operation {
             Operation::Kubernetes(target) if target.name.is_empty() => {
-                self.entry.effect(&request.name)
+                taken.free_effect(target, effect_of(request))
             }
             _ => String::new(),
         };
@@ -180,6 +192,23 @@ impl Plan {
         successes: &EarlierSuccesses,
         rules: PlanRules<'_>,
     ) -> Result<Self, InvalidRequest> {
+        Self::with_names(
+            requests,
+            successes,
+            rules,
+            &TakenNames::default(),
+            &|request| rules.entry.effect(&request.name),
+        )
+    }
+
+    /// Works like [`of`](Self::of). Generated names derive from `effect_of`, and avoid those that are `taken`.
+    pub(crate) fn with_names(
+        requests: Requests,
+        successes: &EarlierSuccesses,
+        rules: PlanRules<'_>,
+        taken: &TakenNames,
+        effect_of: &dyn Fn(&Request) -> String,
+    ) -> Result<Self, InvalidRequest> {
         let batch = requests.batch_error_strategy;
         let is_serial = requests.execute_strategy == ExecuteStrategy::Serial;
         let order = match requests.execute_strategy {
@@ -187,7 +216,11 @@ impl Plan {
             ExecuteStrategy::Serial | ExecuteStrategy::Parallel => None,
         };
         let step = |(index, request): (usize, Request)| {
-            let authorized = rules.authorize(&request);
+            let authorized = rules.authorize_named(&request, taken, effect_of);
+            // A handler that has counted the object of an earlier attempt asks for a further one.
+            let success = successes.get(&request.name).filter(|(operation, result)| {
+    !matches!(operation, Operation::Kubernetes(sent) if taken.has_result_of(sent, &result.query_objects))
+});
             let order = order.as_ref();
             let awaited = order.and_then(|order| {
                 // Use a placeholder if the object has no name yet. The host names it later.
@@ -197,7 +230,7 @@ impl Plan {
             let unreadable = awaited
                 .as_ref()
                 .and_then(|read| rules.read_denial(&request, read));
-            let action = match (authorized, successes.get(&request.name)) {
+            let action = match (authorized, success) {
                 (Err(AuthorizationError::Invalid(reason)), _) => {
                     let name = request.name;
                     return Err(InvalidRequest { name, reason });

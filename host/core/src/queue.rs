@@ -37,7 +37,9 @@ mod counts;
 mod members;
 mod object_state;
 mod objects;
+mod origins;
 mod outcomes;
+mod own_writes;
 pub mod rate_limiter;
 mod recovery;
 mod requeue;
@@ -45,10 +47,11 @@ mod reruns;
 pub mod schedule;
 mod servers;
 mod starts;
+mod throttling;
 mod timers;
 mod wait_queues;
 
-/// The maximum time that an object waits for the watch to show the host's last write to it.
+/// The time that an object waits for the watch to show the host's last write to it. The queue then asks for a new listing.
 pub const OWN_WRITE_TIMEOUT: Duration = Duration::from_secs(30);
 /// The minimum time between the starts of two runs of an object. It applies only if a change to a set member triggers the second run.
 pub const MIN_MEMBER_RUN_INTERVAL: Duration = Duration::from_secs(1);
@@ -133,6 +136,8 @@ pub enum Action<R> {
         /// True if the object is in a hot loop.
         is_looping: bool,
     },
+    /// List the objects again, because a run waits for a write that the watch has not shown within [`OWN_WRITE_TIMEOUT`].
+    Relist,
     /// Every object that existed at start has settled.
     Bootstrapped {
         /// The number of these objects that failed permanently.
@@ -200,6 +205,10 @@ pub struct Queue<R> {
     required_sinks: BTreeSet<SinkName>,
     timers: BTreeMap<TimerKey, Timer>,
     sequence: u64,
+    /// The number of [timeouts](Self::timeout) so far.
+    timeouts: u64,
+    /// The latest tick of the schedule, even if it precedes this queue.
+    last_tick: Option<Timestamp>,
     /// The objects that each listing in progress has returned so far, by namespace. An empty key stands for all namespaces.
     listing: BTreeMap<String, BTreeSet<ObjectRef>>,
     is_listed: bool,
@@ -232,6 +241,8 @@ impl<R> Queue<R> {
             required_sinks: BTreeSet::new(),
             timers: BTreeMap::new(),
             sequence: 0,
+            timeouts: 0,
+            last_tick: None,
             listing: BTreeMap::new(),
             is_listed: false,
             unsettled: BTreeSet::new(),
@@ -397,10 +408,9 @@ impl<R> Queue<R> {
                     .live
                     .as_ref()
                     .is_some_and(|live| !live.retry_state.is_empty());
-                let is_throttled = state
-                    .live
-                    .as_ref()
-                    .is_some_and(|live| live.guard.is_looping());
+                let is_throttled = state.live.as_ref().is_some_and(|live| {
+                    live.guard.is_looping() && !live.guard.admits(live.pending)
+                });
                 if state.deleted.is_empty() && (is_retried || is_throttled) {
                     return;
                 }

@@ -19,6 +19,7 @@ use crate::document::Document;
 use crate::handler::{
     CallFault, Event, HandlerInput, HandlerOutput, Outcome, StatusUpdate, WatchEvent,
 };
+use crate::kubernetes_call::generated_name::TakenNames;
 use crate::machine::action::Role;
 use crate::machine::event::LeafOutput;
 use crate::metric::{self, Sample};
@@ -43,6 +44,7 @@ mod failure;
 mod identity;
 mod input;
 mod leaf;
+mod names;
 mod origin;
 mod outcome;
 mod pipeline;
@@ -178,6 +180,7 @@ pub struct Run {
     cause: RunCause,
     /// The origins of the members, by uid.
     origins: BTreeMap<String, RunOrigin>,
+    taken_names: TakenNames,
 }
 
 /// A value that the host attaches to a run.
@@ -235,6 +238,7 @@ impl Run {
             writes: BTreeSet::new(),
             cause: RunCause::default(),
             origins: BTreeMap::new(),
+            taken_names: TakenNames::default(),
         }
     }
 
@@ -512,7 +516,7 @@ impl Run {
             self.set = SetProgress::None;
         }
         self.next_args = output.pass_through_args;
-        match Plan::of(output.requests, &self.successes, self.plan_rules()) {
+        match self.plan_of(output.requests, &self.successes) {
             Ok(plan) => self.execute(Arc::new(plan), now),
             Err(invalid) => self.refuse_output(output::invalid_request(invalid)),
         }

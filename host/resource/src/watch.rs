@@ -54,7 +54,7 @@ pub struct WatchSpec {
 }
 
 /// The times at which every watched object runs.
-#[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq)]
+#[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, Default, PartialEq, Eq)]
 #[serde(rename_all = "camelCase")]
 pub struct ScheduleSpec {
     /// A cron expression with five fields, such as `30 2 * * MON-FRI`, or a macro such as `@daily`.
@@ -63,6 +63,15 @@ pub struct ScheduleSpec {
     /// The IANA name of the time zone, such as `Europe/Berlin`. Defaults to `UTC`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub time_zone: Option<String>,
+    /// Runs the last tick that an object has missed during a restart, a hand-over or a suspension. The host records each object's last tick
+    /// in the config store. Defaults to `false`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub catch_up: Option<bool>,
+    /// The age beyond which `catchUp` skips a tick. By default, there is no limit.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(deserialize_with = "crate::duration::optional")]
+    #[schemars(regex(pattern = crate::duration::PATTERN))]
+    pub starting_deadline: Option<Duration>,
 }
 
 /// A kind whose changes start runs of the watched objects.

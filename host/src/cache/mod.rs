@@ -62,6 +62,7 @@ pub(crate) struct CacheParts {
     pub clock: SharedClock,
     pub tasks: Tasks,
     pub seed: u64,
+    pub writes: Arc<crate::own_writes::OwnWrites>,
 }
 
 struct Cache {

@@ -54,6 +54,13 @@ type Polled = (Arc<Query>, Option<Fingerprint>);
 impl Cache {
     /// Handles a notification from the watch of `scope`.
     pub(super) fn on_change(self: &Arc<Self>, scope: &Arc<Query>, change: &Change<'_>) {
+        if let Change::Object {
+            new: Some(object), ..
+        }
+        | Change::Unstored(object) = *change
+        {
+            self.parts.writes.loops.on_cached(object);
+        }
         let mut state = self.state();
         match *change {
             Change::Object { old, new } => {

@@ -111,7 +111,7 @@ impl<S: Sink> Sink for CachingSink<S> {
                 .map(|cache| Write::of_request(cache, request, None));
             let response = self.0.execute(operation, scope).await;
             if let Some(write) = write {
-                write.finish_request(request, &response);
+                write.finish_request(request, scope, &response);
             }
             return response;
         };
@@ -140,7 +140,7 @@ impl<S: Sink> Sink for CachingSink<S> {
             access.hide_secrets(&query);
             let write = Write::of_request(&access.cache, request, dependency);
             let response = self.0.execute(operation, scope).await;
-            write.finish_request(request, &response);
+            write.finish_request(request, scope, &response);
             return response;
         }
         let mut dependency = InFlight::new(&access.cache, query.clone(), readers);

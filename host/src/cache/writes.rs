@@ -1,13 +1,14 @@
-//! Makes the writes of a Configurator visible to its cached reads.
+//! The point that every write of a Configurator passes. It makes the write visible to cached reads, and reports it to `own_writes`.
 
 use std::sync::Arc;
 
 use configurator_core::document::Document;
 use configurator_core::fault::Fault;
+use configurator_core::loop_guard::TracedWrite;
 use configurator_core::request::{KubernetesRequest, KubernetesVerb, ObjectRef};
 use configurator_core::result::SinkResponse;
 use kube::api::ApiResource;
-use serde::Serialize;
+use serde_json::Value;
 
 use super::dependencies::Progress;
 use super::fingerprint::Fingerprint;
@@ -17,6 +18,9 @@ use super::view::KnownChange;
 use super::{Cache, InFlight, ReadCache, is_refusal};
 use crate::informers::CachedObject;
 use crate::objects::{items, text};
+use crate::own_writes::{Loops, Writer};
+use crate::sinks::Scope;
+use crate::watched::LazyObject;
 
 /// A write in progress. If it is dropped unfinished, its outcome counts as unknown.
 pub(crate) struct Write<'a> {
@@ -31,6 +35,36 @@ pub(crate) struct Write<'a> {
 enum Target<'a> {
     Object(&'a ApiResource, &'a ObjectRef),
     Request(&'a KubernetesRequest),
+}
+
+impl Target<'_> {
+    /// Returns the group, the version and the plural.
+    fn resource(&self) -> [&str; 3] {
+        match self {
+            Self::Object(resource, _) => [&resource.group, &resource.version, &resource.plural],
+            Self::Request(request) => [&request.group, &request.version, &request.plural],
+        }
+    }
+
+    fn key(&self) -> ObjectRef {
+        match self {
+            Self::Object(_, key) => (*key).clone(),
+            Self::Request(request) => ObjectRef {
+                namespace: request.namespace.clone(),
+                name: request.name.clone(),
+            },
+        }
+    }
+
+    fn traced(&self, subresource: &str, body: Option<Value>, response: String) -> TracedWrite {
+        let [.., plural] = self.resource();
+        TracedWrite {
+            target: format!("{plural} {}", self.key()),
+            subresource: subresource.to_owned(),
+            body,
+            response,
+        }
+    }
 }
 
 impl ReadCache {
@@ -98,6 +132,11 @@ impl ReadCache {
             };
             cache.record(resource, &key, || KnownChange::Observed(version));
         }
+    }
+
+    /// Returns the Configurator's loop detector. A preview has none.
+    pub(crate) fn loops(&self) -> Option<&Loops> {
+        Some(&self.0.as_ref()?.parts.writes.loops)
     }
 
     /// Works like [`observe`](Self::observe), for an object that a machine waits for.
@@ -191,18 +230,38 @@ impl<'a> Write<'a> {
         }
     }
 
-    /// Finishes with the whole object that the server returned.
-    pub(crate) fn finish(mut self, result: Result<&impl Serialize, &kube::Error>) {
-        match result {
-            Ok(object) => self.record(|| {
-                Document::of(object).map_or(KnownChange::Unknown, |object| written(&object, false))
-            }),
-            Err(error) => self.fail(error),
+    /// Finishes the apply of a status or a state for the object `owner`, with the whole object that the server returned.
+    pub(crate) fn finish(
+        mut self,
+        owner: &ObjectRef,
+        body: &Value,
+        result: Result<&Value, &kube::Error>,
+    ) {
+        let object = match result {
+            Ok(object) => object,
+            Err(error) => return self.fail(error),
+        };
+        self.report_version(Writer::Statuses, || {
+            text(object, "/metadata/resourceVersion").parse().ok()
+        });
+        if let Some(cache) = self.cache {
+            cache.parts.writes.loops.on_write(owner, || {
+                self.target
+                    .traced("status", Some(body.clone()), object.to_string())
+            });
         }
+        self.record(|| {
+            Document::of(object).map_or(KnownChange::Unknown, |object| written(&object, false))
+        });
     }
 
     /// Finishes with the resource version that the server returned.
     pub(crate) fn finish_at(mut self, version: &str) {
+        self.report_version(Writer::Requests, || version.parse().ok());
+        self.record_at(version);
+    }
+
+    fn record_at(&mut self, version: &str) {
         self.record(|| {
             version
                 .parse()
@@ -220,8 +279,12 @@ impl<'a> Write<'a> {
     pub(super) fn finish_request(
         mut self,
         request: &KubernetesRequest,
+        scope: &Scope,
         response: &Result<SinkResponse, Fault>,
     ) {
+        if let Ok(response) = response {
+            self.report_request(request, scope, response);
+        }
         match (
             response
                 .as_ref()
@@ -236,8 +299,50 @@ impl<'a> Write<'a> {
             }
             (Ok(Some(_)), Some("token")) => self.cache = None,
             (Ok(Some(object)), Some(_)) => {
-                self.finish_at(text(&object.to_value(), "/metadata/resourceVersion"))
+                self.record_at(text(&object.to_value(), "/metadata/resourceVersion"))
             }
+        }
+    }
+
+    fn report_request(&self, request: &KubernetesRequest, scope: &Scope, response: &SinkResponse) {
+        let Some((cache, object)) = self.cache.zip(response.query_objects.first()) else {
+            return;
+        };
+        self.report_version(Writer::Requests, || {
+            object.read::<LazyObject>().ok()?.version()
+        });
+        if response.changed {
+            let (namespace, name) = scope.object.split_once('/').unwrap_or(("", &scope.object));
+            let owner = ObjectRef {
+                namespace: namespace.to_owned(),
+                name: name.to_owned(),
+            };
+            cache.parts.writes.loops.on_write(&owner, || {
+                let body = request
+                    .body
+                    .as_ref()
+                    .filter(|_| request.verb != KubernetesVerb::Delete);
+                self.target.traced(
+                    request.subresource.as_deref().unwrap_or_default(),
+                    body.map(Document::to_value),
+                    object.as_str().to_owned(),
+                )
+            });
+        }
+    }
+
+    /// Reports the target's new version, if it has the watched kind.
+    fn report_version(&self, writer: Writer, version: impl FnOnce() -> Option<u64>) {
+        let [group, _, plural] = self.target.resource();
+        if let Some(cache) = self
+            .cache
+            .filter(|cache| cache.parts.writes.watches(group, plural))
+            && let Some(version) = version()
+        {
+            cache
+                .parts
+                .writes
+                .record(self.target.key(), writer, version);
         }
     }
 
@@ -246,24 +351,7 @@ impl<'a> Write<'a> {
         let Some(cache) = self.cache.take().filter(|cache| cache.is_active()) else {
             return;
         };
-        let known = match self.target {
-            Target::Object(resource, key) => cache.record(
-                [&resource.group, &resource.version, &resource.plural],
-                key,
-                change,
-            ),
-            Target::Request(request) => {
-                let key = ObjectRef {
-                    namespace: request.namespace.clone(),
-                    name: request.name.clone(),
-                };
-                cache.record(
-                    [&request.group, &request.version, &request.plural],
-                    &key,
-                    change,
-                )
-            }
-        };
+        let known = cache.record(self.target.resource(), &self.target.key(), change);
         if let (Some(dependency), Some(KnownChange::Written(object))) =
             (&mut self.dependency, known)
         {

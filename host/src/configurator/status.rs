@@ -422,9 +422,14 @@ fn degraded(state: &ObservedState, others: &[HostStatus]) -> (bool, &'static str
             1 => format!("{object} and 1 other keep"),
             others => format!("{object} and {others} others keep"),
         };
-        let message = format!(
-            "{changing} changing because each run causes another change; the host delays these runs"
-        );
+        let message = match &report.loop_cause {
+            Some(cause) => {
+                format!("{changing} running because {cause}; the host delays these runs")
+            }
+            None => format!(
+                "{changing} changing because each run causes another change; the host delays these runs"
+            ),
+        };
         return (true, "HotLoop", message);
     }
     if let Some(error) = &report.watch_error {

@@ -594,6 +594,7 @@ impl HostBuilder {
             clock,
             has_volatile_config_store: self.has_volatile_config_store,
             informers: Informers::default(),
+            lineage: Arc::default(),
             seed,
             stores: HostStores {
                 state_key,

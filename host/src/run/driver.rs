@@ -155,7 +155,13 @@ impl Driver {
         loop {
             self.redact_failure(&mut step);
             step = match step {
-                Step::Call(call) => self.call(&call).await,
+                Step::Call(call) => {
+                    self.context
+                        .writes
+                        .loops
+                        .on_call(&self.run, &call, &self.redactor);
+                    self.call(&call).await
+                }
                 Step::Execute(plan) if self.context.sets.is_some() && self.run.is_reading() => {
                     Box::pin(self.execute_reads(&plan)).await
                 }
@@ -285,11 +291,7 @@ impl Driver {
         {
             fault.message = self.redactor.redact(&fault.message);
         }
-        for (key, version) in &executed.own_writes {
-            context
-                .own_fields
-                .record_write(key, super::own_fields::Writer::Requests, *version);
-        }
+
         self.own_writes.extend(executed.own_writes);
         self.has_written |= executed.has_written;
         if let Some(unready) = executed.unready {

@@ -2,7 +2,7 @@
 
 pub mod driver;
 pub(crate) mod object_status;
-pub(crate) mod own_fields;
+
 pub(crate) mod progress;
 pub(crate) mod slots;
 pub(crate) mod turn;

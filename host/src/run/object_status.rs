@@ -15,7 +15,7 @@ use kube::discovery;
 use serde_json::{Value, json};
 
 use super::driver::RunContext;
-use super::own_fields::Writer;
+
 use super::progress::Progress;
 use crate::cluster::faults::{fault_of, is_uid_mismatch};
 use crate::objects;
@@ -161,17 +161,12 @@ impl RunContext {
         let write = self.cache.begin_write(&self.resource, key, Some(key));
         let mut written = objects::apply_status(&api, &key.name, &params, &body).await;
         if matches!(&written, Err(kube::Error::Api(status)) if may_force(&status.message)) {
-            self.own_fields.record_forced(key);
+            self.writes.fields.record_forced(key);
             written = objects::apply_status(&api, &key.name, &params.force(), &body).await;
         }
-        write.finish(written.as_ref());
+        write.finish(key, &body, written.as_ref());
         match written {
-            Ok(object) => {
-                if let Ok(version) = objects::text(&object, "/metadata/resourceVersion").parse() {
-                    self.own_fields.record_write(key, Writer::Statuses, version);
-                }
-                Ok(Some(object))
-            }
+            Ok(object) => Ok(Some(object)),
             Err(kube::Error::Api(status))
                 if is_uid_mismatch(&status)
                     || status.code == 404 && member.event == WatchEvent::Deleted =>

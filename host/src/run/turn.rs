@@ -31,7 +31,9 @@ use configurator_core::plan::Failure;
 use configurator_core::queue::RunCause;
 use configurator_core::request::ObjectRef;
 use configurator_core::result::ResultEntry;
-use configurator_core::run::{Finish, Pause, Run, RunEnd, RunMember, RunOutcome, RunStart};
+use configurator_core::run::{
+    Finish, Pause, Run, RunEnd, RunMember, RunOrigin, RunOutcome, RunStart,
+};
 use configurator_core::time::Timestamp;
 use configurator_schema::cel::{Condition, ConditionError};
 use futures::StreamExt as _;
@@ -127,6 +129,7 @@ pub(crate) struct TurnParts {
     pub(crate) machine_context: Arc<MachineContext>,
     pub(crate) start: RunStart,
     pub(crate) cause: RunCause,
+    pub(crate) origin: RunOrigin,
     pub(crate) inbox: Arc<Inbox>,
     /// The in-memory state from the previous turn.
     pub(crate) memory: Option<Box<MachineMemory>>,
@@ -144,6 +147,7 @@ struct MachineRun {
     machine: Arc<Machine>,
     start: RunStart,
     cause: RunCause,
+    origin: RunOrigin,
     member: RunMember,
     inbox: Arc<Inbox>,
     permit: Option<Arc<Permit>>,
@@ -244,6 +248,7 @@ impl MachineRun {
     async fn start(parts: TurnParts) -> Result<Self, (TurnEnd, Option<Box<MachineMemory>>)> {
         let TurnParts {
             cause,
+            origin,
             context,
             machine_context,
             start,
@@ -314,6 +319,7 @@ impl MachineRun {
         let interval = mode.map_or(Duration::ZERO, |mode| mode.checkpoint_interval);
         let mut run = Self {
             cause,
+            origin,
             checkpoint: Checkpoint::new(interval, context.clock.now()),
             record_due: context.clock.now().after(RECORD_AFTER),
             context,

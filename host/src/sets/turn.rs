@@ -270,7 +270,7 @@ impl SetRun<'_> {
             ActionOutcome::Repaired(object, message) => {
                 set.observe(key, Some(&object), ReadSource::Write, now);
                 let starts_contention = set.record_correction(key, now);
-                self.report_repair(key, message.as_deref(), starts_contention);
+                self.report_repair(set, key, message.as_deref(), starts_contention);
                 None
             }
             ActionOutcome::NoKind => {
@@ -330,7 +330,13 @@ impl SetRun<'_> {
     }
 
     /// Reports that the host corrected a member, and names the field manager from which it took fields back.
-    fn report_repair(self, key: &MemberKey, conflict: Option<&str>, starts_contention: bool) {
+    fn report_repair(
+        self,
+        set: &LiveSet,
+        key: &MemberKey,
+        conflict: Option<&str>,
+        starts_contention: bool,
+    ) {
         let (Some(owner), None) = (self.run.members().first(), self.journal) else {
             return;
         };
@@ -354,6 +360,16 @@ impl SetRun<'_> {
             "DriftRepaired",
             format!("{key} was repaired after an external change:{conflicts}"),
         );
+        let next_repair = set
+            .corrections
+            .get(key)
+            .and_then(|corrections| corrections.next());
+        if let Some((next_repair, loops)) = next_repair.zip(self.executor.cache().loops()) {
+            let cause = format!(
+                "another client changes the member {key}, and the host changes it back:{conflicts}"
+            );
+            loops.on_contention(&owner.key, &self.redactor.redact(&cause), next_repair);
+        }
         if starts_contention {
             self.sets.metrics.contention_started();
             let advice = match key.partition() {

@@ -229,6 +229,9 @@ impl MemberWatches {
         now: Timestamp,
     ) -> Vec<ObjectRef> {
         if let Update::Applied(object) | Update::Deleted(object) = &event {
+            if let Some(loops) = self.cache.loops() {
+                loops.on_event(object, true);
+            }
             self.cache.observe(
                 [&watched.group, &watched.version, &watched.plural],
                 kube::Resource::meta(object),

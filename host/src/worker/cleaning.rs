@@ -98,7 +98,7 @@ impl Worker {
         self.machines.take_memory(&key);
         self.parts.context.series.machines().remove(&uid);
         self.listing.forget(&uid);
-        self.parts.context.own_fields.forget(&key);
+        self.parts.context.writes.fields.forget(&key);
         // A successor with the same name may already have run.
         if self.queue.known(&key).is_none_or(|(known, _)| known == uid) {
             self.parts.context.cache.forget(&key);

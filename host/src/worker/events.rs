@@ -192,6 +192,7 @@ impl Worker {
             self.commands.next_deadline(),
             self.listing.next_deadline(),
             self.reporting.next_deadline(),
+            self.parts.context.writes.loops.next_sweep(),
         ];
         let next = next.into_iter().flatten().min();
         let deadline = sleep_until(self.parts.context.clock.clone(), next);

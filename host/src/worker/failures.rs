@@ -40,6 +40,10 @@ impl Failures {
         self.looping.iter().cloned().collect()
     }
 
+    pub(super) fn is_looping(&self, key: &ObjectRef) -> bool {
+        self.looping.contains(key)
+    }
+
     pub(super) fn set_looping(&mut self, key: ObjectRef, is_looping: bool) {
         match is_looping {
             true => self.looping.insert(key),
@@ -109,7 +113,7 @@ impl Worker {
         if self.queue.known(key).is_some() || self.queue.is_running(key) {
             return;
         }
-        self.parts.context.own_fields.forget(key);
+        self.parts.context.writes.fields.forget(key);
         if let Some(sets) = &self.parts.context.sets {
             sets.forget(uid);
         }
@@ -137,7 +141,16 @@ impl Worker {
         let refused =
             refused.filter(|(sink, _)| unavailable.keys().any(|server| server.sink == **sink));
         let refused = refused.map(|(sink, reason)| (*sink, reason.clone()));
-        refused.chain(self.listing.ledger_error()).collect()
+        let unrecorded = self
+            .parts
+            .context
+            .ticks
+            .as_ref()
+            .and_then(|ticks| Some((SinkName::Configstore, ticks.error()?)));
+        refused
+            .chain(self.listing.ledger_error())
+            .chain(unrecorded)
+            .collect()
     }
 
     /// Tries again to remove a finalizer, or starts the deletion of a deselected owner.

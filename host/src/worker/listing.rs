@@ -107,6 +107,13 @@ impl Listing {
         take_output(&mut self.read).await
     }
 
+    /// Asks for a new listing, unless one is in progress.
+    pub(super) fn request(&mut self, now: Timestamp) {
+        if self.states.are_listed() {
+            self.states.relist_now(now);
+        }
+    }
+
     pub(super) fn cancel_read(&mut self) {
         self.read = None;
     }
@@ -291,11 +298,21 @@ impl Worker {
                 let wait = jittered(Duration::from_secs(1 << failures.min(3)), seed ^ failures);
                 context.clock.sleep(wait).await;
             }
-            let result = match (&context.ledger, &context.finalizer) {
-                (Some(ledger), _) => heartbeat.step(ledger.read()).await,
-                (None, Some(finalizer)) => heartbeat.step(finalizer.list_holders()).await,
-                (None, None) => Ok(Vec::new()),
+            let read = async {
+                if let Some(ticks) = context
+                    .ticks
+                    .as_ref()
+                    .filter(|ticks| ticks.is_enabled() && scope.is_none())
+                {
+                    ticks.load(context.clock.now()).await?;
+                }
+                match (&context.ledger, &context.finalizer) {
+                    (Some(ledger), _) => ledger.read().await,
+                    (None, Some(finalizer)) => finalizer.list_holders().await,
+                    (None, None) => Ok(Vec::new()),
+                }
             };
+            let result = heartbeat.step(read).await;
             Read::Recorded {
                 scope,
                 failures,

@@ -60,7 +60,8 @@ impl Worker {
             self.parts.context.retrying.retain(|uid| !is_released(uid));
             self.parts
                 .context
-                .own_fields
+                .writes
+                .fields
                 .retain(|key| self.queue.known(key).is_some());
             self.parts
                 .context
@@ -113,7 +114,13 @@ impl Worker {
             );
             let clock = self.parts.context.clock.clone();
             let configurator = self.parts.configurator.clone();
-            let events = events.map(|(_, event)| event).filter(move |event| {
+            let writes = self.parts.context.writes.clone();
+            let events = events.map(|(_, event)| event).inspect(move |event| {
+                if let Ok(Event::Apply(object)) = event {
+                    writes.loops.on_event(object, true);
+                }
+            });
+            let events = events.filter(move |event| {
                 let namespace = match event {
                     Ok(Event::Apply(object) | Event::Delete(object)) => {
                         object.meta().namespace.as_ref()
@@ -228,7 +235,9 @@ impl Worker {
         {
             sets.set_orphaning(object.uid(), true);
         }
-        context.own_fields.observe(&object.key(), &object);
+        context.writes.fields.observe(&object.key(), &object);
+        context.writes.loops.on_event(&object, false);
+        let ticks = self.past_ticks(&object, appeared_at.is_some());
         let is_canceled = object.is_cancelled();
         match object.observe(&self.parts.configurator, &finalizer) {
             Ok(observed) => {
@@ -245,7 +254,7 @@ impl Worker {
                     appeared_at,
                     ..observed
                 };
-                self.queue.observe(observed, now)
+                self.queue.observe_with(observed, ticks, now)
             }
             Err(error) => {
                 tracing::warn!(configurator = %self.parts.configurator.key, %error, "the host skips an object");

@@ -107,6 +107,7 @@ impl Worker {
             0 => Vec::new(),
             _ => self.queue.delayed(MAX_LISTED),
         };
+        let looping = self.looping();
         let report = WorkerReport {
             canary: self.canary(is_idle),
             is_listed: self.listing.is_listed() || is_idle,
@@ -121,7 +122,10 @@ impl Worker {
                     .failed()
                     .all(|failed| failed.uid != object.uid)
             }),
-            looping: self.failures.looping(),
+            loop_cause: looping
+                .first()
+                .and_then(|key| self.parts.context.writes.loops.describe(key)),
+            looping,
             parked: self.parked(),
             has_cache: self.parts.configurator.cache.is_enabled(),
             uncached: self.parts.context.cache.fallback(),

@@ -104,12 +104,9 @@ impl Worker {
             self.queue.retry_members_later(&owner.key, now);
         }
         for key in &keys {
-            outcome.has_written |= self.parts.context.own_fields.take_forced(key);
-        }
-        // A run may write objects of the watched kind that the selectors exclude. No event would ever clear their records.
-        for (key, _) in &outcome.own_writes {
-            if self.queue.known(key).is_none() {
-                self.parts.context.own_fields.forget_unobserved(key);
+            outcome.has_written |= self.parts.context.writes.fields.take_forced(key);
+            if let Some(repeats) = self.parts.context.writes.loops.end(key) {
+                self.queue.on_repeats(key, repeats);
             }
         }
         let actions = self.queue.end(ticket, outcome, now);
@@ -127,7 +124,7 @@ impl Worker {
     /// Starts a run if another client has removed a field that the Configurator wrote to the object.
     pub(super) fn restore_own_fields(&mut self, key: &ObjectRef) {
         if !self.queue.is_running(key)
-            && self.parts.context.own_fields.take_removal(key)
+            && self.parts.context.writes.fields.take_removal(key)
             && self
                 .parts
                 .configurator
@@ -241,8 +238,13 @@ impl Worker {
                         if let Some(queued_at) = self.queue.queued_at(&member.key) {
                             self.parts.context.series.dequeued(now.since(queued_at));
                         }
-                        self.parts.context.own_fields.clear_removals(&member.key);
+                        self.parts.context.writes.fields.clear_removals(&member.key);
                         self.parts.context.cache.begin_run(member);
+                        self.parts
+                            .context
+                            .writes
+                            .loops
+                            .begin(member, Some(&self.queue.cause(&member.key)));
                     }
                     let start = self.run_start(members, chain, attempts);
                     self.start(ticket, start, is_suspect);
@@ -271,7 +273,8 @@ impl Worker {
                     failures,
                 } => self.fail_permanently(&key, uid, &failure, failures),
                 Action::Recover { key } => self.failures.clear(&key),
-                Action::Loop { key, is_looping } => self.failures.set_looping(key, is_looping),
+                Action::Loop { key, is_looping } => self.on_loop(key, is_looping),
+                Action::Relist => self.listing.request(self.parts.context.clock.now()),
                 Action::Bootstrapped { failed } => self.on_bootstrapped(failed),
             }
         }
@@ -283,6 +286,12 @@ impl Worker {
         }
         let (mut run, step) = Run::start(start, self.now());
         run.set_cause(self.cause(run.members()));
+        let origins = Vec::from_iter(
+            run.members()
+                .iter()
+                .map(|member| self.queue.origin(&member.key)),
+        );
+        run.set_origins(origins);
         self.drive(ticket, run, step, is_suspect);
     }
 
@@ -304,6 +313,9 @@ impl Worker {
         paused: PausedWork,
         is_suspect: bool,
     ) {
+        for member in &members {
+            self.parts.context.writes.loops.begin(member, None);
+        }
         match paused {
             PausedWork::Run(mut run) => {
                 let step = run.resume();
@@ -350,6 +362,7 @@ impl Worker {
         };
         let inbox = self.machines.open_inbox(&member.key).clone();
         let memory = self.machines.take_memory(&member.key);
+        let origin = self.queue.origin(&member.key);
         let members = start.members.clone();
         let cause = self.cause(&members);
         let stop = self.stop.clone();
@@ -357,6 +370,7 @@ impl Worker {
         self.spawn(ticket, members, |permit| {
             let parts = TurnParts {
                 cause,
+                origin,
                 stop,
                 context,
                 machine_context,
@@ -393,7 +407,12 @@ impl Worker {
                 return self.runs.active.push(std::future::ready(ended).boxed());
             }
         };
-        let driving = driving(permit.clone());
+        let members = self
+            .runs
+            .members
+            .get(&ticket)
+            .map_or(&[][..], Vec::as_slice);
+        let driving = self.recording_ticks(members, permit.as_ref(), driving(permit.clone()));
         let driving = std::panic::AssertUnwindSafe(driving).catch_unwind();
         let task_permit = permit.clone();
         let task = self.parts.tasks.spawn(TaskKind::Run, async move {

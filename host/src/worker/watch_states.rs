@@ -78,6 +78,10 @@ impl WatchStates {
         self.relist_at.get_or_insert(now.after(RELIST_DELAY));
     }
 
+    pub(super) fn relist_now(&mut self, now: Timestamp) {
+        self.relist_at = Some(now);
+    }
+
     pub(super) fn is_relist_due(&self, now: Timestamp) -> bool {
         self.relist_at.is_some_and(|at| at <= now)
     }

@@ -27,6 +27,7 @@ mod real_application;
 mod recording;
 mod reload;
 mod scenarios;
+mod schedules;
 mod testplane;
 mod unreadable;
 mod workloads;

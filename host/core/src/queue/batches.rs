@@ -1,8 +1,8 @@
 //! Queues objects for a run, alone or in batches.
 
+use super::Queue;
 use super::object_state::Work;
 use super::timers::{Timer, TimerKey};
-use super::{Action, Queue};
 use crate::request::ObjectRef;
 use crate::ring::shard_of;
 use crate::run::Chain;
@@ -47,21 +47,11 @@ impl<R> Queue<R> {
         if let Some(until) = state.not_before.filter(|until| *until > now) {
             return self.delay(key, until);
         }
-        if let (Some(live), true) = (&mut state.live, state.deleted.is_empty()) {
-            if live.awaited_version.is_some() {
-                return;
-            }
-            let (delay, changed) = live.guard.on_due(live.pending, now);
-            if let Some(is_looping) = changed {
-                self.actions.push(Action::Loop {
-                    key: key.clone(),
-                    is_looping,
-                });
-            }
-            if !delay.is_zero() {
-                self.delay(key, now.after(delay));
-                return;
-            }
+        if self.hold_for_own_write(key) {
+            return;
+        }
+        if let Some(until) = self.throttle(key, now) {
+            return self.delay(key, until);
         }
         let Some(batch) = self.configurator.batch else {
             return self.enqueue_alone(key, chain, now);

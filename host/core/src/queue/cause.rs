@@ -9,7 +9,7 @@ use crate::handler::WatchEvent;
 use crate::request::ObjectRef;
 use crate::time::Timestamp;
 
-/// The reason why a run starts. A change of the object itself takes precedence. Otherwise the first of several reasons counts.
+/// The reason why a run starts. A tick takes precedence, and then a change of the object. Otherwise the first of several reasons counts.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub enum RunCause {
     /// The host sees the object for the first time.

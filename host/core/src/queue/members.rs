@@ -1,6 +1,7 @@
 //! Schedules the run of an object when members of its [desired set](crate::desired) change.
 
 use super::object_state::Work;
+use super::timers::Timer;
 use super::{Action, AwaitedObjects, MIN_MEMBER_RUN_INTERVAL, Queue, RunCause, Ticket};
 use crate::request::ObjectRef;
 use crate::time::Timestamp;
@@ -18,7 +19,10 @@ impl<R> Queue<R> {
         }
         match self.objects.get(key).map(|state| state.work) {
             None | Some(Work::Running(_)) => {}
-            Some(Work::Paused(ticket)) => self.resume_awaiting(ticket, now),
+            Some(Work::Paused(ticket)) => match self.held_until(key, now) {
+                Some(until) => self.resume_awaiting_at(ticket, until),
+                None => self.resume_awaiting(ticket, now),
+            },
             Some(work @ (Work::Idle | Work::Queued(_) | Work::Delayed(_))) => {
                 self.note_cause(key, RunCause::Member);
                 let mut is_deleting = true;
@@ -50,6 +54,24 @@ impl<R> Queue<R> {
         let [last, _] = state.recent_starts;
         let due = last?.after(MIN_MEMBER_RUN_INTERVAL);
         (due > now).then_some(due)
+    }
+
+    /// Ensures that a run that waits for members resumes no later than `at`.
+    fn resume_awaiting_at(&mut self, ticket: Ticket, at: Timestamp) {
+        let paused = self
+            .paused
+            .get(&ticket)
+            .filter(|paused| paused.awaits == AwaitedObjects::Members);
+        if paused.is_some_and(|paused| paused.timer.is_none_or(|(due, _)| due > at)) {
+            let timer = self.timer(at, Timer::Paused(ticket));
+            if let Some(later) = self
+                .paused
+                .get_mut(&ticket)
+                .and_then(|paused| paused.timer.replace(timer))
+            {
+                self.timers.remove(&later);
+            }
+        }
     }
 
     /// Resumes a run that waits for members. Ignores a run that waits for anything else.

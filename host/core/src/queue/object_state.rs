@@ -2,6 +2,8 @@
 
 use std::collections::VecDeque;
 
+use super::origins::LatestRun;
+use super::own_writes::AwaitedWrite;
 use super::timers::TimerKey;
 use super::{RunCause, SUSPECT_THRESHOLD, Ticket};
 use crate::content::ContentDigest;
@@ -9,6 +11,7 @@ use crate::document::Document;
 use crate::handler::WatchEvent;
 use crate::loop_guard::LoopGuard;
 use crate::plan::Failure;
+use crate::request::ObjectKey;
 use crate::retry::Attempts;
 use crate::run::Chain;
 use crate::time::Timestamp;
@@ -37,6 +40,9 @@ pub(super) struct ObjectState {
     pub(super) cause: RunCause,
     /// The cause of the next run, unless the object itself changes.
     pub(super) next_cause: Option<RunCause>,
+    /// The first dependency that has changed since the latest run started.
+    pub(super) next_dependency: Option<Box<ObjectKey>>,
+    pub(super) latest: LatestRun,
 }
 
 #[derive(Debug)]
@@ -52,8 +58,8 @@ pub(super) struct LiveObject {
     /// True if another run follows the current one, regardless of its outcome.
     pub(super) needs_rerun: bool,
     pub(super) retry_state: RetryState,
-    /// The version that the watch must show before the object runs again.
-    pub(super) awaited_version: Option<u64>,
+    /// The write that the watch must show before the object runs again.
+    pub(super) awaited: Option<AwaitedWrite>,
     /// True if the canary handles the object.
     pub(super) is_canary: bool,
     /// True if the object has not yet finished a run of the canary.
@@ -66,6 +72,10 @@ pub(super) struct LiveObject {
     pub(super) scheduled_at: Option<Timestamp>,
     /// The latest time of the schedule that found the object busy. Its run follows the current one, whose retries keep their keys.
     pub(super) deferred_tick: Option<Timestamp>,
+    /// The tick that the next run is for.
+    pub(super) due_tick: Option<Timestamp>,
+    /// The time after which ticks concern the object.
+    pub(super) exists_since: Timestamp,
     pub(super) deletion_done: bool,
 }
 
@@ -110,12 +120,19 @@ impl LiveObject {
         };
     }
 
+    /// Requests the run for a tick.
+    pub(super) fn request_tick(&mut self, tick: Timestamp) {
+        (self.scheduled_at, self.due_tick, self.deferred_tick) = (Some(tick), Some(tick), None);
+        self.retry_state = RetryState::default();
+        self.guard.lift();
+        self.request_run();
+    }
+
     /// Records that a run has ended without a retry. If `needs_rerun` requests another run, schedules that run. Otherwise the ended run
     /// used the object's current module, so it counts as the canary run.
     pub(super) fn end_run(&mut self) {
         if let Some(due) = self.deferred_tick.take() {
-            self.scheduled_at = Some(due);
-            self.request_run();
+            self.request_tick(due);
         }
         if std::mem::take(&mut self.needs_rerun) {
             self.request_run();
@@ -180,6 +197,8 @@ impl ObjectState {
             recent_starts: [None; 2],
             cause: RunCause::default(),
             next_cause: None,
+            next_dependency: None,
+            latest: LatestRun::default(),
         }
     }
 }

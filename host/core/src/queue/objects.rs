@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::object_state::{DeletedObject, LiveObject, ObjectState, RetryState, Work};
+use super::schedule::PastTicks;
 use super::timers::Timer;
 use super::{Action, Queue};
 use crate::content::ContentDigest;
@@ -35,6 +36,7 @@ impl<R> Queue<R> {
     /// Starts a listing of a namespace, or of all namespaces if `namespace` is empty. Objects that the listing omits count as deleted.
     pub fn list(&mut self, namespace: &str) {
         self.listing.insert(namespace.to_owned(), BTreeSet::new());
+        self.list_overdue_writes(namespace);
     }
 
     /// Returns the uids of the objects that [`listed`](Self::listed) would count as deleted.
@@ -97,6 +99,7 @@ impl<R> Queue<R> {
                 self.forget_empty(&key);
             }
         }
+        self.end_overdue_writes(namespace, now);
         if is_last && !self.is_listed {
             self.is_listed = true;
             self.unsettled = self
@@ -111,6 +114,17 @@ impl<R> Queue<R> {
 
     /// Records an observed object.
     pub fn observe(&mut self, observed: ObjectObservation, now: Timestamp) -> Vec<Action<R>> {
+        self.observe_with(observed, None, now)
+    }
+
+    /// Records an observed object. `ticks` is set if the object is new to a queue with a schedule.
+    #[doc(hidden)]
+    pub fn observe_with(
+        &mut self,
+        observed: ObjectObservation,
+        ticks: Option<PastTicks>,
+        now: Timestamp,
+    ) -> Vec<Action<R>> {
         self.mark_listed(&observed.key);
         let key = observed.key.clone();
         let known = self
@@ -136,6 +150,13 @@ impl<R> Queue<R> {
             {
                 let at = since.after(self.configurator.deletion.timeout);
                 self.timer(at, Timer::Overdue(key.clone(), uid));
+            }
+        }
+        if let Some((ticks, live)) = ticks.zip(self.live_mut(&key).filter(|live| !live.is_deleting))
+        {
+            live.exists_since = ticks.exists_since;
+            if let Some(tick) = ticks.missed {
+                live.request_tick(tick);
             }
         }
         let starts = self.configurator.watch.starts_run(event);
@@ -259,12 +280,8 @@ impl<R> Queue<R> {
                     }
                     live.retry_state = RetryState::default();
                 }
-                if live
-                    .awaited_version
-                    .is_some_and(|awaited| observed.version.is_none_or(|seen| seen >= awaited))
-                {
-                    live.awaited_version = None;
-                }
+                live.awaited
+                    .take_if(|awaited| observed.version.is_none_or(|seen| seen >= awaited.version));
                 live.version = observed.version;
                 live.content = observed.content;
                 live.object = observed.object;
@@ -284,12 +301,14 @@ impl<R> Queue<R> {
                     pending: Some(WatchEvent::Added),
                     completed: None,
                     retry_state: RetryState::default(),
-                    awaited_version: None,
+                    awaited: None,
                     guard: LoopGuard::default(),
                     resync: None,
                     requeue: None,
                     scheduled_at: observed.appeared_at,
                     deferred_tick: None,
+                    due_tick: None,
+                    exists_since: Timestamp::default(),
                     deletion_done: false,
                     needs_rerun: false,
                 });

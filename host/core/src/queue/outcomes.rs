@@ -126,8 +126,23 @@ impl<R> Queue<R> {
                 self.record_retry_after(&member.key, failure, *after, now);
             }
         }
-        let has_changed = |member: &RunMember| self.has_changed(paused.chain, member);
         let awaits_objects = matches!(pause, Pause::Members { .. } | Pause::Unready { .. });
+        for member in paused.members.iter().filter(|_| awaits_objects) {
+            if let Some(state) = self.objects.get_mut(&member.key) {
+                // The wait has no limit, so a run that replaces this one is new. Only a tick must reach its end.
+                state.latest.is_unfinished = state.latest.is_tick();
+                if let Some(live) = state
+                    .live
+                    .as_mut()
+                    .filter(|live| live.uid == member.uid && !live.is_deleting)
+                    && let Some(tick) = live.deferred_tick
+                {
+                    live.request_tick(tick);
+                    live.needs_rerun = true;
+                }
+            }
+        }
+        let has_changed = |member: &RunMember| self.has_changed(paused.chain, member);
         let needs_rerun = |member: &RunMember| {
             let live = self
                 .objects
@@ -271,14 +286,7 @@ impl<R> Queue<R> {
 
     pub(super) fn record_writes(&mut self, outcome: &RunOutcome<R>, now: Timestamp) {
         for (key, version) in &outcome.own_writes {
-            let is_ahead = self.live_mut(key).is_some_and(|live| {
-                let is_ahead = live.version.is_some_and(|seen| seen < *version);
-                if is_ahead {
-                    live.awaited_version = Some(*version);
-                }
-                is_ahead
-            });
-            if is_ahead {
+            if self.await_version(key, *version) {
                 let timer = Timer::OwnWrite(key.clone(), *version);
                 self.timer(now.after(OWN_WRITE_TIMEOUT), timer);
             }
@@ -334,6 +342,7 @@ impl<R> Queue<R> {
             return;
         };
         state.has_failed = false;
+        state.latest.is_unfinished = false;
         state.recovery = None;
         state.was_refused = false;
         if state
@@ -454,6 +463,7 @@ impl<R> Queue<R> {
             return;
         };
         state.is_failed = true;
+        state.latest.is_unfinished = failure.may_pass();
         state.has_failed = true;
         let mut resync = false;
         let mut deleted = None;

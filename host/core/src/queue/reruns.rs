@@ -53,6 +53,7 @@ impl<R> Queue<R> {
                 && !live.is_deleting
                 && is_selected(&live.uid)
             {
+                live.guard.lift();
                 match work {
                     Work::Running(_) | Work::Paused(_) => live.needs_rerun = true,
                     Work::Idle | Work::Queued(_) | Work::Delayed(_) => {

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::batches::RunUnit;
 use super::object_state::Work;
 use super::wait_queues::{NextWork, PermittedWork};
-use super::{Action, PausedRun, Queue, RESERVATION_PERIOD, RunCause, Ticket};
+use super::{Action, PausedRun, Queue, RESERVATION_PERIOD, Ticket};
 use crate::configurator::DeletionDetection;
 use crate::handler::WatchEvent;
 use crate::parking::{Server, UnavailableReason};
@@ -70,6 +70,7 @@ impl<R> Queue<R> {
         for member in &members {
             if let Some(state) = self.objects.get_mut(&member.key) {
                 state.work = Work::Running(ticket);
+                state.latest.is_unfinished = true;
             }
         }
         self.running.insert(ticket, chain, is_suspect, now);
@@ -88,10 +89,11 @@ impl<R> Queue<R> {
                 .is_some_and(|state| state.work == Work::Queued(unit.chain))
         };
         // An object that left its unit and joined it again appears twice.
-        let keys: BTreeSet<&ObjectRef> = unit.keys.iter().collect();
+        let mut keys: BTreeSet<&ObjectRef> = unit.keys.iter().filter(is_queued).collect();
+        // A retry joins the queue directly, and the run of another object may have written one that is queued.
+        keys.retain(|key| !self.hold_for_own_write(key));
         let members: Vec<RunMember> = keys
             .into_iter()
-            .filter(is_queued)
             .filter_map(|key| self.member(unit.chain, key))
             .collect();
         if members.is_empty() {
@@ -114,7 +116,7 @@ impl<R> Queue<R> {
             if let Some(state) = self.objects.get_mut(&member.key) {
                 state.work = Work::Running(ticket);
                 let is_retry = attempts.failures > 0 || attempts.refusals > 0;
-                state.cause = RunCause::of(member.event, state.next_cause.take(), is_retry);
+                state.begin_run(member, ticket, is_retry, self.last_tick);
                 let [last, _] = state.recent_starts;
                 state.recent_starts = [Some(now), last];
                 if let Some(live) = state.live.as_mut().filter(|live| live.uid == member.uid) {

@@ -4,6 +4,7 @@ mod batches;
 mod deletions;
 mod laws;
 mod members;
+mod origins;
 mod rate_limiter;
 mod refusals;
 mod requeue;
@@ -11,6 +12,7 @@ mod rollouts;
 mod runs;
 mod schedules;
 mod slots;
+mod throttling;
 
 use std::collections::BTreeMap;
 
@@ -168,6 +170,7 @@ impl Harness {
                         failure.fault.kind
                     )
                 }
+                Action::Relist => "relist".into(),
                 Action::Recover { key } => format!("recover {key}"),
                 Action::Loop { key, is_looping } => format!("loop {key}: {is_looping}"),
                 Action::Bootstrapped { failed } => format!("bootstrapped, {failed} failed"),

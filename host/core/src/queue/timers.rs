@@ -20,7 +20,9 @@ pub(super) enum Timer {
     Requeue(ObjectRef),
     /// Starts an early resync.
     Recovery(ObjectRef),
-    /// Ends the wait for the watch to deliver this resource version.
+    /// Ends a hot loop, unless it has continued.
+    Calm(ObjectRef),
+    /// The deadline for the watch to deliver this resource version.
     OwnWrite(ObjectRef, u64),
     /// The deadline for the cleanup of the object with this key and uid.
     Overdue(ObjectRef, String),
@@ -62,7 +64,9 @@ impl<R> Queue<R> {
                     .is_some_and(|state| state.work == Work::Delayed(timer_key))
                 {
                     self.mark_idle(&key);
-                    if let Some(chain) = self.next_chain(&key) {
+                    if let Some(until) = self.held_until(&key, now) {
+                        self.delay(&key, until);
+                    } else if let Some(chain) = self.next_chain(&key) {
                         self.enqueue_alone(&key, chain, now);
                     }
                 }
@@ -87,12 +91,8 @@ impl<R> Queue<R> {
             Timer::Requeue(key) => self.requeue(&key, Some(timer_key.0), now),
             Timer::Schedule(calendar) => self.on_schedule(calendar, timer_key.0, now),
             Timer::Recovery(key) => self.recover(&key, timer_key, now),
-            Timer::OwnWrite(key, version) => {
-                if let Some(live) = self.live_mut(&key) {
-                    live.awaited_version.take_if(|awaited| *awaited == version);
-                }
-                self.wake(&key, now);
-            }
+            Timer::OwnWrite(key, version) => self.on_overdue_write(&key, version, now),
+            Timer::Calm(key) => self.on_calm(&key, now),
             Timer::Overdue(key, uid) => {
                 if let Some(live) = self.live_mut(&key)
                     && live.uid == uid
@@ -139,6 +139,12 @@ impl<R> Queue<R> {
                 }
             }
         }
+    }
+
+    /// Sets a timer that rarely has an effect. Unlike [`timer`](Self::timer), it does not advance the sequence from which jitter derives.
+    pub(super) fn timeout(&mut self, at: Timestamp, timer: Timer) {
+        self.timeouts += 1;
+        self.timers.insert((at, u64::MAX - self.timeouts), timer);
     }
 
     pub(super) fn timer(&mut self, at: Timestamp, timer: Timer) -> TimerKey {

@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::Run;
+use crate::content::ContentDigest;
 use crate::request::ObjectKey;
 use crate::time::Timestamp;
 
@@ -43,6 +44,8 @@ pub struct RunOrigin {
     pub repeats: u32,
     /// The latest tick that the object has lived through, whatever has started this run.
     pub(crate) period: Option<Timestamp>,
+    /// The content at the first attempt of a tick, if the object has changed since.
+    pub(crate) first_content: Option<ContentDigest>,
 }
 
 impl Run {

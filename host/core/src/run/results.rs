@@ -27,6 +27,7 @@ impl Run {
         }
         self.waiting = None;
         self.learn_secrets(&results);
+        self.learn_names(&plan, &results);
         if self.rounds.is_some() {
             return self.on_answers(std::sync::Arc::unwrap_or_clone(plan), results);
         }
@@ -86,6 +87,7 @@ impl Run {
         now: Timestamp,
     ) -> Step {
         self.commit_pending_effects();
+        self.taken_names.end_phase();
         self.position += 1;
         self.entered_at = now;
         self.results = results;

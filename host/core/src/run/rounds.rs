@@ -131,7 +131,8 @@ impl Run {
             resource_requests,
             ..Requests::default()
         };
-        Plan::of(requests, successes, self.plan_rules()).map_err(output::invalid_request)
+        self.plan_of(requests, successes)
+            .map_err(output::invalid_request)
     }
 
     /// Calls the suspended handler again with these results, unless one is an uncaught failure.
@@ -171,6 +172,7 @@ impl Run {
     /// Discards the rounds of a failed attempt, so that the next attempt may repeat their applies.
     pub(super) fn abort_rounds(&mut self) {
         self.rounds = None;
+        self.taken_names.discard_attempt();
         let phase = self.phase().to_owned();
         self.applied.retain(|_, applied_by| *applied_by != phase);
     }

@@ -28,6 +28,7 @@ mod failure;
 mod graph;
 mod laws;
 mod leaf;
+mod names;
 mod pipeline;
 mod rounds;
 mod sets;

@@ -17,6 +17,7 @@ use crate::ledger::Ledger;
 use crate::machine::state_store::StateStore;
 use crate::metrics::SetMetrics;
 use crate::observer::Notice;
+use crate::own_writes::OwnWrites;
 use crate::report::ReconcilerReport;
 use crate::resource;
 use crate::rollout::Rollout;
@@ -25,6 +26,7 @@ use crate::run::driver::RunContext;
 use crate::run::turn::MachineContext;
 use crate::sets::{InventoryStore, ServedKinds, Sets};
 use crate::suspect_requests::SuspectRequests;
+use crate::tick_records::TickRecords;
 use crate::worker::{self, WorkerParts, WorkerReport, needs_ledger};
 
 impl Reconciler {
@@ -85,7 +87,14 @@ impl Reconciler {
             false => (client, host.informers.clone()),
         };
         let configurator = Arc::new(configurator);
+        let writes = Arc::new(OwnWrites::new(
+            &key,
+            resource.clone(),
+            host.lineage.clone(),
+            host.clock.clone(),
+        ));
         let cache = ReadCache::new(CacheParts {
+            writes: writes.clone(),
             configurator: configurator.clone(),
             client: client.clone(),
             informers: informers.clone(),
@@ -151,7 +160,12 @@ impl Reconciler {
             finalizer,
             sets,
             retrying: crate::run::progress::Retrying::default(),
-            own_fields: crate::run::own_fields::OwnFields::new(&key),
+            writes,
+            ticks: TickRecords::new(
+                host.stores.config_store.clone(),
+                &configurator,
+                &declared.metadata,
+            ),
             handler_metrics: host.metrics.handlers_of(&key),
             publisher: host.outputs.publisher.clone(),
             recorder,

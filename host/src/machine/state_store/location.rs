@@ -135,7 +135,7 @@ impl StateStore {
                     .cache
                     .begin_write(&self.resource, &handle.key, Some(&handle.key));
                 let written = objects::apply_status(&api, &handle.key.name, &params, &body).await;
-                write.finish(written.as_ref());
+                write.finish(&handle.key, &body, written.as_ref());
                 written
             }
             StateLocation::ConfigMap | StateLocation::ConfigStore => {
@@ -163,7 +163,7 @@ impl StateStore {
                 let written =
                     objects::apply_json(&self.config_maps(&handle.key), &key.name, &params, &body)
                         .await;
-                write.finish(written.as_ref());
+                write.finish(&handle.key, &body, written.as_ref());
                 written
             }
         }

@@ -65,8 +65,10 @@ pub struct RunContext {
     pub(crate) machine: Option<Arc<MachineContext>>,
     /// The objects whose last attempt failed.
     pub(crate) retrying: crate::run::progress::Retrying,
-    /// The fields that the Configurator has written to its objects.
-    pub(crate) own_fields: crate::run::own_fields::OwnFields,
+    /// The record of the Configurator's writes.
+    pub(crate) writes: Arc<crate::own_writes::OwnWrites>,
+    /// The ticks that the objects have had. Present with `watch.schedule`.
+    pub(crate) ticks: Option<crate::tick_records::TickRecords>,
     /// Publishes Events.
     pub publisher: Publisher,
     /// Records runs, if recording is enabled.

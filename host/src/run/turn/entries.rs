@@ -159,6 +159,7 @@ impl MachineRun {
         end: impl FnOnce(Box<RunOutcome<Run>>) -> LeafEnd + Send + 'static,
     ) {
         run.set_cause(self.cause.clone());
+        run.set_origins([self.origin.clone()]);
         run.add_known_secrets(&self.memory.secrets);
         let token = run.token();
         let machine = Some(LeafContext {

@@ -148,7 +148,7 @@ fn the_timeout_of_an_earlier_write_does_not_end_the_wait_for_a_later_one() {
 }
 
 #[test]
-fn the_wait_for_the_watch_to_show_a_write_times_out() {
+fn a_new_listing_ends_a_long_wait_for_a_write() {
     let mut harness = Harness::listed(configurator());
     harness.observe("a", 1).observe("a", 2);
     let ticket = harness.ticket_of("a");
@@ -159,7 +159,12 @@ fn the_wait_for_the_watch_to_show_a_write_times_out() {
     let actions = harness.queue.end(ticket, outcome, harness.now);
     harness.record(actions);
     harness.text.clear();
-    harness.wait(30_000).check(expect![[r#"
+    assert_eq!(std::mem::take(&mut harness.wait(30_000).text), "relist\n");
+    // The server was restored from a backup, and never shows the version.
+    harness.queue.list("");
+    harness.observe("a", 2).check(expect![""]);
+    let actions = harness.queue.listed("", Vec::new(), true, harness.now);
+    harness.record(actions).check(expect![[r#"
         start Phases a:Modified after 0 failures
     "#]]);
 }
@@ -209,4 +214,24 @@ fn readiness_waits_for_the_initial_objects_and_counts_the_failed_ones() {
         permanently fail b-uid after 1: ResourcePermission
         bootstrapped, 1 failed
     "#]]);
+}
+
+#[test]
+fn a_retry_and_a_queued_object_also_wait_for_the_last_write() {
+    let mut harness = Harness::listed(configurator());
+    harness
+        .observe("a", 1)
+        .observe("b", 1)
+        .observe("c", 1)
+        .text
+        .clear();
+    for name in ["a", "c"] {
+        harness.queue.on_own_write(&key(name), 5, harness.now);
+    }
+    harness
+        .end("a", restart(1))
+        .succeed("b")
+        .wait(1000)
+        .check(expect![""]);
+    assert_eq!(harness.observe("a", 5).observe("c", 5).in_flight.len(), 2);
 }

@@ -15,7 +15,7 @@ impl Calendar for EveryMinute {
 }
 
 /// Returns a harness in which the first run of `a` is in progress.
-fn started() -> Harness {
+pub(super) fn started() -> Harness {
     let mut harness = Harness::listed(configurator());
     harness.queue.follow_calendar(Arc::new(EveryMinute), at(0));
     harness.observe("a", 1);
@@ -66,4 +66,33 @@ fn a_tick_replaces_a_run_that_waits_for_members() {
     let mut harness = started();
     await_members(&mut harness, "a", None);
     assert_eq!(running(harness.wait(60_000)), [Some(at(60_000))]);
+}
+
+#[test]
+fn a_tick_during_a_run_does_not_wait_for_its_members() {
+    let mut harness = started();
+    await_members(harness.wait(60_000), "a", None);
+    assert_eq!(running(&harness), [Some(at(60_000))]);
+}
+
+#[test]
+fn only_the_last_tick_is_missed_and_only_within_the_deadline() {
+    let mut configurator = configurator();
+    configurator
+        .watch
+        .schedule
+        .get_or_insert_default()
+        .starting_deadline = Some(Duration::from_secs(30));
+    let mut queue = Harness::new(configurator).queue;
+    queue.follow_calendar(Arc::new(EveryMinute), at(190_000));
+    let missed = |created, handled: Option<i64>, now| {
+        queue
+            .past_ticks(at(created), handled.map(at), at(now))
+            .missed
+    };
+    assert_eq!(missed(0, Some(60_000), 190_000), Some(at(180_000)));
+    assert_eq!(missed(0, Some(180_000), 190_000), None);
+    assert_eq!(missed(181_000, Some(0), 190_000), None);
+    assert_eq!(missed(0, None, 190_000), None);
+    assert_eq!(missed(0, Some(0), 211_000), None);
 }

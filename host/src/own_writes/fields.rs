@@ -12,7 +12,7 @@ use serde_json::Value;
 use crate::objects::{hash, text};
 use crate::watched::LazyObject;
 
-/// One of the field managers of a Configurator.
+/// A field manager of a Configurator. The host follows no fields of the others, which count as the nearer one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Writer {
     Requests,
@@ -81,7 +81,7 @@ impl OwnFields {
     }
 
     /// Records a write of the host, which may remove fields on purpose.
-    pub(crate) fn record_write(&self, key: &ObjectRef, writer: Writer, version: u64) {
+    pub(super) fn record_write(&self, key: &ObjectRef, writer: Writer, version: u64) {
         self.objects
             .lock()
             .entry(key.clone())
