@@ -9,6 +9,7 @@ mod fields;
 pub(crate) mod generated_name;
 mod patch;
 mod path;
+mod read_options;
 
 pub use path::path_segment;
 
@@ -87,6 +88,7 @@ impl KubernetesCall {
             request.name = name;
         }
         path::check(&request)?;
+        read_options::check(&request)?;
         let takes_precondition = match request.verb {
             KubernetesVerb::Get | KubernetesVerb::List | KubernetesVerb::Create => false,
             KubernetesVerb::Patch

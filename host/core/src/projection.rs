@@ -69,17 +69,33 @@ impl Projection {
     /// Returns the first value that the object has at the configured paths, or `None` if it has none.
     #[must_use]
     pub fn first<'v>(&self, object: &'v Value) -> Option<&'v Value> {
-        let configured = self.paths.len().saturating_sub(ALWAYS_KEPT.len());
-        let mut paths = self.paths.iter().take(configured);
-        paths.find_map(|path| first(path, object))
+        self.configured().find_map(|path| first(path, object))
+    }
+
+    /// Returns the object's value at each configured path. A wildcard gives a map from names or indexes to values. Unlike the result of
+    /// [`apply`](Self::apply), this one does not show whether the parents of an absent value exist.
+    #[must_use]
+    pub fn select(&self, object: &Value) -> Vec<Option<Value>> {
+        self.configured().map(|path| select(path, object)).collect()
+    }
+
+    /// Returns whether each configured path starts with this field.
+    pub(crate) fn is_within(&self, field: &str) -> bool {
+        self.configured()
+            .all(|path| matches!(path.first(), Some(Segment::Field(name)) if name == field))
+    }
+
+    fn configured(&self) -> impl Iterator<Item = &Vec<Segment>> {
+        self.paths
+            .iter()
+            .take(self.paths.len().saturating_sub(ALWAYS_KEPT.len()))
     }
 
     /// Copies the values at the paths from `from` to `to`, and removes from `to` the values that `from` lacks. Pairs list items by their
     /// keys, or by index in a list without keys. Does not copy the fields that every projection keeps.
     pub fn copy(&self, from: &Value, to: &mut Value) {
-        let configured = self.paths.len().saturating_sub(ALWAYS_KEPT.len());
         let from = copy::Source::of(from);
-        for path in self.paths.iter().take(configured) {
+        for path in self.configured() {
             from.copy(path, to);
         }
     }
@@ -141,6 +157,27 @@ fn first<'v>(path: &[Segment], value: &'v Value) -> Option<&'v Value> {
         (Segment::Wildcard, Value::Array(items)) => items.iter().find_map(|item| first(rest, item)),
         _ => None,
     }
+}
+
+fn select(path: &[Segment], value: &Value) -> Option<Value> {
+    let Some((segment, rest)) = path.split_first() else {
+        return Some(value.clone());
+    };
+    let selected: Map<String, Value> = match (segment, value) {
+        (Segment::Field(name), _) => return select(rest, value.get(name)?),
+        (Segment::Index(index), _) => return select(rest, value.get(*index)?),
+        (Segment::Wildcard, Value::Object(fields)) => fields
+            .iter()
+            .filter_map(|(name, value)| Some((name.clone(), select(rest, value)?)))
+            .collect(),
+        (Segment::Wildcard, Value::Array(items)) => items
+            .iter()
+            .enumerate()
+            .filter_map(|(index, item)| Some((index.to_string(), select(rest, item)?)))
+            .collect(),
+        (Segment::Wildcard, _) => return None,
+    };
+    (!selected.is_empty()).then(|| selected.into())
 }
 
 /// A deserializer that reads only the parts of a value that lie on the given paths. List items keep their index. An item that no path
@@ -357,6 +394,19 @@ mod tests {
             Err(error) => error.to_string(),
         };
         expected.assert_eq(&text);
+    }
+
+    #[test]
+    fn a_selection_ignores_the_parents_of_absent_values() {
+        let paths = Projection::parse(&[".data.a", ".list[*].b"]).unwrap();
+        assert_eq!(
+            paths.select(&json!({"data": {"x": 1}, "list": [{}]})),
+            [None, None]
+        );
+        assert_eq!(
+            paths.select(&json!({"data": {"a": 1}, "list": [{}, {"b": 2}]})),
+            [Some(json!(1)), Some(json!({"1": 2}))]
+        );
     }
 
     #[test]

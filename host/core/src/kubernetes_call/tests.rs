@@ -189,3 +189,29 @@ fn error_messages_stay_short_for_very_long_inputs() {
         assert!(reason.len() < 1000, "{} bytes: {reason:.200}", reason.len());
     }
 }
+
+#[test]
+fn read_options_must_fit_their_request() {
+    let with = |verb, paths: &[&str], metadata_only| KubernetesRequest {
+        follow: Some(paths.iter().map(|path| (*path).to_owned()).collect()),
+        metadata_only,
+        ..kubernetes(verb, "x")
+    };
+    let get = KubernetesVerb::Get;
+    check_table(
+        [
+            ("valid", with(get, &[".metadata.labels"], true)),
+            ("write", with(KubernetesVerb::Delete, &[], false)),
+            ("syntax", with(get, &["data"], false)),
+            ("outside", with(get, &[".data"], true)),
+            ("many", with(get, &[".data"; 65], false)),
+        ],
+        expect![[r#"
+            valid: GET /api/v1/namespaces/ns/configmaps/x
+            write: refused: `delete` takes neither `follow` nor `metadata-only`; they are options of `get` and `list`
+            syntax: refused: `follow`: "data" is not a path of the form .a.b, ['a.b'], [0] or [*] (at character 0)
+            outside: refused: `follow`: ".data" is outside `.metadata`, but the read is `metadata-only`
+            many: refused: `follow` takes at most 64 paths of at most 512 bytes; follow a common parent
+        "#]],
+    );
+}

@@ -31,5 +31,6 @@ pub fn readiness_read_of(request: &Request, name: &str, has_dependents: bool) ->
     read.force = false;
     read.cached = false;
     read.live = true;
+    read.metadata_only = false;
     Some(Operation::Kubernetes(read))
 }

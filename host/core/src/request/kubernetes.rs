@@ -136,13 +136,20 @@ pub struct KubernetesRequest {
     /// True if a `get` or `list` goes to the server even if the Configurator caches reads by default.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub live: bool,
+    /// The paths whose changes make a `get` or `list` outdated, in the syntax of `watch.fields`. An object that appears or disappears
+    /// always counts. `None` follows whole objects. With an empty list, the read is not a dependency.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub follow: Option<Vec<String>>,
+    /// True if a `get` or `list` returns only `apiVersion`, `kind` and `metadata`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub metadata_only: bool,
     /// The propagation policy of a `delete`.
     pub propagation_policy: PropagationPolicy,
     /// The precondition of a `patch`, `replace`, `apply` or `delete`.
     pub precondition: Option<Precondition>,
 }
 
-/// Omits `live` unless it is set, so that the golden files of released modules stay valid.
+/// Omits `live`, `follow` and `metadata_only` unless they are set, so that the golden files of released modules stay valid.
 impl fmt::Debug for KubernetesRequest {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut fields = f.debug_struct("KubernetesRequest");
@@ -166,6 +173,12 @@ impl fmt::Debug for KubernetesRequest {
             .field("precondition", &self.precondition);
         if self.live {
             fields.field("live", &true);
+        }
+        if let Some(paths) = &self.follow {
+            fields.field("follow", paths);
+        }
+        if self.metadata_only {
+            fields.field("metadata_only", &true);
         }
         fields.finish()
     }
@@ -223,6 +236,8 @@ impl KubernetesRequest {
             force: false,
             cached: false,
             live: false,
+            follow: None,
+            metadata_only: false,
             propagation_policy: PropagationPolicy::Background,
             precondition: None,
         }
