@@ -65,3 +65,14 @@ func TestReadsFindTheirAnswersInAnyOrder(t *testing.T) {
 		}
 	}
 }
+
+func TestATestSetsTheTriggerAndReadsOnlyMetadata(t *testing.T) {
+	tick := configurator.Trigger{Kind: configurator.TriggerTick, Time: "2026-01-31T08:00:00.000Z"}
+	fake := configuratortest.FakeCluster{Objects: []any{configurator.JSON(`{"kind":"Pod","metadata":{},"spec":{}}`)}, Trigger: tick}
+	cluster := fake.Cluster()
+	var pods []configurator.JSON
+	err := cluster.List(kubernetes.Pod.List("", kubernetes.MetadataOnly(), kubernetes.Follow()), &pods)
+	if err != nil || cluster.Trigger() != tick || !slices.Equal(pods, []configurator.JSON{`{"kind":"Pod","metadata":{}}`}) {
+		t.Fatal(err, cluster.Trigger(), pods)
+	}
+}

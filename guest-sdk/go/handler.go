@@ -24,6 +24,9 @@ type Handler struct {
 	Capabilities any
 }
 
+// ModuleFeatures returns the features that the module declares to the host. Only generated code calls it.
+func (Handler) ModuleFeatures() string { return "fresh-random triggers" }
+
 // View determines how a handler's progress is displayed.
 type View uint8
 
@@ -78,7 +81,7 @@ func Call(name string, input *Input) (*Output, error) {
 	if handler.Accepts == AcceptsBatch && !input.IsBatch {
 		return nil, Fatal(fmt.Sprintf("handler `%s` takes a batch, and got one object: add `chain.batch` to the Configurator", name))
 	}
-	output, err := handler.Run(input)
+	output, err := handler.Run(takeTriggers(input))
 	if err == nil && output == nil {
 		return nil, Fatal(fmt.Sprintf("handler `%s` returned neither an output nor an error", name))
 	}

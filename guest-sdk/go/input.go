@@ -26,6 +26,8 @@ type Input struct {
 	Last *HandlerState
 	// Plan is the plan that earlier handlers and this handler have built. It is nil outside a pipeline.
 	Plan *Plan
+
+	triggers []Trigger
 }
 
 // Named is a document with a name.

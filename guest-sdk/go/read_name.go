@@ -29,7 +29,8 @@ func readTarget(operation Operation) (label, hidden string) {
 	switch read := operation.(type) {
 	case KubernetesOperation:
 		resource := strings.TrimSuffix(read.Plural+"."+read.Group, ".")
-		return resource + " " + read.Namespace + "/" + read.Name, read.Subresource + read.LabelSelector + read.FieldSelector
+		options, _ := read.Body.(JSON)
+		return resource + " " + read.Namespace + "/" + read.Name, read.Subresource + read.LabelSelector + read.FieldSelector + string(options)
 	case BasicOperation:
 		return "config " + read.Key, ""
 	case TwoLayersOperation:

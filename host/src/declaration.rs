@@ -275,6 +275,7 @@ pub fn check(
             dependencies: spec.cache.is_some_and(|cache| cache.dependencies),
         },
         status_conditions: spec.status_conditions,
+        secure_random: spec.secure_random.map(Into::into),
     };
     modules::check_uses(spec, &configurator)?;
     webhooks::check(spec, &configurator)?;

@@ -3,9 +3,10 @@
 //! The runtimes of Go and Python draw random bytes even if the handler uses none. Only a comparison of two calls therefore shows whether a
 //! handler depends on its key.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+use configurator_core::configurator::{Configurator, SecureRandom};
 use configurator_core::fault::Fault;
 use configurator_core::run::{Call, Run};
 use configurator_core::time::Timestamp;
@@ -14,6 +15,7 @@ use parking_lot::Mutex;
 use serde_json::json;
 
 use crate::clock::SharedClock;
+use crate::resource::SecureRandomStatus;
 use crate::seal::{HostKey, StateKey, random};
 
 /// The time for which a call waits for the state key, before the host checks whether the call needs it.
@@ -44,7 +46,7 @@ impl RandomKeys {
         self.is_enabled && module.imports_secure_random()
     }
 
-    /// Returns the key of the call with this [`identity`]. `result_with` makes the call with a given key, without any effect.
+    /// Returns the stable key of the call with this [`identity`]. `result_with` makes the call with a given key, without any effect.
     ///
     /// While the state key is unavailable, a call that has the same result with two random keys gets one of them.
     ///
@@ -89,6 +91,58 @@ impl RandomKeys {
             );
         }
         None
+    }
+}
+
+/// The source of the fresh keys of one worker. The serials of its runs start again in the next worker, which therefore has another secret.
+#[derive(Default)]
+pub(crate) struct FreshKeys {
+    secret: OnceLock<StateKey>,
+}
+
+impl FreshKeys {
+    /// Returns a key that a call shares only with its rounds and retries.
+    pub(crate) fn key_for(&self, run: &Run, call: &Call) -> Result<[u8; 32], Fault> {
+        let secret = match self.secret.get() {
+            Some(secret) => secret,
+            None => {
+                let bytes = random()?;
+                self.secret.get_or_init(|| StateKey::new(bytes))
+            }
+        };
+        let serials = Vec::from_iter(run.origins().map(|origin| origin.serial));
+        Ok(secret.derive(format!("{}{serials:?}", identity(run, call)).as_bytes()))
+    }
+}
+
+/// Returns whether a module gets fresh numbers under a Configurator. An entry of a machine outlives its host, so its numbers are stable.
+pub(crate) fn is_fresh(configurator: &Configurator, module: &Module) -> bool {
+    let chosen = configurator.secure_random.unwrap_or(module.secure_random());
+    configurator.machine.is_none() && chosen == SecureRandom::Fresh
+}
+
+/// Returns the status for the modules that can draw secure numbers, or for the main module if none can.
+pub(crate) fn status(
+    configurator: &Configurator,
+    main: &Arc<Module>,
+    canary: Option<Arc<Module>>,
+) -> SecureRandomStatus {
+    let steps = configurator
+        .modules
+        .values()
+        .filter_map(|module| module.get::<Module>());
+    let mut drawing = steps
+        .chain(canary)
+        .chain([main.clone()])
+        .filter(|module| module.imports_secure_random())
+        .map(|module| is_fresh(configurator, &module));
+    let first = drawing
+        .next()
+        .unwrap_or_else(|| is_fresh(configurator, main));
+    match (drawing.all(|other| other == first), first) {
+        (true, true) => SecureRandomStatus::Fresh,
+        (true, false) => SecureRandomStatus::Stable,
+        (false, _) => SecureRandomStatus::Mixed,
     }
 }
 

@@ -23,6 +23,8 @@ type FakeCluster struct {
 	Responses map[string]Response
 	// Sent collects the requests of Send, which change nothing else.
 	Sent []configurator.Request
+	// Trigger is the reason for the run. It is optional.
+	Trigger configurator.Trigger
 }
 
 // Response is the status and the JSON body of an HTTP response.
@@ -33,7 +35,11 @@ type Response struct {
 
 // Cluster returns the cluster to pass to the function.
 func (f *FakeCluster) Cluster() *configurator.Cluster {
-	return &configurator.Cluster{Input: cmp.Or(f.Input, Input(configurator.JSON("{}"))), Fake: f.answer}
+	input := cmp.Or(f.Input, Input(configurator.JSON("{}")))
+	if f.Trigger.Kind != "" {
+		input = input.WithTriggers(f.Trigger)
+	}
+	return &configurator.Cluster{Input: input, Fake: f.answer}
 }
 
 func (f *FakeCluster) answer(request configurator.Request) (configurator.RequestResult, error) {
@@ -82,11 +88,11 @@ func (f *FakeCluster) config(key string) []any {
 }
 
 func (f *FakeCluster) objects(request configurator.KubernetesOperation) (found []any) {
-	if request.Body != nil {
-		return []any{request.Body}
-	}
 	isList := request.Verb == configurator.KubernetesList
 	if !isList && request.Verb != configurator.KubernetesGet {
+		if request.Body != nil {
+			return []any{request.Body}
+		}
 		return nil
 	}
 	for _, candidate := range f.Objects {
@@ -102,10 +108,23 @@ func (f *FakeCluster) objects(request configurator.KubernetesOperation) (found [
 			(object.At("metadata", "namespace").Text() == request.Namespace || isList && request.Namespace == "") &&
 			(isList || object.At("metadata", "name").Text() == request.Name) &&
 			selects(request.LabelSelector, label) && selects(request.FieldSelector, field) {
+			if JSON(request.Body).At("metadataOnly").JSON() == "true" {
+				object = metadataOf(object)
+			}
 			found = append(found, object)
 		}
 	}
 	return found
+}
+
+func metadataOf(object configurator.JSON) configurator.JSON {
+	kept := map[string]any{}
+	for name, value := range object.At().Members() {
+		if name == "apiVersion" || name == "kind" || name == "metadata" {
+			kept[name] = value.JSON()
+		}
+	}
+	return JSON(kept)
 }
 
 var (

@@ -1,6 +1,6 @@
 import type { DesiredSetOptions } from './desired.js';
 import type { Headers } from './http.js';
-import type { Input } from './input.js';
+import type { Input, Trigger } from './input.js';
 import type { Resource } from './kubernetes.js';
 import type { Output } from './output.js';
 import type { Operation, Request, RequestOptions } from './request.js';
@@ -19,6 +19,8 @@ export class Cluster {
   protected constructor(input: Input, answerTo?: (request: Request) => Result | undefined);
   /** The input of the call, with the parameters and the time. */
   readonly input: Input;
+  /** The reason for the run. */
+  readonly trigger: Trigger;
   /** The requests of `send` so far, for tests. */
   readonly sent: Request[];
   /** Returns an object, or `undefined` if it does not exist. */

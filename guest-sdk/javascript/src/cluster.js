@@ -31,6 +31,10 @@ export class Cluster {
     this.#answerTo = answerTo;
   }
 
+  get trigger() {
+    return this.input.trigger;
+  }
+
   /** @type {Api['get']} */
   get(kind, namespace, name, options) {
     return this.read(kind.get(namespace, name, options)).found;

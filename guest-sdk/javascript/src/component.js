@@ -1,5 +1,6 @@
 // The interface through which the host calls the module. `configurator build` makes it the component's entry point.
 
+import { enableCrypto } from './crypto.js';
 import { installPolyfills, reseed } from './engine.js';
 import { failure } from './error.js';
 import { Input } from './input.js';
@@ -13,12 +14,16 @@ installPromise();
 // With the default of 10, the frames of a library can hide the author's.
 Error.stackTraceLimit = 32;
 
+/** The reserved handler that declares the module's features to the host. */
+const FEATURES = { name: 'configurator.dev/features', description: 'fresh-random explicit-random triggers', view: 'none', accepts: 'one' };
+
 /** Returns the exports that the contract requires, for the handlers that `handlers` declared. */
 export function component(declared) {
   return {
-    describe: () => declared.describe(),
+    describe: () => ({ handlers: [...declared.describe().handlers, FEATURES] }),
     handle(name, wire) {
       reseed(wire.context.seed);
+      enableCrypto();
       resetJobs();
       try {
         return settle(declared.call(name, new Input(wire))).toWire();

@@ -1,5 +1,5 @@
 import { Cluster } from './cluster.js';
-import type { Input } from './input.js';
+import type { Input, Trigger } from './input.js';
 
 /** The content of a `FakeCluster`. */
 export interface FakeContent {
@@ -15,6 +15,8 @@ export interface FakeContent {
   responses?: Record<string, [number, unknown?]>;
   /** The value of `Cluster.input`. */
   input?: Input;
+  /** The value of `Cluster.trigger`. */
+  trigger?: Trigger;
 }
 
 /** Plain objects that answer the reads of a unit test. A write changes nothing, and appears in `sent`. */

@@ -1,7 +1,7 @@
 // The cluster of a unit test.
 
 /** @import { Untyped } from './cluster.js' */
-/** @import { FakeContent, Request } from './index.js' */
+/** @import { FakeContent, Request, Trigger } from './index.js' */
 
 import { Cluster } from './cluster.js';
 import { Json } from './document.js';
@@ -13,7 +13,8 @@ import { Result } from './result.js';
 export class FakeCluster extends Cluster {
   /** @param {FakeContent} content */
   constructor(content = {}) {
-    super(content.input ?? Input.of(), (request) => answer(content, request));
+    const input = /** @type {Input & { withTrigger(trigger: Trigger): Input }} */ (content.input ?? Input.of());
+    super(content.trigger ? input.withTrigger(content.trigger) : input, (request) => answer(content, request));
   }
 }
 
@@ -35,7 +36,7 @@ function answer({ objects = [], members = {}, config = {}, secrets = {}, respons
     }
     case 'kubernetes':
       return ['get', 'list'].includes(fields.verb)
-        ? Result.answered(requestName, objects.filter((object) => matches(fields, object)))
+        ? Result.answered(requestName, objects.filter((object) => matches(fields, object)).map((object) => reduced(fields, object)))
         : Result.answered(requestName, fields.resourceBody ? [new Json(fields.resourceBody)] : []);
     case 'extension':
       return Result.answered(requestName, valuesIn(members));
@@ -44,6 +45,16 @@ function answer({ objects = [], members = {}, config = {}, secrets = {}, respons
     default:
       return Result.answered(requestName, valuesIn(config).map((value) => ({ key, value })), { sink: 'configstore' });
   }
+}
+
+/**
+ * Returns the part of an object that a read asks for.
+ * @param {Record<string, string>} read
+ * @param {Untyped} object
+ */
+function reduced(read, object) {
+  const { apiVersion, kind, metadata } = object;
+  return JSON.parse(read.resourceBody ?? '{}').metadataOnly ? { apiVersion, kind, metadata } : object;
 }
 
 /**

@@ -33,7 +33,7 @@ export * as extension from './extension.js';
 export { FakeCluster, type FakeContent } from './fake-cluster.js';
 export { type HandlerDeclaration, Handlers, handlers, type Run } from './handlers.js';
 export * as http from './http.js';
-export { Input, type InputFacts, type Plan, WatchedObject, type WatchEvent } from './input.js';
+export { Input, type InputFacts, type Plan, type Trigger, WatchedObject, type WatchEvent } from './input.js';
 export * as kubernetes from './kubernetes.js';
 export type { ObjectKey, ObjectRef } from './kubernetes.js';
 export { type Fields, type Level, log } from './log.js';

@@ -11,6 +11,16 @@ import type { State } from './state.js';
 /** The reason why an object is in the run. Several changes since the last run count as one `modified`. */
 export type WatchEvent = 'added' | 'modified' | 'deleted' | 'resync';
 
+/** The reason for a run. It is the same in all phases, rounds and retries of the run. */
+export interface Trigger {
+  /** `dependency` includes related objects and members. `resync` is any reason without a kind of its own. */
+  readonly kind: 'change' | 'tick' | 'dependency' | 'requeue' | 'resync';
+  /** For `tick`: the scheduled time, such as `2026-01-31T08:00:00.000Z`. */
+  readonly time?: string;
+  /** For `dependency`: the changed object, if the host knows it. Its name is empty if the host knows only the list. */
+  readonly object?: ObjectKey;
+}
+
 /** An object of the run. */
 export class WatchedObject<T = any> {
   private constructor();
@@ -34,6 +44,10 @@ export interface InputFacts<T = any> {
   objects?: T[];
   /** The event of each object. Default: `modified`. */
   event?: WatchEvent;
+  /** The trigger of each object. By default, it follows from the event. */
+  trigger?: Trigger;
+  /** One trigger for each object of a batch. */
+  triggers?: Trigger[];
   parameters?: unknown;
   /** Results of the previous phase. */
   results?: Result[];
@@ -78,6 +92,10 @@ export class Input<T = any> {
   readonly objectJson: Json<T>;
   /** The event that caused the run. For a batch, the event of the first object. */
   readonly event: WatchEvent;
+  /** The reason for the run. For a batch, the trigger of the first object. */
+  readonly trigger: Trigger;
+  /** The trigger for each of `objects`, in their order. */
+  readonly triggers: Trigger[];
   /** The Configurator's `spec.parameters`, overlaid with the parameters of the node. Missing parameters count as an empty object. */
   readonly parameters: any;
   /** The parameters as text. */

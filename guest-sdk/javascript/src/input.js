@@ -4,6 +4,9 @@ import { HandlerError } from './error.js';
 import { entries, missing, Results } from './results.js';
 import { State } from './state.js';
 
+/** The argument in which the host passes the trigger of each object. */
+const TRIGGERS = 'configurator.dev/triggers';
+
 /** An object of the run. */
 export class WatchedObject {
   #object;
@@ -29,6 +32,7 @@ export class Input {
   #wire;
   #objects;
   #plan;
+  #triggers;
 
   constructor(wire) {
     this.#wire = wire;
@@ -66,6 +70,19 @@ export class Input {
   /** The event that caused the run. For a batch, the event of the first object. */
   get event() {
     return this.objects[0].event;
+  }
+
+  /** The reason for the run. For a batch, the trigger of the first object. */
+  get trigger() {
+    return this.triggers[0];
+  }
+
+  /** The trigger for each of `objects`, in their order. */
+  get triggers() {
+    this.#triggers ??=
+      find(this.#wire.passThroughArgs, TRIGGERS)?.value ??
+      this.objects.map(({ event }) => ({ kind: event === 'resync' ? event : 'change' }));
+    return this.#triggers;
   }
 
   /** The Configurator's `spec.parameters`, overlaid with the parameters of the node. Missing parameters count as an empty object. */
@@ -109,14 +126,18 @@ export class Input {
 
   /** The keys of the arguments that the previous phase passed on. Empty in the root phase. */
   get args() {
-    return this.#wire.passThroughArgs.map(([key]) => key);
+    return this.#args.map(([key]) => key);
+  }
+
+  get #args() {
+    return this.#wire.passThroughArgs.filter(([key]) => key !== TRIGGERS);
   }
 
   /** Returns the argument that the previous phase passed under this key. Fails fatally if it is missing. */
   arg(key) {
     const found = this.argJson(key);
     if (!found) {
-      throw new HandlerError(missing('the previous phase', 'argument', key, this.#wire.passThroughArgs), { fatal: true });
+      throw new HandlerError(missing('the previous phase', 'argument', key, this.#args), { fatal: true });
     }
     return found.value;
   }
@@ -199,6 +220,11 @@ export class Input {
     return new Input({ ...this.#wire, last: requestResults.length || last.startTime ? { ...last, requestResults } : undefined });
   }
 
+  /** Returns a copy whose object has this trigger, for `FakeCluster`. */
+  withTrigger(trigger) {
+    return new Input({ ...this.#wire, passThroughArgs: [...this.#args, [TRIGGERS, text([trigger])]] });
+  }
+
   /**
    * Creates a test input for one object, or for a batch of `objects`.
    *
@@ -206,14 +232,15 @@ export class Input {
    * the previous phase, which supplies the arguments. `planOf` is an output whose requests and set are the plan. Any other property is a
    * field of `Context`.
    */
-  static of({ object = {}, objects, event = 'modified', results = [], groups = {}, args = {}, argsOf, last, outputs = {}, planOf, ...facts } = {}) {
+  static of({ object = {}, objects, event = 'modified', results = [], groups = {}, args = {}, argsOf, last, outputs = {}, planOf, trigger, triggers, ...facts } = {}) {
     const watched = (one) => ({ object: text(one), event });
+    triggers ??= trigger && (objects ?? [object]).map(() => trigger);
     const planned = planOf?.toWire();
     const documents = (values) => Object.entries(values).map(([key, one]) => [key, text(one)]);
     return new Input({
       resourceObject: objects ? { tag: 'batch', val: objects.map(watched) } : { tag: 'one', val: watched(object) },
       requestResults: entries(results, groups),
-      passThroughArgs: [...documents(args), ...(argsOf?.toWire().passThroughArgs ?? [])],
+      passThroughArgs: [...documents(triggers ? { ...args, [TRIGGERS]: triggers } : args), ...(argsOf?.toWire().passThroughArgs ?? [])],
       last: last?.toWire(),
       outputs: documents(outputs),
       plan: planned && { requests: planned.requests, desired: planned.desired },

@@ -19,6 +19,14 @@ export interface Subresource {
   subresource?: string;
 }
 
+/** The options that narrow a `get` or a `list`. */
+export interface ReadOptions {
+  /** Runs the object again only if these fields change, such as `.status.phase`. With `[]`, the read is not a dependency. */
+  follow?: readonly string[];
+  /** Returns only `apiVersion`, `kind` and `metadata` of each object. */
+  metadataOnly?: boolean;
+}
+
 /** Preconditions. The request fails with a conflict unless the stored object matches them. */
 export interface Precondition {
   uid?: string;
@@ -51,9 +59,9 @@ export class Resource {
   /** Identifies an object, so that `Output.wait` can wait until it changes. */
   key(namespace: string, name: string): ObjectKey;
   /** Reads one object. `cached` allows or forbids a slightly stale answer. The default is `spec.cache.reads`. */
-  get(namespace: string, name: string, options?: Subresource & { cached?: boolean }): Operation;
+  get(namespace: string, name: string, options?: Subresource & ReadOptions & { cached?: boolean }): Operation;
   /** Reads the objects of a namespace, or of the whole cluster, whose labels and fields match these selectors. */
-  list(namespace?: string, options?: Subresource & { labels?: string; fields?: string; cached?: boolean }): Operation;
+  list(namespace?: string, options?: Subresource & ReadOptions & { labels?: string; fields?: string; cached?: boolean }): Operation;
   /** Patches an object. Uses a merge patch unless you set `patchType`. */
   patch(
     namespace: string,

@@ -32,14 +32,14 @@ export class Resource {
   }
 
   /** Reads one object. `cached` allows or forbids a slightly stale answer. The default is `spec.cache.reads`. */
-  get(namespace, name, { cached, subresource } = {}) {
-    return this.#operation('get', namespace, name, { cached, subresource });
+  get(namespace, name, { cached, subresource, follow, metadataOnly } = {}) {
+    return this.#operation('get', namespace, name, { cached, subresource, ...readOptions(follow, metadataOnly) });
   }
 
   /** Reads the objects of a namespace, or of the whole cluster, whose labels and fields match these selectors. */
-  list(namespace = '', { labels, fields, cached, subresource } = {}) {
+  list(namespace = '', { labels, fields, cached, subresource, follow, metadataOnly } = {}) {
     const selectors = { labelSelector: labels, fieldSelector: fields };
-    return this.#operation('list', namespace, '', { ...selectors, cached, subresource });
+    return this.#operation('list', namespace, '', { ...selectors, cached, subresource, ...readOptions(follow, metadataOnly) });
   }
 
   /**
@@ -117,6 +117,15 @@ export class Resource {
 /** Returns the content for an entry of a desired set: this object, with `apiVersion`, `kind` and `metadata.name`. */
 export function content(object) {
   return { tag: 'kubernetes', val: text(object) };
+}
+
+/** Encodes the options that the contract has no fields for. The body holds them, and a precondition marks the body. */
+function readOptions(follow, metadataOnly) {
+  if (follow == null && !metadataOnly) {
+    return undefined;
+  }
+  const resourceBody = JSON.stringify({ follow: follow ?? undefined, metadataOnly: metadataOnly || undefined });
+  return { resourceBody, precondition: precondition({ uid: 'configurator.dev/read-options' }) };
 }
 
 function precondition({ uid, resourceVersion }) {

@@ -34,7 +34,8 @@ export function target({ tag, val }) {
   switch (tag) {
     case 'kubernetes': {
       const resource = read.group ? `${read.plural}.${read.group}` : read.plural;
-      return [`${resource} ${read.namespace}/${read.name}`, [read.subresource, read.labelSelector, read.fieldSelector].join('')];
+      const hidden = [read.subresource, read.labelSelector, read.fieldSelector, read.resourceBody];
+      return [`${resource} ${read.namespace}/${read.name}`, hidden.join('')];
     }
     case 'config-basic':
       return [`config ${read.key}`];

@@ -31,3 +31,11 @@ test('without a suspension, an error counts and nothing is an empty output', () 
   assert.throws(() => reconciler(() => JSON.parse('{'))(Input.of()), SyntaxError);
   assert.deepEqual(reconciler(() => {})(Input.of()).toWire(), new Output().toWire());
 });
+
+test('a test sets the trigger, and reads only metadata', () => {
+  const trigger = { kind: 'tick', time: '2026-01-31T08:00:00.000Z' };
+  const cluster = new FakeCluster({ objects: [{ ...web, spec: {} }], trigger });
+  assert.deepEqual([cluster.trigger, cluster.input.args, Input.of({ trigger }).trigger], [trigger, [], trigger]);
+  assert.deepEqual(cluster.list(POD, 'shop', { metadataOnly: true }), [web]);
+  assert.deepEqual(cluster.get(POD, 'shop', 'web', { follow: [] }).spec, {});
+});

@@ -82,7 +82,7 @@ test('a module has handlers, and each is a function with a name', () => {
 
 test('the component returns outputs and errors in wire format', () => {
   const { describe, handle } = component(declared);
-  assert.equal(describe().handlers.length, 7);
+  assert.deepEqual(describe().handlers.slice(7).map(({ name }) => name), ['configurator.dev/features']);
   const wire = { resourceObject: { tag: 'one', val: { object: '{}', event: 'added' } }, context: { seed: 1 } };
   assert.deepEqual(handle('root', wire), new Output().toWire());
   assert.throws(() => handle('refusing', wire), (error) => {

@@ -45,6 +45,7 @@ from .outputs import BatchErrorStrategy, EventType, Output
 from .requests import ObjectRef, OnError, Readiness, request
 from .results import ErrorKind, HttpResponse, RequestError, RequestSink, Result, Results
 from .state import State
+from .triggers import Trigger
 
 __version__ = "0.1.0"
 
@@ -75,6 +76,7 @@ __all__ = [
     "Signal",
     "State",
     "TerminationPolicy",
+    "Trigger",
     "View",
     "WatchEvent",
     "WatchedObject",

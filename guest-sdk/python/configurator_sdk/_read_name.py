@@ -26,7 +26,7 @@ def target(operation: wire.Operation) -> tuple[str, str]:
     match read:
         case wire.KubernetesResourceRequest():
             resource = f"{read.plural}.{read.group}" if read.group else read.plural
-            hidden = (read.subresource, read.label_selector, read.field_selector)
+            hidden = (read.subresource, read.label_selector, read.field_selector, read.resource_body)
             return f"{resource} {read.namespace}/{read.name}", "".join(part or "" for part in hidden)
         case wire.ConfigBasicRequest():
             return f"config {read.key}", ""

@@ -6,7 +6,7 @@
         return desired(web=deployment(app, settings)).status({"ready": is_ready(cluster.member("web"))})
 """
 
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
 from functools import wraps
 from typing import Any, overload
@@ -24,6 +24,7 @@ from .outputs import Output
 from .requests import request
 from .results import HttpResponse, Result
 from .secretstore import Secret
+from .triggers import Trigger
 
 __all__ = ["Cluster", "Object", "desired", "member", "reconciler"]
 
@@ -52,15 +53,38 @@ class Cluster:
         self._suspension: Output | None = None
         self._answers = dict(input.last.results.all()) if input.last else {}
 
-    def get(self, kind: Resource, namespace: str, name: str, *, cached: bool | None = None) -> Object | None:
-        """Returns an object, or `None` if it does not exist."""
-        return self._find(kind.get(namespace, name, cached=cached))
+    @property
+    def trigger(self) -> Trigger:
+        """The reason for the run."""
+        return self.input.trigger
+
+    def get(
+        self,
+        kind: Resource,
+        namespace: str,
+        name: str,
+        *,
+        cached: bool | None = None,
+        follow: Sequence[str] | None = None,
+        metadata_only: bool = False,
+    ) -> Object | None:
+        """Returns an object, or `None` if it does not exist. `Resource.get` explains the options."""
+        return self._find(kind.get(namespace, name, cached=cached, follow=follow, metadata_only=metadata_only))
 
     def list(
-        self, kind: Resource, namespace: str = "", *, labels: str | None = None, fields: str | None = None, cached: bool | None = None
+        self,
+        kind: Resource,
+        namespace: str = "",
+        *,
+        labels: str | None = None,
+        fields: str | None = None,
+        cached: bool | None = None,
+        follow: Sequence[str] | None = None,
+        metadata_only: bool = False,
     ) -> list[Object]:
         """Returns the objects of a namespace, or of the whole cluster, that match the selectors."""
-        return [Object(one) for one in self.read(kind.list(namespace, labels=labels, fields=fields, cached=cached)).objects]
+        operation = kind.list(namespace, labels=labels, fields=fields, cached=cached, follow=follow, metadata_only=metadata_only)
+        return [Object(one) for one in self.read(operation).objects]
 
     def member(self, entry: str) -> Object | None:
         """Returns the object of an entry of the desired set as the host last saw it, or `None`."""

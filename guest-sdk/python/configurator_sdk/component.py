@@ -22,8 +22,10 @@ class Handler:
     """The exports that the contract requires of a module."""
 
     def describe(self) -> wire.ModuleDescription:
-        """Describes the module's handlers."""
-        return handlers.describe()
+        """Describes the module's handlers. A reserved handler declares the module's features."""
+        name, listed = "configurator.dev/features", "fresh-random triggers"
+        features = wire.HandlerDescription(name, listed, wire.View.NONE, wire.Accepts.ONE, None, None)
+        return wire.ModuleDescription([*handlers.describe().handlers, features])
 
     def handle(self, handler: str, input: wire.HandlerInput) -> wire.HandlerOutput:
         """Calls a handler."""

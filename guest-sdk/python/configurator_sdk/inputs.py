@@ -11,6 +11,7 @@ from .errors import HandlerError
 from .outputs import Output
 from .results import Result, Results, entries, missing
 from .state import State
+from .triggers import ARGUMENT, Trigger, from_argument, to_argument
 from .wire import WatchEvent
 
 __all__ = ["Input", "WatchEvent", "WatchedObject"]
@@ -84,6 +85,19 @@ class Input:
         """The event that caused the run. For a batch, the event of the first object."""
         return self.objects[0].event
 
+    @property
+    def trigger(self) -> Trigger:
+        """The reason for the run. For a batch, the trigger of the first object."""
+        return self.triggers[0]
+
+    @cached_property
+    def triggers(self) -> list[Trigger]:
+        """The trigger for each of `objects`, in their order."""
+        passed = _find(self._wire.pass_through_args, ARGUMENT)
+        if passed is not None:
+            return from_argument(passed)
+        return [Trigger("resync" if one.event == WatchEvent.RESYNC else "change") for one in self.objects]
+
     @cached_property
     def parameters(self) -> Any:
         """The Configurator's `spec.parameters`, overlaid with the parameters of the node. Missing parameters count as an empty object."""
@@ -121,13 +135,13 @@ class Input:
     @property
     def args(self) -> list[str]:
         """The keys of the arguments that the previous phase passed on. Empty in the root phase."""
-        return [key for key, _ in self._wire.pass_through_args]
+        return [key for key, _ in self._wire.pass_through_args if key != ARGUMENT]
 
     def arg(self, key: str) -> Any:
         """Returns the argument that the previous phase passed under this key. Fails fatally if it is missing."""
         found = self.arg_json(key)
         if found is None:
-            known = self._wire.pass_through_args
+            known = [arg for arg in self._wire.pass_through_args if arg[0] != ARGUMENT]
             raise HandlerError(missing("the previous phase", "argument", key, known), fatal=True)
         return document.value(found)
 
@@ -203,18 +217,22 @@ class Input:
         last: State | None = None,
         outputs: Mapping[str, Any] | None = None,
         plan_of: Output | None = None,
+        trigger: Trigger | None = None,
+        triggers: Iterable[Trigger] = (),
         **facts: Any,
     ) -> "Input":
         """Creates a test input for one object, or for a `batch` of all the objects.
 
         The defaults are the object `{}`, the root phase, the first entry, the first attempt, and the start of 2026. `args_of` is the output
         of the previous phase, which supplies the arguments. `plan_of` is an output whose requests and set are the plan. `facts` are fields
-        of `Context`.
+        of `Context`. `trigger` applies to all objects, and `triggers` has one for each.
         """
         watched = [wire.WatchedObject(document.text(one), event) for one in objects or ({},)]
         passed = [(key, document.text(one)) for key, one in (args or {}).items()]
         if args_of is not None:
             passed += args_of.to_wire().pass_through_args
+        if trigger or triggers:
+            passed.append(to_argument([trigger] * len(watched) if trigger else triggers))
         planned = None if plan_of is None else plan_of.to_wire()
         return cls(
             wire.HandlerInput(

@@ -5,6 +5,7 @@ A namespace and a name identify an object. The namespace is empty for a cluster-
 `scale`.
 """
 
+from collections.abc import Sequence
 from typing import Any
 
 from . import document, wire
@@ -39,9 +40,22 @@ class Resource:
         """Identifies an object, so that `Output.wait` can wait until it changes."""
         return ObjectKey(self.group, self.version, self.plural, namespace, name)
 
-    def get(self, namespace: str, name: str, *, subresource: str | None = None, cached: bool | None = None) -> wire.Operation:
-        """Reads one object. `cached` allows or forbids a slightly stale answer. The default is `spec.cache.reads`."""
-        return self._operation(KubernetesVerb.GET, namespace, name, subresource, cached=cached)
+    def get(
+        self,
+        namespace: str,
+        name: str,
+        *,
+        subresource: str | None = None,
+        cached: bool | None = None,
+        follow: Sequence[str] | None = None,
+        metadata_only: bool = False,
+    ) -> wire.Operation:
+        """Reads one object. `cached` allows or forbids a slightly stale answer. The default is `spec.cache.reads`.
+
+        With `follow`, the object runs again only if these fields change, such as `.status.phase`. With `[]`, the read is not a dependency.
+        `metadata_only` returns only `apiVersion`, `kind` and `metadata`.
+        """
+        return self._operation(KubernetesVerb.GET, namespace, name, subresource, cached=cached, **_read_options(follow, metadata_only))
 
     def list(
         self,
@@ -51,9 +65,12 @@ class Resource:
         fields: str | None = None,
         subresource: str | None = None,
         cached: bool | None = None,
+        follow: Sequence[str] | None = None,
+        metadata_only: bool = False,
     ) -> wire.Operation:
         """Reads the objects of a namespace, or of the whole cluster, whose labels and fields match these selectors."""
-        return self._operation(KubernetesVerb.LIST, namespace, "", subresource, labels=labels, fields=fields, cached=cached)
+        options = _read_options(follow, metadata_only)
+        return self._operation(KubernetesVerb.LIST, namespace, "", subresource, labels=labels, fields=fields, cached=cached, **options)
 
     def patch(
         self,
@@ -179,6 +196,14 @@ class Resource:
             precondition=None if uid is None and resource_version is None else wire.Precondition(uid, resource_version),
         )
         return wire.Operation_Kubernetes(request)
+
+
+def _read_options(follow: Sequence[str] | None, metadata_only: bool) -> dict[str, Any]:
+    """Encodes the options that the contract has no fields for. The body holds them, and a precondition marks the body."""
+    options: dict[str, Any] = {} if follow is None else {"follow": follow}
+    if metadata_only:
+        options["metadataOnly"] = True
+    return {"body": document.text(options), "uid": "configurator.dev/read-options"} if options else {}
 
 
 def content(object: Any) -> wire.Content:

@@ -10,6 +10,7 @@ from .errors import HandlerError
 from .inputs import Input
 from .objects import Object
 from .results import RequestSink, Result
+from .triggers import Trigger
 
 __all__ = ["FakeCluster"]
 
@@ -22,6 +23,7 @@ class FakeCluster(Cluster):
     - `objects`: Kubernetes objects, which need `kind` and `metadata`.
     - `members`, `config`, `secrets`: objects and values by name.
     - `responses`: a status and a body for each request, such as `GET https://example.org/users/ada`.
+    - `trigger`: the reason for the run.
     """
 
     def __init__(
@@ -33,8 +35,12 @@ class FakeCluster(Cluster):
         secrets: Mapping[str, Any] | None = None,
         responses: Mapping[str, tuple[int, Any]] | None = None,
         input: Input | None = None,
+        trigger: Trigger | None = None,
     ) -> None:
         super().__init__(input or Input.of())
+        if trigger:
+            self.input = Input(self.input._wire)
+            self.input.triggers = [trigger]
         self._objects = [Object(one) for one in objects]
         self._responses = responses or {}
         self._documents = {
@@ -52,11 +58,18 @@ class FakeCluster(Cluster):
             return Result.responded(name, *self._responses[key])
         if isinstance(operation, wire.KubernetesResourceRequest):
             if operation.verb in (wire.KubernetesVerb.GET, wire.KubernetesVerb.LIST):
-                return Result.answered(name, *(one for one in self._objects if _matches(operation, one)))
+                return Result.answered(name, *(_reduced(operation, one) for one in self._objects if _matches(operation, one)))
             return Result.answered(name, *([document.Json(operation.resource_body)] if operation.resource_body else []))
         label, _ = _read_name.target(request.operation)
         found = [self._documents[label]] if label in self._documents else []
         return Result.answered(name, *found, sink=_SINKS[label.split()[0]])
+
+
+def _reduced(read: wire.KubernetesResourceRequest, found: Object) -> Mapping[str, Any]:
+    """Returns the part of an object that a read asks for."""
+    if not document.value(read.resource_body or "{}").get("metadataOnly"):
+        return found
+    return {name: value for name, value in found.items() if name in ("apiVersion", "kind", "metadata")}
 
 
 def _matches(read: wire.KubernetesResourceRequest, candidate: Object) -> bool:

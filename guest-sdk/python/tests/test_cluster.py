@@ -1,7 +1,7 @@
 import unittest
 from unittest import mock
 
-from configurator_sdk import HandlerError, Input, Output, call, handlers, http
+from configurator_sdk import HandlerError, Input, Output, Trigger, call, handlers, http
 from configurator_sdk.cluster import desired, reconciler
 from configurator_sdk.kubernetes import POD, SECRET
 from configurator_sdk.testing import FakeCluster
@@ -27,6 +27,13 @@ class ClusterTest(unittest.TestCase):
         self.assertEqual([sent.request_name for sent in cluster.sent], ["create"])
         with self.assertRaisesRegex(HandlerError, "no response to `GET"):
             cluster.fetch("https://example.org")
+
+    def test_a_test_sets_the_trigger_and_reads_only_metadata(self):
+        trigger = Trigger("dependency", object=POD.key("shop", "web"))
+        cluster = FakeCluster([{**WEB, "spec": {}}], trigger=trigger)
+        self.assertEqual([cluster.trigger, Input.of(trigger=trigger).trigger], [trigger, trigger])
+        self.assertEqual(cluster.list(POD, metadata_only=True), [WEB])
+        self.assertIn("spec", cluster.get(POD, "shop", "web", follow=[]))
 
     def test_the_fake_evaluates_selectors(self):
         for labels, count in {"app=web,!x": 1, "app in (db, web),app": 1, "app!=web": 0, "app notin (web)": 0, "x": 0}.items():

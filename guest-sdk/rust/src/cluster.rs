@@ -13,11 +13,11 @@ pub use self::fake::FakeCluster;
 use crate::configstore::Basic;
 use crate::extension::Extension;
 use crate::http::Http;
-use crate::kubernetes::{Kubernetes, List, Location, Resource};
+use crate::kubernetes::{Get, Kubernetes, List, Location, Resource};
 use crate::secretstore::Secret;
 use crate::{
     Content, DesiredEntry, DesiredSet, HandlerError, HttpResponse, Input, Operation, Output,
-    Request, RequestResult, ResultEntry, json,
+    Request, RequestResult, ResultEntry, Trigger, json,
 };
 
 /// Creates the [`Handler`](crate::Handler) for a function of an object and a [`Cluster`]. The handler has the function's name, unless you
@@ -99,6 +99,11 @@ impl Cluster {
         &self.input
     }
 
+    /// Returns the reason for the run.
+    pub fn trigger(&self) -> Trigger {
+        self.input.trigger()
+    }
+
     /// Returns an object, or `None` if it does not exist.
     pub fn get<T: DeserializeOwned>(
         &self,
@@ -106,6 +111,14 @@ impl Cluster {
         location: impl Into<Location>,
     ) -> Result<Option<T>, HandlerError> {
         self.find(kind.get(location).into())
+    }
+
+    /// Works like [`get`](Cluster::get) for a read with options, such as `POD.get(("shop", "web")).follow(&[])`.
+    pub fn get_with<T: DeserializeOwned>(
+        &self,
+        get: Kubernetes<Get>,
+    ) -> Result<Option<T>, HandlerError> {
+        self.find(get.into())
     }
 
     /// Returns the objects of a list, such as `POD.list("shop").labels("app=web")`.

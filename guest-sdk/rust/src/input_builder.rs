@@ -4,7 +4,7 @@ use serde::Serialize;
 
 use crate::{
     Cause, Context, HandlerState, Input, Json, Output, RequestResult, ResourceObject, ResultEntry,
-    WatchEvent, WatchedObject,
+    Trigger, WatchEvent, WatchedObject,
 };
 
 /// Builds an [`Input`] as the host would, so that `cargo test` can call a handler.
@@ -80,6 +80,20 @@ impl InputBuilder {
                 objects.iter_mut().for_each(|object| object.event = event)
             }
         }
+        self
+    }
+
+    /// Sets the trigger of the object, or of each object in the batch. Call it after `batch`.
+    #[must_use]
+    pub fn trigger(self, trigger: Trigger) -> InputBuilder {
+        let triggers = vec![trigger; self.input.objects().len()];
+        self.triggers(&triggers)
+    }
+
+    /// Sets one trigger for each object of the batch.
+    #[must_use]
+    pub fn triggers(mut self, triggers: &[Trigger]) -> InputBuilder {
+        self.input.set_triggers(triggers);
         self
     }
 

@@ -17,7 +17,10 @@
 //! # let _ = (node, map, gone);
 //! ```
 
+use std::collections::BTreeMap;
 use std::marker::PhantomData;
+
+use serde_json::Value;
 
 use crate::bindings::configurator::handler::requests::{
     KubernetesResourceRequest, KubernetesVerb, Operation,
@@ -288,6 +291,29 @@ impl<V: Reads> Kubernetes<V> {
     /// Reads from the server, even if the Configurator sets `spec.cache.reads`.
     pub fn live(mut self) -> Self {
         self.request.cached = Some(false);
+        self
+    }
+
+    /// Runs the object again only if these fields change, such as `.status.phase`. Without fields, the read is not a dependency.
+    pub fn follow(self, fields: &[&str]) -> Self {
+        self.read_option("follow", fields.into())
+    }
+
+    /// Returns only `apiVersion`, `kind` and `metadata` of each object.
+    pub fn metadata_only(self) -> Self {
+        self.read_option("metadataOnly", true.into())
+    }
+
+    /// Sets an option that the contract has no field for. The body holds it, and a precondition marks the body.
+    fn read_option(mut self, name: &str, value: Value) -> Self {
+        let body = self.request.resource_body.as_deref().unwrap_or("{}");
+        let mut options: BTreeMap<String, Value> = serde_json::from_str(body).unwrap_or_default();
+        options.insert(name.to_owned(), value);
+        self.request.resource_body = Some(Value::from_iter(options).to_string());
+        self.request.precondition = Some(Precondition {
+            uid: Some("configurator.dev/read-options".to_owned()),
+            resource_version: None,
+        });
         self
     }
 }

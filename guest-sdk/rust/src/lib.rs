@@ -38,7 +38,7 @@
 //! This is a complete module once you build it as a `cdylib` for `wasm32-unknown-unknown` and encode it as a component.
 //!
 //! - Straight-line handlers, which read as they go: [`Cluster`], [`reconciler!`], [`FakeCluster`].
-//! - Input: [`Input`], [`RequestResult`].
+//! - Input: [`Input`], [`RequestResult`], [`Trigger`].
 //! - Output: [`Output`], [`Request`], [`HandlerError`].
 //! - Requests: [`kubernetes`], [`configstore`], [`secretstore`], [`http`], [`extension`], and a [`DesiredSet`].
 //! - Parts of objects: [`conditions`], [`owners`], [`quantities`].
@@ -95,7 +95,8 @@
 //! [`Output::pass_json`] loses no precision. A [`Json`] inside a serialized struct keeps its exact text.
 //!
 //! Use [`Context::now`], the start of this entry, as the current time. Use [`Context::seed`] for randomness. Both stay the same when the
-//! host repeats a call. A module has no other source of randomness, and no clock. `std::time` panics.
+//! host repeats a call. A module has no clock, so `std::time` panics. The seed is public. For secrets, use the crate `getrandom`, or a
+//! crate that builds on it. Its numbers are new in each run of a chain, and the same in that run's rounds and retries.
 //!
 //! # Features
 //!
@@ -112,6 +113,7 @@ mod handler;
 mod input;
 mod input_builder;
 mod result;
+mod trigger;
 
 mod error;
 mod output;
@@ -147,6 +149,7 @@ pub use self::handler::{Handler, Registry};
 pub use self::input_builder::InputBuilder;
 pub use self::json::Json;
 pub use self::text::Text;
+pub use self::trigger::Trigger;
 
 #[doc(hidden)]
 pub use self::module::export;

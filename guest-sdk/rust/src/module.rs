@@ -48,7 +48,9 @@ macro_rules! module {
                     handler: ::std::string::String,
                     input: $crate::Input,
                 ) -> ::std::result::Result<$crate::Output, $crate::HandlerError> {
-                    $crate::export::handle(&HANDLERS, &handler, &input)
+                    $crate::export::with_triggers(input, |input| {
+                        $crate::export::handle(&HANDLERS, &handler, input)
+                    })
                 }
             }
 
@@ -59,13 +61,24 @@ macro_rules! module {
 
 /// Internal functions that the expansion of [`module!`](crate::module) calls. Do not call them directly.
 pub mod export {
+    use crate::bindings::exports::configurator::handler::handler::HandlerDescription;
     pub use crate::bindings::exports::configurator::handler::handler::{Guest, ModuleDescription};
-    use crate::{HandlerError, Input, Output, Registry};
+    pub use crate::trigger::with_triggers;
+    use crate::{Accepts, HandlerError, Input, Output, Registry, View};
 
     /// Implements the export `describe`.
     pub fn describe(registry: &Registry) -> ModuleDescription {
         install_panic_hook();
-        registry.describe()
+        let mut description = registry.describe();
+        description.handlers.push(HandlerDescription {
+            name: "configurator.dev/features".to_owned(),
+            description: "fresh-random explicit-random triggers".to_owned(),
+            view: View::None,
+            accepts: Accepts::One,
+            parameters_schema: None,
+            capabilities: None,
+        });
+        description
     }
 
     /// Implements the export `handle`.

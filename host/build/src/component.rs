@@ -8,8 +8,9 @@ use wit_component::{ComponentEncoder, DecodedWasm};
 use wit_parser::{Resolve, WorldId, WorldItem};
 
 use crate::error::BuildError;
+use crate::getrandom;
 
-/// The logging interface. A module whose language has no runtime may import no other functions.
+/// The logging interface.
 const LOG: &str = "configurator:handler/log@0.1.0";
 /// The interface that every module exports.
 const HANDLER: &str = "configurator:handler/handler@0.1.0";
@@ -18,7 +19,7 @@ const WASI: &str = "wasi:";
 /// The name of the WASI module that core modules from Go and C import.
 const ADAPTER: &str = "wasi_snapshot_preview1";
 
-/// The imports that a module may have besides logging.
+/// The imports that a module may have besides logging and secure random numbers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Imports {
     /// No other imports.
@@ -57,6 +58,8 @@ pub fn encode(core: &[u8], imports: Imports) -> Result<Vec<u8>, String> {
         encoder
             .adapter(ADAPTER, adapter)
             .map_err(|error| format!("{error:#}"))?;
+    } else {
+        getrandom::link(&mut encoder, core)?;
     }
     let component = encoder
         .module(core)
@@ -93,6 +96,7 @@ fn check_world(resolve: &Resolve, world: WorldId, allowed: Imports) -> Result<()
                 let is_wasi = allowed == Imports::Wasi && name.starts_with(WASI);
                 let interface = resolve.interfaces.get(*id);
                 if name != LOG
+                    && name != getrandom::INTERFACE
                     && !is_wasi
                     && interface.is_some_and(|interface| !interface.functions.is_empty())
                 {

@@ -13,7 +13,7 @@ use crate::error::BuildError;
 use crate::language::Language;
 use crate::module::{BuildContext, CompilerOutput};
 use crate::output::stdout_of;
-use crate::{sdk, tool};
+use crate::{getrandom, sdk, tool};
 
 const INSTALL_NODE: &str =
     "see https://nodejs.org/en/download, or, on Debian: sudo apt-get install nodejs npm";
@@ -24,6 +24,9 @@ const INSTALL_PACKAGES: &str = "npm install --save-dev componentize-qjs@0.4 esbu
 const PACKAGES: [&str; 2] = ["componentize-qjs", "esbuild"];
 /// The script that bundles the sources and creates the component.
 const SCRIPT: &str = include_str!("javascript/componentize.mjs");
+/// The world that the script selects for a module that uses `crypto`.
+const CRYPTO_WORLD: &str =
+    "world with-crypto { include configurator; import wasi:random/random@0.2.0; }";
 
 #[derive(Deserialize)]
 struct Manifest {
@@ -67,6 +70,8 @@ pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, Bu
     let modules = node_modules(&folder, context.tools.node_modules.as_deref())?;
     context.step(&format!("node {compiler}"));
     let wit = context.contract()?;
+    context.write("wit/deps/random.wit", getrandom::WIT.as_bytes())?;
+    context.write("wit/crypto.wit", CRYPTO_WORLD.as_bytes())?;
     let script = write_script(&modules)?;
     let output = context.work.join("module.wasm");
     let mut command = Command::new(node);

@@ -28,6 +28,7 @@ mod c;
 mod compat;
 #[cfg(feature = "languages")]
 mod contract;
+mod getrandom;
 #[cfg(feature = "languages")]
 mod git;
 #[cfg(feature = "languages")]

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use crate::error::BuildError;
+use crate::getrandom;
 use crate::language::Language;
 use crate::output::stdout_of;
 
@@ -95,7 +96,7 @@ impl Toolchain {
             .current_dir(folder)
             .env(
                 "CARGO_TARGET_WASM32_UNKNOWN_UNKNOWN_RUSTFLAGS",
-                format!("-Clink-arg=-zstack-size={STACK}"),
+                format!("-Clink-arg=-zstack-size={STACK} {}", getrandom::RUSTFLAGS),
             )
             // The flags of a native build do not apply here, and would replace the flags above.
             .env_remove("RUSTFLAGS")

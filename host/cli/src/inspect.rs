@@ -5,6 +5,7 @@ use std::process::ExitCode;
 
 use anyhow::Context as _;
 use configurator_build::metadata::{self, Metadata};
+use configurator_core::configurator::SecureRandom;
 use configurator_core::handler::{Accepts, View};
 
 use crate::guest;
@@ -51,6 +52,13 @@ pub fn inspect(file: &Path) -> anyhow::Result<ExitCode> {
             imports.join(", ")
         }
     );
+    if module.imports_secure_random() {
+        let numbers = match module.secure_random() {
+            SecureRandom::Fresh => "Fresh: new secure numbers in each run of a chain",
+            SecureRandom::Stable => "Stable: the same secure numbers while an object is unchanged",
+        };
+        outln!("{FAINT}random {FAINT:#} {numbers}, unless spec.secureRandom overrides it");
+    }
     outln!("{FAINT}handlers{FAINT:#}");
     for handler in &module.description().handlers {
         let accepts = match handler.accepts {

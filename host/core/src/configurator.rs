@@ -73,6 +73,17 @@ pub struct Configurator {
     pub cache: CacheOptions,
     /// True if the host keeps conditions and `observedGeneration` in the status of the watched objects.
     pub status_conditions: bool,
+    /// The value of `spec.secureRandom`, which overrides what the modules declare.
+    pub secure_random: Option<SecureRandom>,
+}
+
+/// The runs that share their secure random numbers.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum SecureRandom {
+    /// Only the rounds and retries of one run.
+    Fresh,
+    /// All runs with the same id.
+    Stable,
 }
 
 /// The selection of objects that a Configurator watches.

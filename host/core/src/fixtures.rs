@@ -40,6 +40,7 @@ pub(crate) fn configurator() -> Configurator {
         suspend: false,
         cache: crate::configurator::CacheOptions::default(),
         status_conditions: false,
+        secure_random: None,
         record: None,
         watch: Watch {
             group: String::new(),

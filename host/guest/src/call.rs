@@ -23,6 +23,7 @@ use crate::limiter::{MemoryLimiter, TABLES_SIZE};
 use crate::log::{CallLog, LogSink, deduplicated, no_log};
 use crate::module::Module;
 use crate::options::LogLimits;
+use crate::origin;
 use crate::report::{CallCost, CallReport};
 use crate::slots::Slots;
 use crate::state::CallState;
@@ -194,9 +195,11 @@ impl Caller {
         let _running = self.ticker.running();
         let log = CallLog::new(self.log_limits, log.clone());
         let context = &input.context;
+        let features = module.metadata.features;
+        let random_key = random_key.or_else(|| origin::predictable_key(input));
         let (mut store, live, calls) = match start {
             Start::New(memory) => {
-                let wasi = Wasi::new(context.now, context.seed, *random_key);
+                let wasi = Wasi::new(context.now, context.seed, random_key);
                 let limiter = MemoryLimiter::new(limits.memory, memory);
                 (self.store(CallState::new(limiter, log, wasi)), None, 0)
             }
@@ -208,7 +211,7 @@ impl Caller {
                 } = *instance;
                 let state = store.data_mut();
                 state.log = log;
-                state.wasi.restart(context.now, context.seed, *random_key);
+                state.wasi.restart(context.now, context.seed, random_key);
                 (store, Some(live), calls)
             }
         };
@@ -218,16 +221,18 @@ impl Caller {
                 Some(live) => live,
                 None => module.pre().instantiate(&mut store).await?,
             };
-            let output = live.handle(&mut store, handler, input, limits);
+            let output = live.handle(&mut store, handler, input, limits, features);
             let output = output.await?;
             Ok((output, live))
         };
         let result = match invocation.await {
             Ok((output, live)) => {
                 let calls = calls.saturating_add(1);
+                // A library may have seeded its own generator, whose numbers must not reach another call.
+                let is_seeded = features.explicit_random && store.data().wasi.has_drawn_securely();
                 Ok((
                     output,
-                    (calls < limits.instance_calls).then_some((live, calls)),
+                    (calls < limits.instance_calls && !is_seeded).then_some((live, calls)),
                 ))
             }
             Err(_) if store.data().limiter.budget_exhausted() => {

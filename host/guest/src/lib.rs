@@ -21,6 +21,10 @@ pub mod runtime;
 
 pub mod module;
 
+mod features;
+
+pub mod origin;
+
 pub mod report;
 
 pub mod log;

@@ -14,6 +14,7 @@ use crate::code_size::{self, CodeLimits, CodeTooLarge};
 use crate::compile_queue::CompileQueue;
 use crate::compiler::{CompileError, Compiler, EngineOptions};
 use crate::digest::Digest;
+use crate::features::Features;
 use crate::module::{Module, ModuleMetadata};
 use crate::options::GuestOptions;
 use crate::state::CallState;
@@ -299,13 +300,14 @@ impl Loader {
                 name: name.into(),
                 message: format!("{error:#}"),
             })?;
-        let (description, memory) =
+        let (mut description, memory) =
             caller
                 .describe(&pre, &self.limits)
                 .map_err(|fault| LoadError::Describe {
                     name: name.into(),
                     fault,
                 })?;
+        let features = Features::take(&mut description, &imports);
         check_description(&description).map_err(|message| LoadError::Description {
             name: name.into(),
             message,
@@ -316,6 +318,7 @@ impl Loader {
             version,
             imports,
             description,
+            features,
         };
         Ok(Module {
             metadata,

@@ -4,9 +4,11 @@ use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
+use configurator_core::configurator::SecureRandom;
 use configurator_core::handler::ModuleDescription;
 
 use crate::digest::Digest;
+use crate::features::Features;
 use crate::idle::IdleInstances;
 use crate::v0_1::PreparedModule;
 
@@ -34,6 +36,7 @@ pub(crate) struct ModuleMetadata {
     pub(crate) version: String,
     pub(crate) imports: Vec<String>,
     pub(crate) description: ModuleDescription,
+    pub(crate) features: Features,
 }
 
 impl Module {
@@ -75,6 +78,15 @@ impl Module {
         self.imports()
             .iter()
             .any(|name| name.starts_with("wasi:random/random"))
+    }
+
+    /// Returns the secure random numbers that the module declares. A Configurator can override them.
+    #[must_use]
+    pub const fn secure_random(&self) -> SecureRandom {
+        match self.metadata.features.fresh_random {
+            true => SecureRandom::Fresh,
+            false => SecureRandom::Stable,
+        }
     }
 
     /// Returns the version of `configurator:handler` that the module was built for, such as `0.1.0`.

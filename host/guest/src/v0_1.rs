@@ -4,6 +4,8 @@ mod compat;
 
 mod from_guest;
 
+mod read_options;
+
 mod to_guest;
 
 use std::marker::PhantomData;
@@ -18,9 +20,10 @@ use wasmtime::component::{
 };
 use wasmtime::{Engine, Store};
 
+use crate::features::Features;
 use crate::log::{LogLevel, LogLine};
 use crate::state::CallState;
-use crate::wasi;
+use crate::{origin, wasi};
 
 #[allow(
     missing_docs,
@@ -146,8 +149,12 @@ impl LiveInstance {
         handler: &str,
         input: &HandlerInput,
         limits: &CallLimits,
+        features: Features,
     ) -> Result<HandlerOutput, HandleError> {
-        let input = to_guest::handler_input(input);
+        let mut input = to_guest::handler_input(input);
+        input
+            .pass_through_args
+            .retain(|(name, _)| origin::is_visible(name, features));
         let output = match self {
             Self::Current(function) => {
                 let params = (handler.into(), input);

@@ -2,6 +2,7 @@
 
 use std::sync::{Arc, Mutex};
 
+use configurator_core::configurator::SecureRandom;
 use configurator_core::handler::{CallFault, CallLimits, HandlerInput};
 use configurator_core::time::Timestamp;
 use configurator_guest::log::LogSink;
@@ -182,6 +183,12 @@ fn secure_randomness_comes_from_the_key_of_each_call() {
         lines.lock().unwrap().clone()
     };
     let first = draw(&runtime.with_random_key([1; 32]));
+    assert_eq!(
+        runtime.idle_instances(),
+        0,
+        "it may hold a seeded generator"
+    );
+    assert_eq!(module.secure_random(), SecureRandom::Stable);
     assert_ne!(first[0], first[1]);
     let other = draw(&runtime.with_random_key([2; 32]));
     assert!(other.iter().all(|number| !first.contains(number)));

@@ -22,6 +22,7 @@ mod pipeline;
 pub mod policy;
 mod reading;
 mod scope;
+mod secure_random;
 mod sets;
 pub mod size;
 mod status;
@@ -54,6 +55,7 @@ pub use self::parameters::{ParametersReference, ParametersSourceSpec};
 pub use self::pipeline::PipelineStepSpec;
 pub use self::reading::parse;
 pub use self::scope::{get, is_configurator, key_of, kind_of, read, segment_of};
+pub use self::secure_random::{SecureRandomSpec, SecureRandomStatus};
 pub use self::sets::{SetsSpec, UndoSpec};
 pub use self::status::{
     CanaryStatus, ConfiguratorStatus, CountsStatus, DegradedStatus, DelayStatus, FailureStatus,
@@ -117,6 +119,10 @@ pub struct ConfiguratorSpec {
     /// The lifetime of a module instance: one call (`Fresh`), or `limits.instanceCalls` calls (`Reuse`).
     #[serde(default)]
     pub instance_policy: InstancePolicySpec,
+    /// The secure random numbers of a chain: new in each run (`Fresh`), or the same while the object is unchanged (`Stable`). Defaults to
+    /// what each module declares. A machine ignores this field.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub secure_random: Option<SecureRandomSpec>,
     /// If true, the host records runs for `configurator replay`. Defaults to the host's setting.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub record: Option<bool>,

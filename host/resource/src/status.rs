@@ -4,6 +4,8 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::secure_random::SecureRandomStatus;
+
 /// The state of a Configurator, as its hosts report it.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, Default, PartialEq)]
 #[serde(rename_all = "camelCase")]
@@ -23,6 +25,9 @@ pub struct ConfiguratorStatus {
     /// The digest of the previous module.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub previous_module_digest: Option<String>,
+    /// The secure random numbers that handlers get. `Mixed` means that the modules of a pipeline or of a canary differ.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub secure_random: Option<SecureRandomStatus>,
     /// The canary in progress, if any. A canary is a new module that handles some of the objects, while the stable module handles the rest.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub canary: Option<CanaryStatus>,

@@ -327,6 +327,14 @@ impl Reconciler {
         {
             Box::pin(self.release_stale_finalizers(self.finalized_kind())).await;
         }
+        self.observed.secure_random = self.worker.as_ref().map(|worker| {
+            let canary = self
+                .canary
+                .running
+                .as_ref()
+                .map(|canary| canary.candidate.clone());
+            crate::random_keys::status(&worker.configurator, worker.stable(), canary)
+        });
         self.status_reporter.publish(resource, &self.observed);
     }
 }

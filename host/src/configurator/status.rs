@@ -20,7 +20,7 @@ pub use crate::report::verdicts::{Refusal, conditions};
 use crate::report::{MAX_LISTED, WorkerReport};
 use crate::resource::{
     self, CanaryStatus, ConfiguratorStatus, CountsStatus, DegradedStatus, DelayStatus,
-    FailureStatus, HostCanaryStatus, HostStatus, ModeStatus, RolledBackStatus,
+    FailureStatus, HostCanaryStatus, HostStatus, ModeStatus, RolledBackStatus, SecureRandomStatus,
 };
 use crate::tenancy::permissions::PermissionVerdict;
 
@@ -50,6 +50,8 @@ pub struct ObservedState {
     pub stable: Option<String>,
     /// The digest of the previous module.
     pub previous: Option<String>,
+    /// The secure random numbers that the running modules get.
+    pub secure_random: Option<SecureRandomStatus>,
     /// The canary, with its progress on all hosts.
     pub canary: Option<CanaryStatus>,
     /// The progress of the canary on this host.
@@ -147,6 +149,7 @@ pub fn status_of(
         module: digest.as_deref().map(short_digest),
         module_digest: digest,
         previous_module_digest: state.previous.clone(),
+        secure_random: state.secure_random,
         canary: state.canary.clone(),
         rolled_back: state.rolled_back.clone(),
         conditions,
@@ -499,7 +502,7 @@ pub async fn write(
     key: &ObjectRef,
     status: &ConfiguratorStatus,
 ) -> Result<(), kube::Error> {
-    apply(client, key, field_manager::HOST, &json!(status)).await
+    apply(client, key, field_manager::HOST, json!(status)).await
 }
 
 /// Writes a host's entry in the status, or removes the entry if `status` is `None`. Succeeds if the Configurator was deleted.
@@ -514,32 +517,39 @@ pub async fn write_host(
 ) -> Result<(), kube::Error> {
     let manager = format!("{}/{host}", field_manager::HOST);
     let status = status.map_or_else(|| json!({}), |status| json!({"hosts": [status]}));
-    match apply(client, key, &manager, &status).await {
+    match apply(client, key, &manager, status).await {
         Err(kube::Error::Api(refused)) if refused.code == 404 => Ok(()),
         applied => applied,
     }
 }
 
-/// Applies a status. Leaves out `retrying` if the installed CustomResourceDefinition is from a release without that field.
+/// Applies a status. Leaves out the fields that the installed CustomResourceDefinition lacks, if it is from an earlier release.
 async fn apply(
     client: &Client,
     key: &ObjectRef,
     manager: &str,
-    status: &serde_json::Value,
+    mut status: serde_json::Value,
 ) -> Result<(), kube::Error> {
-    match send(client, key, manager, status).await {
-        Err(kube::Error::Api(refused))
-            if refused.message.contains(".retrying: field not declared") =>
-        {
-            let mut status = status.clone();
-            for pointer in ["", "/hosts/0"] {
-                if let Some(serde_json::Value::Object(fields)) = status.pointer_mut(pointer) {
-                    fields.remove("retrying");
-                }
+    let mut later_fields = vec!["retrying", "secureRandom"];
+    loop {
+        let applied = send(client, key, manager, &status).await;
+        let Err(kube::Error::Api(refused)) = &applied else {
+            return applied;
+        };
+        let is_refused = |field: &&str| {
+            refused
+                .message
+                .contains(&format!(".{field}: field not declared"))
+        };
+        let Some(index) = later_fields.iter().position(is_refused) else {
+            return applied;
+        };
+        let field = later_fields.swap_remove(index);
+        for pointer in ["", "/hosts/0"] {
+            if let Some(serde_json::Value::Object(fields)) = status.pointer_mut(pointer) {
+                fields.remove(field);
             }
-            send(client, key, manager, &status).await
         }
-        applied => applied,
     }
 }
 

@@ -364,6 +364,8 @@ impl<'a> Runner<'a> {
             &self.host.handlers.guest,
             CallLimits {
                 is_low_priority: true,
+                // An instance that has drawn predictable numbers must not serve a real call.
+                instance_calls: 1,
                 ..run.configurator().limits
             },
         );

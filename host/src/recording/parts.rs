@@ -256,6 +256,7 @@ fn of_operation<'p>(operation: &'p mut Operation, parts: &mut Vec<Part<'p>>) {
             parts.extend(request.body.as_mut().map(part));
             let selectors = [&mut request.field_selector, &mut request.label_selector];
             parts.extend(selectors.into_iter().flatten().map(Part::Text));
+            parts.extend(request.follow.iter_mut().flatten().map(Part::Text));
             parts.extend([&mut request.namespace, &mut request.name].map(Part::Text));
         }
         Operation::Config(request) => {

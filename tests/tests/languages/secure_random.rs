@@ -1,9 +1,9 @@
-//! A secure random token depends on the host's key, survives a restart, and stays out of recordings.
+//! A fresh token is new after a restart. A stable one depends only on the host's key. Both stay out of recordings.
 
 use anyhow::Result;
 use configurator_tests::shell;
 
-/// Runs the module three times on the same objects. The last run has an empty secret store, and therefore a new key.
+/// Runs the module five times on the same objects. The last run has an empty secret store, and therefore a new key.
 const CHECK: &str = r#"
 configurator build --no-revision
 token() {
@@ -12,6 +12,11 @@ token() {
   kubectl --kubeconfig data/kubeconfig get configmap hello -o 'jsonpath={.data.greeting}' > "$1"
   kill $!; wait $!; rm host.log
 }
+configurator inspect tokens.wasm | grep '^random  Fresh'
+token fresh; token second
+test "$(cat fresh)" != "$(cat second)"
+test -z "$(grep -rlF -f fresh -f second recordings)"
+echo '  secureRandom: Stable' >> configurator.yaml
 token first; token restarted; rm data/secrets.redb; token rekeyed
 cmp first restarted
 test "$(cat first)" != "$(cat rekeyed)"
@@ -41,5 +46,21 @@ fn python() -> Result<()> {
     check(
         "python",
         r#"python3 -m venv .venv; sed -i 's/f"hello, {name}"/secrets.token_urlsafe()/; 1a import secrets' tokens.py"#,
+    )
+}
+
+#[test]
+fn javascript() -> Result<()> {
+    check(
+        "javascript",
+        r#"sed -i 's/`hello, ${name}`/crypto.randomUUID()/' index.js"#,
+    )
+}
+
+#[test]
+fn rust() -> Result<()> {
+    check(
+        "rust",
+        r#"cargo add getrandom@0.4; sed -i 's/format!("hello, {name}")/getrandom::u64().unwrap().to_string()/' src/lib.rs"#,
     )
 }

@@ -7,13 +7,14 @@ use serde_json::{Value, json};
 
 use super::{Cluster, read_name};
 use crate::bindings::configurator::handler::requests::{KubernetesResourceRequest, KubernetesVerb};
-use crate::{HandlerError, Input, Json, Operation, Request, RequestResult, RequestSink};
+use crate::{HandlerError, Input, Json, Operation, Request, RequestResult, RequestSink, Trigger};
 
 /// Plain objects that answer the reads of a unit test. A write changes nothing, and appears in [`Cluster::sent`].
 #[derive(Clone, Debug, Default)]
 #[must_use]
 pub struct FakeCluster {
     input: Option<Input>,
+    trigger: Option<Trigger>,
     objects: Vec<Json>,
     /// The members, keys and secrets, by the labels of their reads.
     documents: BTreeMap<String, Json>,
@@ -29,6 +30,12 @@ impl FakeCluster {
     /// Sets [`Cluster::input`].
     pub fn input(mut self, input: Input) -> FakeCluster {
         self.input = Some(input);
+        self
+    }
+
+    /// Sets [`Cluster::trigger`].
+    pub fn trigger(mut self, trigger: Trigger) -> FakeCluster {
+        self.trigger = Some(trigger);
         self
     }
 
@@ -73,10 +80,13 @@ impl FakeCluster {
 
     /// Returns the cluster to pass to the function.
     pub fn build(mut self) -> Cluster {
-        let input = self
+        let mut input = self
             .input
             .take()
             .unwrap_or_else(|| Input::builder().build());
+        if let Some(trigger) = self.trigger.take() {
+            input.set_triggers(&[trigger]);
+        }
         let answer: super::FakeAnswer = FakeCluster::answer;
         Cluster {
             input,
@@ -122,6 +132,8 @@ impl FakeCluster {
             ));
         }
         let is_list = request.verb == KubernetesVerb::List;
+        let options: Value =
+            serde_json::from_str(request.resource_body.as_deref().unwrap_or("{}"))?;
         let mut selected = Vec::new();
         for text in &self.objects {
             let object: Value = serde_json::from_str(text.as_str())?;
@@ -146,7 +158,15 @@ impl FakeCluster {
                 && selects(request.label_selector.as_deref(), label)
                 && selects(request.field_selector.as_deref(), |path| Some(field(path)))
             {
-                selected.push(text.clone());
+                selected.push(match (options.get("metadataOnly"), object) {
+                    (Some(_), Value::Object(mut fields)) => {
+                        fields.retain(|name, _| {
+                            matches!(name.as_str(), "apiVersion" | "kind" | "metadata")
+                        });
+                        Value::Object(fields).into()
+                    }
+                    _ => text.clone(),
+                });
             }
         }
         Ok(selected)
@@ -180,6 +200,18 @@ mod tests {
     use super::*;
     use crate::http::Http;
     use crate::kubernetes::{POD, SECRET};
+
+    #[test]
+    fn a_read_of_metadata_omits_the_rest() -> Result<(), HandlerError> {
+        let pod = json!({"kind": "Pod", "metadata": {}, "spec": {}});
+        let cluster = FakeCluster::new().object(&pod).build();
+        assert_eq!(cluster.list::<Value>(POD.list("").follow(&[]))?, [pod]);
+        assert_eq!(
+            cluster.list::<Value>(POD.list("").metadata_only())?,
+            [json!({"kind": "Pod", "metadata": {}})]
+        );
+        Ok(())
+    }
 
     #[test]
     fn plain_objects_answer_reads_and_writes_are_listed() -> Result<(), HandlerError> {

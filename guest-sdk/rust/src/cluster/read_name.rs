@@ -30,6 +30,7 @@ pub(super) fn target(operation: &Operation) -> (String, String) {
                 &read.subresource,
                 &read.label_selector,
                 &read.field_selector,
+                &read.resource_body,
             ]
             .map(|part| text(part.as_ref()));
             (

@@ -16,12 +16,15 @@ const POLYFILLS = {
   URLSearchParams: 'core-js/stable/url-search-params/index.js',
   structuredClone: 'core-js/stable/structured-clone.js',
 };
-const HOST_IMPORT = /^import [^;]*"configurator:[^"]*";$/gm;
+/** The file of the SDK that adds the global `crypto`. */
+const CRYPTO = 'configurator-sdk/install-crypto';
+const HOST_IMPORT = /^import [^;]*"(?:configurator|wasi):[^"]*";$/gm;
 
 const nodePaths = [await linked(), ...(process.env.NODE_PATH ?? '').split(path.delimiter).filter(Boolean)];
-let script;
+let preloaded, script;
 try {
-  script = await lower(await bundle(await polyfills(), { sourcemap: 'inline', logLevel: 'warning' }));
+  preloaded = await polyfills();
+  script = await lower(await bundle(preloaded, { sourcemap: 'inline', logLevel: 'warning' }));
 } catch (error) {
   // esbuild has already printed its own errors.
   if (!error.errors) {
@@ -38,7 +41,7 @@ await __load();
 `;
 try {
   await writeFile(path.join(work, 'bundle.js'), jsSource);
-  const { component } = await componentize({ jsSource, witPath, world, sync: true });
+  const { component } = await componentize({ jsSource, witPath, world: preloaded.includes(CRYPTO) ? 'with-crypto' : world, sync: true });
   await writeFile(output, component);
 } catch (error) {
   // The message has the module's stack trace. That of this script would not help.
@@ -60,7 +63,7 @@ __handler = component(handlers);
     stdin: { contents, resolveDir: folder, sourcefile: 'entry.js' },
     absWorkingDir: folder,
     bundle: true,
-    external: ['configurator:*'],
+    external: ['configurator:*', 'wasi:*'],
     format: 'esm',
     platform: 'neutral',
     mainFields: ['module', 'main'],
@@ -79,13 +82,25 @@ async function polyfills() {
   const markers = names.flatMap((name) => [name, `globalThis.${name}`].map((global) => [global, `__uses_${name}__`]));
   const code = await bundle([], { define: Object.fromEntries(markers), logLevel: 'error' });
   const used = names.filter((name) => code.includes(`__uses_${name}__`));
+  const crypto = /getRandomValues|randomUUID/.test(code) && (await sdkHasCrypto()) ? [CRYPTO] : [];
   const paths = [folder, path.dirname(fileURLToPath(import.meta.url))];
   try {
-    return used.map((name) => createRequire(import.meta.url).resolve(POLYFILLS[name], { paths }));
+    return crypto.concat(used.map((name) => createRequire(import.meta.url).resolve(POLYFILLS[name], { paths })));
   } catch {
     // The code may only test whether the global exists.
     console.error(`warning: the module will lack ${used.join(' and ')}: run \`npm install --save-dev core-js@3\``);
-    return [];
+    return crypto;
+  }
+}
+
+/** Returns whether the module's copy of the SDK offers `crypto`. */
+async function sdkHasCrypto() {
+  try {
+    await bundle([CRYPTO], { logLevel: 'silent' });
+    return true;
+  } catch {
+    console.error('warning: the module will lack crypto: update its copy of configurator-sdk');
+    return false;
   }
 }
 

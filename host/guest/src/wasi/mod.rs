@@ -96,6 +96,11 @@ impl Wasi {
         self.random = Random::new(seed, key);
     }
 
+    /// Returns whether the current call has drawn secure random numbers.
+    pub(crate) const fn has_drawn_securely(&self) -> bool {
+        self.random.has_drawn_securely
+    }
+
     fn push<T: Send + 'static>(&mut self, entry: T) -> wasmtime::Result<Resource<T>> {
         self.table.push(entry).map_err(|_| {
             wasmtime::Error::msg(format!(

@@ -15,6 +15,7 @@ pub(super) struct Random {
     state: u64,
     /// The generator of the secure interface. Without it, all interfaces share the predictable generator.
     secure: Option<Keystream>,
+    pub(super) has_drawn_securely: bool,
 }
 
 impl Random {
@@ -22,6 +23,7 @@ impl Random {
         Self {
             state: seed,
             secure: key.map(Keystream::new),
+            has_drawn_securely: false,
         }
     }
 
@@ -40,6 +42,7 @@ impl Random {
     }
 
     fn fill_securely(&mut self, zeros: &mut [u8]) -> wasmtime::Result<()> {
+        self.has_drawn_securely = true;
         let Some(secure) = &mut self.secure else {
             self.fill(zeros);
             return Ok(());

@@ -141,6 +141,7 @@ impl Reconciler {
             guest: host.handlers.guest.clone(),
             call_mode: host.handlers.call_mode.clone(),
             random_keys: host.handlers.random_keys.clone(),
+            fresh_keys: crate::random_keys::FreshKeys::default(),
             rollout: Arc::new(Rollout::new(module, rolled_back)),
             executor: host.requests.executor.with_cache(cache.clone()),
             cache,

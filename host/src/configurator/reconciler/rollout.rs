@@ -20,7 +20,7 @@ const DECISION_INTERVAL: Duration = Duration::from_secs(1);
 
 #[derive(Default)]
 pub(super) struct CanaryState {
-    running: Option<Canary>,
+    pub(super) running: Option<Canary>,
     decide_at: Option<Timestamp>,
     /// The digest of the last canary that was promoted, and the module that it replaced. Another host may still roll the canary back.
     promoted: Option<(String, Arc<Module>)>,

@@ -10,6 +10,7 @@ use configurator_core::rounds::is_suspension;
 use configurator_core::run::{Call, Finish, Pause, Step, host_failure};
 use configurator_guest::log::no_log;
 use configurator_guest::module::Module;
+use configurator_guest::origin;
 use configurator_guest::report::CallReport;
 use configurator_guest::runtime::GuestRuntime;
 use tracing::Instrument as _;
@@ -48,6 +49,7 @@ impl Driver {
         ));
         let log = held_log.sink();
         let module = context.rollout.module_for(self.run.called_module());
+        let call = &self.with_origin(call, &module);
         let keyed = match self.keyed_guest(call, &module, limits).await {
             Ok(keyed) => keyed,
             Err(fault) => {
@@ -104,6 +106,18 @@ impl Driver {
         self.run.on_call(result, context.clock.now())
     }
 
+    /// Returns a call whose input has the parts of the run's origin that the module needs.
+    fn with_origin(&self, call: &Call, module: &Module) -> Call {
+        let mut call = call.clone();
+        origin::add_triggers(&mut call.input, &self.run, module);
+        let is_predictable =
+            module.imports_secure_random() && !self.context.random_keys.apply_to(module);
+        if is_predictable && random_keys::is_fresh(self.run.configurator(), module) {
+            origin::add_repeats(&mut call.input, &self.run);
+        }
+        call
+    }
+
     /// Returns the runtime with the key for a call's secure random numbers, or `None` if the call needs no key.
     async fn keyed_guest(
         &self,
@@ -114,6 +128,10 @@ impl Driver {
         let context = &*self.context;
         if !context.random_keys.apply_to(module) {
             return Ok(None);
+        }
+        if random_keys::is_fresh(self.run.configurator(), module) {
+            let key = context.fresh_keys.key_for(&self.run, call)?;
+            return Ok(Some(context.guest.with_random_key(key)));
         }
         let limits = CallLimits {
             instance_calls: 1,

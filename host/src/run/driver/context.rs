@@ -17,7 +17,7 @@ use crate::idempotency::Effects;
 use crate::ledger::Ledger;
 use crate::metrics::{HandlerMetrics, Metrics, Series};
 use crate::observer::SharedObserver;
-use crate::random_keys::RandomKeys;
+use crate::random_keys::{FreshKeys, RandomKeys};
 use crate::recording::Recorder;
 use crate::redaction::Redactor;
 use crate::rollout::Rollout;
@@ -35,6 +35,8 @@ pub struct RunContext {
     pub call_mode: CallMode,
     /// The keys from which calls get secure random numbers.
     pub(crate) random_keys: Arc<RandomKeys>,
+    /// The keys of the calls that get new numbers in each run.
+    pub(crate) fresh_keys: FreshKeys,
     /// Selects the module for each new run.
     pub rollout: Arc<Rollout>,
     /// Executes the requests that handlers return.

@@ -1,6 +1,8 @@
 package conformance
 
 import (
+	"crypto/rand"
+	"fmt"
 	"strings"
 	"time"
 
@@ -20,6 +22,7 @@ func init() {
 		configurator.Handler{Name: "straight-cleanup", Run: configurator.Reconciler(straightCleanup)},
 		configurator.Handler{Name: "straight-edges", Run: configurator.Reconciler(straightEdges)},
 		configurator.Handler{Name: "straight-step", Run: configurator.Reconciler(straightStep)},
+		configurator.Handler{Name: "straight-origin", Run: configurator.Reconciler(straightOrigin)},
 	)
 }
 
@@ -102,4 +105,25 @@ func straightStep(_ *configurator.JSON, cluster *configurator.Cluster) (*configu
 		return nil, err
 	}
 	return configurator.NewOutput().Status(object{"earlier": len(last.Results), "polled": user.Status}), nil
+}
+
+func straightOrigin(_ *configurator.JSON, cluster *configurator.Cluster) (*configurator.Output, error) {
+	if _, err := cluster.Read(kubernetes.ConfigMap.Get("default", "settings", kubernetes.Follow(".data.level"))); err != nil {
+		return nil, err
+	}
+	var listed []configurator.JSON
+	if err := cluster.List(kubernetes.Secret.List("default", kubernetes.MetadataOnly(), kubernetes.Follow()), &listed); err != nil {
+		return nil, err
+	}
+	trigger, detail := cluster.Trigger(), ""
+	switch trigger.Kind {
+	case configurator.TriggerTick:
+		var bytes [8]byte
+		rand.Read(bytes[:])
+		detail = fmt.Sprintf("%s %x", trigger.Time, bytes)
+	case configurator.TriggerDependency:
+		detail = trigger.Object.Plural + " " + trigger.Object.Name
+	}
+	status := object{"args": len(cluster.Input.Args), "detail": detail, "hasData": listed[0].At("data").JSON() != "", "kind": trigger.Kind}
+	return configurator.NewOutput().Status(status), nil
 }

@@ -4,7 +4,8 @@
 //! or a list under `scripts` with one script per entry (invocation of the node's handler). The last script applies to all later entries. In
 //! every string of a script, the handler replaces `{name}`, `{namespace}`, `{uid}`, `{event}`, `{run}`, `{attempt}`, `{entry}`, `{cause}`,
 //! `{results}`, `{last}`, `{outputs}`, `{args}`, `{parameter}`, `{now}` and `{seed}` with the call's input. It replaces `{calls}` with the
-//! number of earlier calls that the instance has served.
+//! number of earlier calls that the instance has served. `{trigger}` is the kind of the trigger, `{tick}` its time, and `{dependency}` the
+//! name of its object. `{triggers}` lists the kinds for a batch.
 
 mod desired;
 mod misbehavior;
@@ -16,7 +17,7 @@ use std::time::Duration;
 use configurator_sdk::configstore::{AppConf, Basic};
 use configurator_sdk::extension::Extension;
 use configurator_sdk::http::Http;
-use configurator_sdk::kubernetes::{Kubernetes, Resource};
+use configurator_sdk::kubernetes::{Kubernetes, Reads, Resource};
 use configurator_sdk::secretstore::Secret;
 use configurator_sdk::{
     Accepts, EventType, Handler, HandlerError, Input, ObjectKey, ObjectRef, OnError, Operation,
@@ -175,6 +176,9 @@ struct KubernetesSpec {
     labels: Option<String>,
     fields: Option<String>,
     cached: Option<bool>,
+    follow: Option<Vec<String>>,
+    #[serde(default)]
+    metadata_only: bool,
     #[serde(default)]
     body: Value,
 }
@@ -493,7 +497,23 @@ fn kubernetes_operation(spec: KubernetesSpec) -> Result<Operation, HandlerError>
             None => request.into(),
         }
     }
+    fn read<V: Reads>(
+        mut request: Kubernetes<V>,
+        follow: Option<Vec<String>>,
+        metadata_only: bool,
+    ) -> Kubernetes<V> {
+        if let Some(fields) = follow {
+            request = request.follow(&Vec::from_iter(fields.iter().map(String::as_str)));
+        }
+        if metadata_only {
+            request.metadata_only()
+        } else {
+            request
+        }
+    }
     let KubernetesSpec {
+        follow,
+        metadata_only,
         verb,
         namespace,
         name,
@@ -510,8 +530,14 @@ fn kubernetes_operation(spec: KubernetesSpec) -> Result<Operation, HandlerError>
     );
     let target = (namespace.clone(), name);
     let mut operation = match verb.as_str() {
-        "get" => with_subresource(resource.get(target), subresource),
-        "list" => with_subresource(resource.list(namespace), subresource),
+        "get" => with_subresource(
+            read(resource.get(target), follow, metadata_only),
+            subresource,
+        ),
+        "list" => with_subresource(
+            read(resource.list(namespace), follow, metadata_only),
+            subresource,
+        ),
         "create" => with_subresource(resource.create(target, &body), subresource),
         "apply" => with_subresource(resource.apply(target, &body), subresource),
         "patch" => with_subresource(resource.patch(target, &body), subresource),

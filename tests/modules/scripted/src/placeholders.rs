@@ -2,7 +2,9 @@
 
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use configurator_sdk::{Cause, ErrorKind, HandlerError, Input, RequestResult, ResultEntry};
+use configurator_sdk::{
+    Cause, ErrorKind, HandlerError, Input, RequestResult, ResultEntry, Trigger,
+};
 use serde_json::{Value, json};
 
 use crate::name_and_namespace;
@@ -21,6 +23,11 @@ pub(crate) fn placeholders(input: &Input) -> Result<Vec<(&'static str, String)>,
     let results = results_as_json(&input.request_results);
     let parameters: Value = input.parameters()?;
     let parameter = parameters.get("parameter").and_then(Value::as_str);
+    let (tick, dependency) = match input.trigger() {
+        Trigger::Tick { time } => (time, String::new()),
+        Trigger::Dependency { object: Some(key) } => (String::new(), key.name),
+        _ => Default::default(),
+    };
     Ok(vec![
         ("{parameter}", parameter.unwrap_or_default().to_owned()),
         ("{name}", name),
@@ -36,6 +43,13 @@ pub(crate) fn placeholders(input: &Input) -> Result<Vec<(&'static str, String)>,
         ("{attempt}", input.context.attempt.to_string()),
         ("{entry}", input.context.entry.to_string()),
         ("{cause}", cause_of(input)),
+        ("{trigger}", input.trigger().kind().to_owned()),
+        (
+            "{triggers}",
+            Vec::from_iter(input.triggers().iter().map(Trigger::kind)).join(" "),
+        ),
+        ("{tick}", tick),
+        ("{dependency}", dependency),
         ("{last}", previous_outcome_json(input)),
         ("{outputs}", format_documents(&input.outputs)),
         ("{args}", format_documents(&input.pass_through_args)),

@@ -9,6 +9,7 @@ mod misbehavior;
 mod parameters;
 mod readiness;
 mod response_memory;
+mod secure_random;
 mod selection;
 mod shutdown;
 mod straight_line;

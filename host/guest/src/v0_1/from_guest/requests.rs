@@ -5,6 +5,7 @@ use std::time::Duration;
 use configurator_core::request as req;
 
 use super::super::bindings::configurator::handler::requests as wit_requests;
+use super::super::read_options;
 use super::{ReadResult, Reader, invalid};
 
 impl Reader {
@@ -99,7 +100,10 @@ impl Reader {
         };
         Ok(match operation {
             Wit::Kubernetes(request) => {
-                req::Operation::Kubernetes(self.kubernetes(request, request_name)?)
+                let mut request = self.kubernetes(request, request_name)?;
+                read_options::decode(&mut request)
+                    .map_err(|error| invalid(format!("request {request_name:?}: {error}")))?;
+                req::Operation::Kubernetes(request)
             }
             Wit::ConfigResource(request) => single(self.config_resource(request)?),
             Wit::ConfigAppConf(request) => single(self.config_app_conf(request)?),
@@ -184,6 +188,8 @@ impl Reader {
                     request.verb,
                     wit_requests::KubernetesVerb::Get | wit_requests::KubernetesVerb::List
                 ),
+            follow: None,
+            metadata_only: false,
             propagation_policy: match request.propagation_policy {
                 Some(wit_requests::PropagationPolicy::Background) | None => {
                     req::PropagationPolicy::Background

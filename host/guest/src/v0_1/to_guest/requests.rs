@@ -3,6 +3,7 @@
 use configurator_core::request as req;
 
 use super::super::bindings::configurator::handler::requests as wit_requests;
+use super::super::read_options;
 use super::{json, milliseconds, object_ref};
 
 pub(super) fn requests(requests: &req::Requests) -> wit_requests::Requests {
@@ -53,7 +54,9 @@ pub(super) fn readiness(readiness: &req::Readiness) -> wit_requests::Readiness {
 fn operation(operation: &req::Operation) -> wit_requests::Operation {
     use wit_requests::{ConfigOperation as Part, Operation};
     match operation {
-        req::Operation::Kubernetes(request) => Operation::Kubernetes(kubernetes(request)),
+        req::Operation::Kubernetes(request) => {
+            Operation::Kubernetes(kubernetes(&read_options::encode(request)))
+        }
         req::Operation::Config(request) => match (request.is_transaction, &*request.operations) {
             (false, [single]) => match config_operation(single) {
                 Part::Resource(request) => Operation::ConfigResource(request),

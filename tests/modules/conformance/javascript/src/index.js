@@ -66,4 +66,5 @@ export default handlers({
   'straight-cleanup': straight.cleanup,
   'straight-edges': straight.edges,
   'straight-step': straight.step,
+  'straight-origin': straight.origin,
 });

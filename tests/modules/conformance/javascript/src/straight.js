@@ -63,3 +63,14 @@ export const step = reconciler((_, cluster) => {
   }
   return new Output().status({ earlier: last.results.all().length, polled: cluster.fetch(USER).status });
 });
+
+export const origin = reconciler((_, cluster) => {
+  cluster.get(CONFIG_MAP, 'default', 'settings', { follow: ['.data.level'] });
+  const listed = cluster.list(SECRET, 'default', { metadataOnly: true, follow: [] });
+  const { kind, time, object } = cluster.trigger;
+  let detail = object ? `${object.plural} ${object.name}` : '';
+  if (time) {
+    detail = `${time} ${Array.from(crypto.getRandomValues(new Uint8Array(8)), (byte) => byte.toString(16).padStart(2, '0')).join('')}`;
+  }
+  return new Output().status({ args: cluster.input.args.length, detail, hasData: 'data' in listed[0], kind });
+});

@@ -1,5 +1,6 @@
 """Straight-line handlers."""
 
+import secrets
 from contextlib import suppress
 from datetime import timedelta
 
@@ -64,3 +65,14 @@ def step(_: Object, cluster: Cluster) -> Output:
         cluster.send("start", http.post(USER))
         return Output(request("note", Basic("zone").get())).again(timedelta(minutes=1))
     return Output().status({"earlier": len(last.results.all()), "polled": cluster.fetch(USER).status})
+
+
+@reconciler("straight-origin")
+def origin(_: Object, cluster: Cluster) -> Output:
+    cluster.get(CONFIG_MAP, "default", "settings", follow=[".data.level"])
+    listed = cluster.list(SECRET, "default", metadata_only=True, follow=[])
+    trigger = cluster.trigger
+    detail = f"{trigger.object.plural} {trigger.object.name}" if trigger.object else ""
+    if trigger.time:
+        detail = f"{trigger.time} {secrets.token_hex(8)}"
+    return Output().status({"args": len(cluster.input.args), "detail": detail, "hasData": "data" in listed[0], "kind": trigger.kind})

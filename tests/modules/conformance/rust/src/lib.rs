@@ -70,6 +70,8 @@ configurator_sdk::module! {
         reconciler!("straight-cleanup", straight::cleanup),
         reconciler!("straight-edges", straight::edges),
         reconciler!("straight-step", straight::step),
+        reconciler!("straight-origin", straight::origin),
+        reconciler!("straight-token", straight::token),
     ],
 }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 use configurator_sdk::configstore::{Basic, Entry, TwoLayers};
 use configurator_sdk::http::Http;
 use configurator_sdk::kubernetes::{CONFIG_MAP, DEPLOYMENT, SECRET};
-use configurator_sdk::{Cluster, HandlerError, Operation, Output, Request, desired, log};
+use configurator_sdk::{Cluster, HandlerError, Operation, Output, Request, Trigger, desired, log};
 use serde_json::{Value, json};
 
 const USER: &str = "https://api.example/users/ada";
@@ -79,4 +79,42 @@ pub fn step(_: Value, cluster: &Cluster) -> Result<Output, HandlerError> {
     let status =
         json!({"earlier": last.request_results.len(), "polled": cluster.fetch(USER)?.status});
     Ok(Output::new().status(status))
+}
+
+pub fn origin(_: Value, cluster: &Cluster) -> Result<Output, HandlerError> {
+    cluster.get_with::<Value>(
+        CONFIG_MAP
+            .get(("default", "settings"))
+            .follow(&[".data.level"]),
+    )?;
+    let listed: Vec<Value> = cluster.list(SECRET.list("default").metadata_only().follow(&[]))?;
+    let detail = match cluster.trigger() {
+        Trigger::Tick { time } => {
+            let mut bytes = [0; 8];
+            getrandom::fill(&mut bytes).map_err(|error| HandlerError::fatal(error.to_string()))?;
+            format!("{time} {:016x}", u64::from_be_bytes(bytes))
+        }
+        Trigger::Dependency { object: Some(key) } => format!("{} {}", key.plural, key.name),
+        _ => String::new(),
+    };
+    let (args, has_data) = (
+        cluster.input().pass_through_args.len(),
+        listed.iter().any(|secret| secret.get("data").is_some()),
+    );
+    Ok(Output::new().status(json!({"args": args, "detail": detail, "hasData": has_data, "kind": cluster.trigger().kind()})))
+}
+
+/// Stores a secure number in both rounds of both attempts, and requeues once. It tests the host, so the other languages lack it.
+pub fn token(_: Value, cluster: &Cluster) -> Result<Output, HandlerError> {
+    let token = getrandom::u64().map_err(|error| HandlerError::fatal(error.to_string()))?;
+    let (trigger, attempt) = (cluster.trigger(), cluster.input().context.attempt);
+    for round in ["first", "second"] {
+        let key = format!("{}-{attempt}-{round}", trigger.kind());
+        cluster.send(round, Basic::new(key).put(format!("{token:020}")))?;
+    }
+    match (attempt, trigger) {
+        (1, _) => Err(HandlerError::retry("once more")),
+        (_, Trigger::Change) => Ok(Output::new().again_after(Duration::from_secs(1))),
+        _ => Ok(Output::new()),
+    }
 }

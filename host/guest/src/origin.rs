@@ -1,0 +1,58 @@
+//! Carries the origin of a run in reserved arguments. They are part of the input, so any code that repeats a call repeats them too.
+
+use std::sync::Arc;
+
+use configurator_core::document::Document;
+use configurator_core::handler::{HandlerInput, WatchEvent};
+use configurator_core::run::{Run, RunTrigger};
+use serde::Serialize;
+
+use crate::digest::Digest;
+use crate::features::Features;
+use crate::module::Module;
+
+/// The argument with the trigger of each object.
+const TRIGGERS: &str = "configurator.dev/triggers";
+/// The argument that varies the secure random numbers of a call without a key. No module sees it.
+const REPEATS: &str = "configurator.dev/repeats";
+
+/// Adds the triggers of a run to an input, if the module reads them and cannot infer them from the events.
+pub fn add_triggers(input: &mut Arc<HandlerInput>, run: &Run, module: &Module) {
+    let triggers = || run.origins().map(|origin| origin.trigger);
+    let inferred = run.members().iter().map(|member| match member.event {
+        WatchEvent::Resync => RunTrigger::Resync,
+        WatchEvent::Added | WatchEvent::Modified | WatchEvent::Deleted => RunTrigger::Change,
+    });
+    if module.metadata.features.triggers && triggers().ne(inferred) {
+        set(input, TRIGGERS, &Vec::from_iter(triggers()));
+    }
+}
+
+/// Gives a call without a key other secure random numbers than the earlier runs of the same content had. They stay predictable.
+pub fn add_repeats(input: &mut Arc<HandlerInput>, run: &Run) {
+    let repeats = Vec::from_iter(run.origins().map(|origin| origin.repeats));
+    if repeats.iter().any(|count| *count > 0) {
+        set(input, REPEATS, &repeats);
+    }
+}
+
+/// Returns the key that [`add_repeats`] has asked for.
+pub(crate) fn predictable_key(input: &HandlerInput) -> Option<[u8; 32]> {
+    let (_, repeats) = input
+        .pass_through_args
+        .iter()
+        .find(|(name, _)| name == REPEATS)?;
+    let identity = format!("{} {}", input.context.seed, repeats.as_str());
+    Some(*Digest::of(identity.as_bytes()).bytes())
+}
+
+/// Returns whether a module receives an argument. A replay may pass a recorded input to a module with fewer features.
+pub(crate) fn is_visible(argument: &str, features: Features) -> bool {
+    argument != REPEATS && (argument != TRIGGERS || features.triggers)
+}
+
+fn set(input: &mut Arc<HandlerInput>, name: &str, value: &impl Serialize) {
+    let args = &mut Arc::make_mut(input).pass_through_args;
+    args.retain(|(other, _)| other != name);
+    args.extend(Document::of(value).map(|value| (name.to_owned(), value)));
+}
