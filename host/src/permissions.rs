@@ -5,6 +5,8 @@
 //! capability check still enforces it, and a note records this. `configurator rbac` prints the permissions, and the reconciler checks them
 //! against the cluster.
 
+pub(crate) mod cache;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
@@ -525,30 +527,6 @@ impl Permissions {
                 "{owner}, {path}: RBAC cannot restrict `create` by name; the host creates only {}.",
                 rule.names.join(", ")
             ));
-        }
-    }
-
-    /// Grants the watches with which `spec.cache` follows the objects that handlers read or apply. The host also works without them.
-    pub fn grant_cache(&mut self, configurator: &Configurator) {
-        let (owner, cache) = (configurator.key.to_string(), configurator.cache);
-        for (index, rule) in configurator.capabilities.kubernetes.iter().enumerate() {
-            let has = |verb: KubernetesVerb| rule.verbs.contains(&verb);
-            let is_status = rule.subresources.iter().any(|name| name == "status");
-            let reads =
-                cache.is_enabled() && (has(KubernetesVerb::Get) || has(KubernetesVerb::List));
-            let writes = cache.reads
-                && (has(KubernetesVerb::Apply) || is_status && has(KubernetesVerb::Patch));
-            let is_followed = (reads || writes) && (rule.subresources.is_empty() || is_status);
-            if !is_followed || rule.names.is_empty() {
-                continue;
-            }
-            let path = format!("spec.capabilities.kubernetes[{index}]");
-            let names = self.names(&owner, &path, &rule.names);
-            for scope in self.scopes(&owner, &path, &rule.namespaces) {
-                for (group, resource) in group_resource_pairs(&rule.api_groups, &rule.resources) {
-                    self.grant(&scope, group, resource, &names, &["list", "watch"]);
-                }
-            }
         }
     }
 

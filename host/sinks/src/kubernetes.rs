@@ -3,7 +3,10 @@
 mod chunks;
 mod discovery;
 mod list_items;
+#[doc(hidden)]
+pub mod metadata;
 mod page;
+mod small_pages;
 mod verbs;
 mod versions;
 
@@ -20,7 +23,7 @@ use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::backoff::DEFAULT_MAX_RETRY_AFTER;
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
-use configurator_core::request::SinkName;
+use configurator_core::request::{KubernetesRequest, SinkName, api_version};
 use configurator_core::result::SinkResponse;
 use http::response::Parts;
 use http::{Request, header};
@@ -29,6 +32,10 @@ use kube::client::Body;
 
 use self::chunks::Chunks;
 use self::discovery::Subresources;
+#[doc(hidden)]
+pub use self::discovery::Unserved;
+#[doc(hidden)]
+pub use self::small_pages::with_small_pages;
 use self::verbs::Sender;
 use self::versions::Versions;
 use super::throttle::Throttle;
@@ -210,6 +217,10 @@ impl Sink for KubernetesSink {
             may_read: operation.may_read(),
             reservation: &scope.reservation,
             warnings: &scope.warnings,
+            unserved: scope
+                .cache
+                .as_ref()
+                .and_then(|attached| attached.downcast_ref()),
             owner: scope.owner,
             service_account: scope.service_account.as_ref(),
             configurator: self.identifies_requests.then_some(&scope.configurator),
@@ -247,6 +258,19 @@ fn text(body: Chunks) -> Result<String, Fault> {
 
 fn document(body: Chunks) -> Result<Document, Fault> {
     parse_document(text(body)?)
+}
+
+/// Reduces an object to its metadata, if the request asks for that.
+fn requested_part(object: Document, request: &KubernetesRequest) -> Result<Document, Fault> {
+    if !request.metadata_only {
+        return Ok(object);
+    }
+    metadata::reduce(
+        &object,
+        &api_version(&request.group, &request.version),
+        &request.kind,
+    )
+    .ok_or_else(|| generic(format!("{request}: the server's response has no metadata")))
 }
 
 fn parse_document(text: impl Into<Arc<str>>) -> Result<Document, Fault> {

@@ -106,9 +106,9 @@ impl ReadCache {
         for (query, found) in &all.reads {
             let subject = format!("confirming a cached read of {}", query.resource.plural);
             let fetching = query.fetch(&cache.parts.client, |object| {
-                let key = ObjectRef { namespace: object.namespace.clone().unwrap_or_default(), name: object.name.clone().unwrap_or_default() };
+                let key = object.key();
                 if !found.contains(&id(query, &key)) && !all.written.contains(&id(query, &key)) {
-                    let version = object.resource_version.as_deref().and_then(|version| version.parse().ok());
+                    let version = object.version();
                     cache.record([&query.resource.group, &query.resource.version, &query.resource.plural], &key, || version.map_or(KnownChange::Unknown, KnownChange::Observed));
                     let message = format!("{subject}: the cache did not show {key} yet; the host deletes nothing, and repeats the run");
                     outcome = Err(Fault::new(FaultKind::ResourceConflict, message));
@@ -157,6 +157,7 @@ mod tests {
             key: key(""),
             selector: None,
             part: Part::Whole,
+            metadata_only: false,
         });
         let mut absences = Absences::default();
         for (member, found) in [("early", vec![1]), ("late", vec![1, 2])] {

@@ -7,11 +7,11 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use configurator_core::request::ObjectRef;
+use configurator_core::request::{ObjectKey, ObjectRef};
 use configurator_core::time::Timestamp;
 
 use super::fingerprint::Fingerprint;
-use super::query::Query;
+use super::query::{Part, Query};
 use crate::informers::CachedObject;
 use crate::objects::hash;
 
@@ -26,14 +26,23 @@ const QUERY_BYTES: usize = 400;
 /// The estimated memory for one reader of a query.
 const READER_BYTES: usize = 96;
 
+/// An object that must run again, the description of the dependency, and the object that has changed. The last has an empty name for a
+/// list whose changed item is unknown. It is `None` for an untracked dependency, and if the query holds a secret.
+pub(crate) type Outdated = (Arc<ObjectRef>, Arc<str>, Option<ObjectKey>);
+
+/// The last two parts of [`Outdated`].
+type Cause = (Arc<str>, Option<ObjectKey>);
+
 pub(super) struct Dependencies {
     queries: HashMap<Arc<Query>, Readers>,
     /// The queries by their [`anchor`], so that an event visits only queries that it is likely to affect.
     index: HashMap<u64, HashSet<Arc<Query>>>,
     objects: HashMap<Arc<ObjectRef>, Dependent>,
     marked: HashSet<Arc<Query>>,
+    /// The queries that depend on whether a kind is served. No event shows that.
+    polled: HashSet<Arc<Query>>,
     /// The runs to start, by time, with a description of their cause.
-    due: BTreeMap<(Timestamp, Arc<ObjectRef>), Arc<str>>,
+    due: BTreeMap<(Timestamp, Arc<ObjectRef>), Cause>,
     bytes: usize,
     max_bytes: usize,
     overflowed_at: Option<Timestamp>,
@@ -41,8 +50,10 @@ pub(super) struct Dependencies {
 
 struct Readers {
     anchor: u64,
-    /// The redacted description of the query, if it differs from the plain one.
+    /// The redacted description of the query, if it holds a secret.
     redacted: Option<Arc<str>>,
+    /// The item of a list that an event has changed since the last complete comparison.
+    changed: Option<Arc<ObjectRef>>,
     /// The version and digest of the last write. Readers that write different values must not run each other again.
     last_written: Option<(u64, u64)>,
     seen: HashMap<Arc<ObjectRef>, Seen>,
@@ -83,6 +94,7 @@ impl Dependencies {
             index: HashMap::new(),
             objects: HashMap::new(),
             marked: HashSet::new(),
+            polled: HashSet::new(),
             due: BTreeMap::new(),
             bytes: 0,
             max_bytes,
@@ -140,6 +152,9 @@ impl Dependencies {
                 .last_written
                 .max(Some((result.newest, result.digest)));
         }
+        if query.part == Part::Kind || result.is_some_and(Fingerprint::is_unserved) {
+            self.polled.insert(query.clone());
+        }
         if is_marked {
             self.mark(query.clone());
         }
@@ -162,7 +177,7 @@ impl Dependencies {
                 self.schedule(
                     reader,
                     now.after(UNTRACKED_INTERVAL),
-                    "that is not tracked".into(),
+                    ("that is not tracked".into(), None),
                 );
                 return None;
             }
@@ -193,6 +208,7 @@ impl Dependencies {
             Readers {
                 anchor,
                 redacted: None,
+                changed: None,
                 last_written: None,
                 seen: HashMap::new(),
             },
@@ -256,6 +272,7 @@ impl Dependencies {
                 self.index.remove(&readers.anchor);
             }
             self.queries.remove(&query);
+            self.polled.remove(&query);
             self.bytes -= size_of_query(&query);
         }
     }
@@ -279,6 +296,28 @@ impl Dependencies {
 
     pub(super) fn queries(&self) -> impl Iterator<Item = &Arc<Query>> {
         self.queries.keys()
+    }
+
+    /// Returns the queries to poll in each sweep, whatever their watches do.
+    pub(super) fn polled(&mut self) -> impl Iterator<Item = &Arc<Query>> {
+        let saw_unserved = |readers: &Readers| {
+            readers
+                .seen
+                .values()
+                .any(|seen| seen.result.is_some_and(Fingerprint::is_unserved))
+        };
+        self.polled.retain(|query| {
+            query.part == Part::Kind || self.queries.get(query).is_some_and(saw_unserved)
+        });
+        self.polled.iter()
+    }
+
+    pub(super) fn is_polled(&self, query: &Query) -> bool {
+        self.polled.contains(query)
+    }
+
+    pub(super) fn has_polled(&self) -> bool {
+        !self.polled.is_empty()
     }
 
     pub(super) fn has_readers(&self, query: &Query) -> bool {
@@ -307,8 +346,14 @@ impl Dependencies {
         self.marked.insert(query);
     }
 
-    /// Marks the queries that select this state of an object. `scope` belongs to the watch that reported it.
-    pub(super) fn mark_object(&mut self, scope: &Query, object: &CachedObject) {
+    /// Marks the queries that select this state of an object. `scope` belongs to the watch that reported it. `other` is the state on the
+    /// other side of the change.
+    pub(super) fn mark_object(
+        &mut self,
+        scope: &Query,
+        object: &CachedObject,
+        other: Option<&CachedObject>,
+    ) {
         let ObjectRef { namespace, name } = &*object.key;
         let lists = object
             .labels
@@ -319,11 +364,21 @@ impl Dependencies {
         let candidates = anchors
             .filter_map(|anchor| self.index.get(&anchor))
             .flatten();
-        self.marked.extend(
-            candidates
-                .filter(|query| scope.covers(query) && query.selects(object))
-                .cloned(),
-        );
+        for query in candidates.filter(|query| scope.covers(query) && query.selects(object)) {
+            self.marked.insert(query.clone());
+            let is_same = |other: &CachedObject| {
+                query.selects(other)
+                    && query.part.followed().is_some_and(|followed| {
+                        followed.cached_digest(object) == followed.cached_digest(other)
+                    })
+            };
+            if query.is_list()
+                && !other.is_some_and(is_same)
+                && let Some(readers) = self.queries.get_mut(query)
+            {
+                readers.changed = Some(object.key.clone());
+            }
+        }
     }
 
     /// Marks all queries that a watch covers, because it has listed.
@@ -383,9 +438,11 @@ impl Dependencies {
             readers.last_written = None;
         }
         let mut outdated = Vec::new();
+        let changed = readers.changed.take();
         for (reader, seen) in &mut readers.seen {
             if seen.in_flight > 0 {
                 seen.has_missed_comparison = true;
+                readers.changed.clone_from(&changed);
             } else if seen
                 .result
                 .is_some_and(|result| result.digest != current.digest && result.newest <= version)
@@ -396,10 +453,13 @@ impl Dependencies {
         if outdated.is_empty() {
             return;
         }
-        let cause = readers
-            .redacted
-            .clone()
-            .unwrap_or_else(|| query.to_string().into());
+        let cause: Cause = match &readers.redacted {
+            Some(redacted) => (redacted.clone(), None),
+            None => (
+                query.to_string().into(),
+                Some(query.object_key(changed.as_deref().unwrap_or(&query.key))),
+            ),
+        };
         for reader in outdated {
             self.clear(&reader);
             let dependent = self.objects.entry(reader.clone()).or_default();
@@ -413,7 +473,7 @@ impl Dependencies {
         }
     }
 
-    fn schedule(&mut self, reader: Arc<ObjectRef>, at: Timestamp, cause: Arc<str>) {
+    fn schedule(&mut self, reader: Arc<ObjectRef>, at: Timestamp, cause: Cause) {
         let dependent = self.objects.entry(reader.clone()).or_default();
         if dependent.due_at.is_none() {
             dependent.due_at = Some(at);
@@ -426,8 +486,8 @@ impl Dependencies {
     }
 
     /// Takes an object that must run now, with the description of the cause.
-    pub(super) fn pop_due(&mut self, now: Timestamp) -> Option<(Arc<ObjectRef>, Arc<str>)> {
-        let ((_, reader), cause) = self
+    pub(super) fn pop_due(&mut self, now: Timestamp) -> Option<Outdated> {
+        let ((_, reader), (description, changed)) = self
             .due
             .first_entry()
             .filter(|first| first.key().0 <= now)?
@@ -435,7 +495,7 @@ impl Dependencies {
         if let Some(dependent) = self.objects.get_mut(&reader) {
             dependent.due_at = None;
         }
-        Some((reader, cause))
+        Some((reader, description, changed))
     }
 
     /// Returns whether some objects run periodically, because their dependencies do not fit into memory.
@@ -454,6 +514,7 @@ fn size_of_query(query: &Query) -> usize {
     // The parsed form of a label selector is several times as large as its text.
     QUERY_BYTES
         + query.resource.kind.len()
+        + query.part.followed().map_or(0, |followed| followed.bytes)
         + query.key.name.len()
         + query.fields().len()
         + 8 * query.labels().len()
@@ -503,7 +564,33 @@ mod tests {
         all.compare(&query, at(4), 4, now);
         assert!(!all.has_work(), "an older event is no change");
         all.compare(&query, at(6), 6, now);
-        assert_eq!(all.pop_due(now), Some((Arc::new(reader), "pods".into())));
+        assert_eq!(
+            all.pop_due(now),
+            Some((
+                Arc::new(reader),
+                "pods".into(),
+                Some(query.object_key(&query.key))
+            ))
+        );
+    }
+
+    #[test]
+    fn the_cause_names_the_changed_item_unless_the_query_holds_a_secret() {
+        let pod = json!({"metadata": {"name": "p", "labels": {"app": "db"}}});
+        let pod = CachedObject::parse(Document::of(&pod).unwrap()).unwrap();
+        for has_secret in [false, true] {
+            let (mut all, reader, query, now) = fixture();
+            all.record(&reader, &query, Progress::Cached(at(1)), now);
+            if has_secret {
+                all.describe(&query, "pods");
+            }
+            all.mark_object(&query, &pod, None);
+            all.compare(&query, at(2), 2, now);
+            assert_eq!(
+                all.pop_due(now).unwrap().2,
+                (!has_secret).then(|| query.object_key(&pod.key))
+            );
+        }
     }
 
     #[test]
@@ -536,6 +623,7 @@ mod tests {
         all.mark_object(
             &list(""),
             &CachedObject::parse(Document::of(&pod).unwrap()).unwrap(),
+            None,
         );
         assert_eq!(all.take_marked(), HashSet::from([list("app=db,of=7")]));
         all.forget(&reader);

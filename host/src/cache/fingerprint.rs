@@ -1,11 +1,12 @@
 //! A short summary of a query's result. Comparing two of them shows whether the result has changed.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use configurator_core::document::Document;
-use kube::Client;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::APIResource;
 use kube::api::ListParams;
+use kube::{Client, Resource as _};
 use serde::Deserialize;
 use serde_json::Value;
 use serde_json::value::RawValue;
@@ -30,12 +31,36 @@ impl Fingerprint {
         newest: 0,
     };
 
+    /// The summary of a request for a resource that the server does not serve.
+    pub(super) const UNSERVED: Self = Self::of_refusal(404);
+
+    /// Summarizes a lasting error with this HTTP status. The absence of an object is an empty result instead.
+    pub(super) const fn of_refusal(status: u16) -> Self {
+        Self {
+            digest: status as u64,
+            newest: 0,
+        }
+    }
+
+    pub(super) const fn is_unserved(self) -> bool {
+        self.digest == Self::UNSERVED.digest
+    }
+
+    fn of_kind(resource: &APIResource) -> Self {
+        let verbs = BTreeSet::from_iter(&resource.verbs);
+        Self {
+            digest: hash((&resource.name, resource.namespaced, verbs)),
+            newest: 0,
+        }
+    }
+
     pub(super) fn of_cached(part: &Part, objects: &[Arc<CachedObject>]) -> Self {
         let mut sum = Self::default();
         for object in objects {
             let version = object.version.unwrap_or_default();
-            match &object.json {
-                Some(json) if part.is_written() => {
+            match (part.followed(), &object.json) {
+                (Some(followed), _) => sum.add(followed.cached_digest(object), version),
+                (_, Some(json)) if part.is_written() => {
                     sum.add(digest_of_part(part, json.as_str()), version)
                 }
                 _ => sum.add(hash((object.key.name.as_str(), version)), version),
@@ -45,7 +70,7 @@ impl Fingerprint {
     }
 
     /// Summarizes the server's response to a read.
-    pub(super) fn of_response(objects: &[Document]) -> Self {
+    pub(super) fn of_response(part: &Part, objects: &[Document]) -> Self {
         #[derive(Default, Deserialize)]
         struct Object {
             metadata: Metadata,
@@ -56,16 +81,32 @@ impl Fingerprint {
             name: String,
             resource_version: String,
         }
+        if let (Part::Kind, [resource]) = (part, objects) {
+            return Self::of_kind(&resource.read().unwrap_or_default());
+        }
         let mut sum = Self::default();
         for object in objects {
             let Object { metadata } = object.read().unwrap_or_default();
-            sum.add_version(&metadata.name, &metadata.resource_version);
+            match part.followed() {
+                Some(followed) => sum.add(
+                    followed.digest(object),
+                    metadata.resource_version.parse().unwrap_or_default(),
+                ),
+                None => sum.add_version(&metadata.name, &metadata.resource_version),
+            }
         }
         sum
     }
 
     /// Asks the server for the current result.
     pub(super) async fn fetch(query: &Query, client: &Client) -> kube::Result<Self> {
+        if query.part == Part::Kind {
+            let served = discover(query, client).await?;
+            let found = served
+                .iter()
+                .find(|found| found.kind == query.resource.kind && !found.name.contains('/'));
+            return Ok(found.map_or(Self::UNSERVED, Self::of_kind));
+        }
         let mut sum = Self::default();
         if query.part.is_written() {
             // An account that applies an object may lack the verb `get`.
@@ -83,12 +124,28 @@ impl Fingerprint {
             return Ok(sum);
         }
         let fetching = query.fetch(client, |object| {
-            sum.add_version(
-                object.name.as_deref().unwrap_or_default(),
-                object.resource_version.as_deref().unwrap_or_default(),
-            );
+            let Some(followed) = query.part.followed() else {
+                let version = object.meta().resource_version.as_deref();
+                return sum.add_version(&object.key().name, version.unwrap_or_default());
+            };
+            let mut object = CachedObject::new(object, &query.resource);
+            if query.metadata_only {
+                object = object.to_metadata(&query.resource);
+            }
+            sum.add(followed.cached_digest(&object), 0);
         });
         fetching.await?;
+        // A server reports a missing subresource of a custom kind as an absent object.
+        if let (Part::Subresource(name, _), 0) = (&query.part, sum.digest) {
+            let name = format!("{}/{name}", query.resource.plural);
+            if !discover(query, client)
+                .await?
+                .iter()
+                .any(|found| found.name == name)
+            {
+                return Ok(Self::UNSERVED);
+            }
+        }
         Ok(sum)
     }
 
@@ -103,6 +160,16 @@ impl Fingerprint {
         self.digest = self.digest.wrapping_add(digest);
         self.newest = self.newest.max(version);
     }
+}
+
+/// Returns the resources in the group and version of a query. Every account may ask for them.
+async fn discover(query: &Query, client: &Client) -> kube::Result<Vec<APIResource>> {
+    let version = &query.resource.api_version;
+    let list = match query.resource.group.as_str() {
+        "" => client.list_core_api_resources(version).await?,
+        _ => client.list_api_group_resources(version).await?,
+    };
+    Ok(list.resources)
 }
 
 /// Hashes the status or the content of an object, regardless of the order of its fields.

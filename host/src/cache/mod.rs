@@ -5,6 +5,7 @@
 //! | `sink` | decides whether the cache or the server answers a request |
 //! | `watches` | starts, widens and ends watches |
 //! | `view`, `writes` | add the Configurator's own writes to what a watch shows |
+//! | `fields`, `doubts` | find out that a write does not concern a watch |
 //! | `dependencies`, `monitor` | find the objects that a change affects |
 //! | `absences` | asks the server before an absence causes a deletion |
 //!
@@ -13,7 +14,10 @@
 mod absences;
 mod budgets;
 mod dependencies;
+mod doubts;
+mod fields;
 mod fingerprint;
+mod followed;
 mod monitor;
 mod query;
 mod selector;
@@ -26,7 +30,7 @@ use std::sync::{Arc, OnceLock};
 
 use configurator_core::configurator::Configurator;
 use configurator_core::handler::WatchEvent;
-use configurator_core::request::ObjectRef;
+use configurator_core::request::{KubernetesVerb, ObjectRef};
 use configurator_core::run::RunMember;
 use configurator_core::time::Timestamp;
 use kube::Client;
@@ -36,14 +40,15 @@ use tokio_util::sync::CancellationToken;
 
 use self::absences::Absences;
 pub(crate) use self::budgets::{CacheBudgets, READ_CACHE_MEMORY};
-use self::dependencies::{Dependencies, Progress};
+use self::dependencies::{Dependencies, Outdated, Progress};
 use self::fingerprint::Fingerprint;
-use self::query::{Query, Resources};
+use self::query::{Part, Query, Resources};
 pub(crate) use self::sink::{CachingSink, has_answered};
 use self::watches::{Coverage, Watches};
 use crate::clock::SharedClock;
 use crate::informers::{Budget, Informer, Informers, Listener, Subject};
 use crate::metrics::{CacheMetrics, Series};
+use crate::permissions::cache::{GrantedWatches, WatchUse};
 use crate::resource::DegradedStatus;
 use crate::tasks::{TaskKind, Tasks, if_some};
 
@@ -108,7 +113,7 @@ impl ReadCache {
     }
 
     /// Takes the objects that must run again, each with a description of the dependency that has changed.
-    pub(crate) fn take_outdated(&self) -> Vec<(Arc<ObjectRef>, Arc<str>)> {
+    pub(crate) fn take_outdated(&self) -> Vec<Outdated> {
         let Some(cache) = self.active() else {
             return Vec::new();
         };
@@ -181,6 +186,15 @@ impl Cache {
         self.state.get().is_some()
     }
 
+    fn skips_statuses(&self) -> bool {
+        WatchUse::of(
+            &self.parts.configurator,
+            KubernetesVerb::Apply,
+            Some("status"),
+        )
+        .answers
+    }
+
     fn budget(&self) -> &Budget {
         self.budget
             .get_or_init(|| self.parts.budgets.of(&self.parts.configurator.key))
@@ -195,7 +209,7 @@ impl Cache {
                 .spawn_until_drained(TaskKind::Watch, self.clone().monitor());
             Box::new(Mutex::new(State {
                 resources: Resources::default(),
-                watches: Watches::default(),
+                watches: Watches::new(GrantedWatches::of(&self.parts.configurator)),
                 dependencies: Dependencies::new(self.parts.budgets.for_dependencies()),
                 absences: Absences::default(),
                 sweep_at: Timestamp::default(),
@@ -210,7 +224,7 @@ impl Cache {
     async fn watch(self: &Arc<Self>, query: &Query) {
         // The watches of the cluster, of the namespace and of the query itself may fail in turn.
         for _ in 0..4 {
-            if self.stop.is_cancelled() {
+            if self.stop.is_cancelled() || query.part == Part::Kind {
                 break;
             }
             let coverage = self
@@ -239,11 +253,12 @@ impl Cache {
             seed,
             ..
         } = &self.parts;
-        let all = Subject::new(
+        let mut all = Subject::new(
             configurator.service_account.clone(),
             (*scope.resource).clone(),
             &scope.key.namespace,
         );
+        all.metadata_only = scope.metadata_only;
         let subject = match scope.is_list() {
             true => Subject {
                 label_selector: scope.labels().to_owned(),
@@ -277,7 +292,7 @@ impl Cache {
                 .dependencies
                 .record(reader, query, progress, self.parts.clock.now());
         }
-        if state.dependencies.has_work() {
+        if state.dependencies.has_work() || state.dependencies.is_polled(query) {
             self.has_work.notify_one();
         }
     }

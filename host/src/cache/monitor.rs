@@ -9,7 +9,7 @@ use futures::FutureExt as _;
 use futures::future::BoxFuture;
 
 use super::fingerprint::Fingerprint;
-use super::query::Query;
+use super::query::{Part, Query};
 use super::watches::IDLE_TIMEOUT;
 use super::{Cache, State, is_refusal};
 use crate::clock::sleep_until;
@@ -72,15 +72,17 @@ impl Cache {
                 {
                     view.on_event(&object.key, new.is_none().then_some(&*object.uid));
                 }
-                for object in old.into_iter().chain(new) {
-                    state.dependencies.mark_object(scope, object);
+                for (object, other) in [(old, new), (new, old)] {
+                    if let Some(object) = object {
+                        state.dependencies.mark_object(scope, object, other);
+                    }
                 }
                 if !state.dependencies.has_work() {
                     return;
                 }
             }
-            Change::Unstored(object) => state.dependencies.mark_object(scope, object),
-            Change::Missed | Change::State(SyncState::OverBudget) => {
+            Change::Unstored(object) => state.dependencies.mark_object(scope, object, None),
+            Change::Missed | Change::State(SyncState::OverBudget | SyncState::NotServed) => {
                 state.dependencies.mark_scope(scope)
             }
             Change::State(SyncState::Synced) => {
@@ -96,6 +98,7 @@ impl Cache {
         Box::pin(async move {
             let mut polls = Polls::default();
             let mut polling: Option<BoxFuture<'static, Polled>> = None;
+            let mut resolving: Option<BoxFuture<'static, ()>> = None;
             loop {
                 let marked = self.state().dependencies.take_marked();
                 for (number, query) in marked.into_iter().enumerate() {
@@ -105,6 +108,10 @@ impl Cache {
                     if number % BATCH == BATCH - 1 {
                         tokio::task::yield_now().await;
                     }
+                }
+                let is_sweep_due = self.state().sweep_at <= self.parts.clock.now();
+                if is_sweep_due && resolving.is_none() {
+                    resolving = Some(self.clone().resolve_doubts().boxed());
                 }
                 let deadline = self.maintain(&mut polls);
                 while polling.is_none()
@@ -119,6 +126,10 @@ impl Cache {
                     biased;
                     () = self.stop.cancelled() => return,
                     polled = if_some(polling.as_mut()) => polled,
+                    () = if_some(resolving.as_mut()) => {
+                        resolving = None;
+                        continue;
+                    }
                     () = self.has_work.notified() => continue,
                     () = sleep_until(self.parts.clock.clone(), Some(deadline)) => continue,
                 };
@@ -139,6 +150,9 @@ impl Cache {
     /// Returns false if the server must tell whether the query's result has changed.
     fn compare_with_store(self: &Arc<Self>, query: &Query) -> bool {
         let mut state = self.state();
+        if state.dependencies.is_polled(query) {
+            return false;
+        }
         if state.dependencies.has_readers(query) {
             let Some(answer) = state.watches.answer(query) else {
                 return !state.dependencies.needs_poll(query);
@@ -168,9 +182,14 @@ impl Cache {
         )
         .await
         {
-            Ok(Ok(current)) => Some(current),
+            Ok(Ok(current)) => {
+                if !current.is_unserved() {
+                    self.state().watches.on_served(&query);
+                }
+                Some(current)
+            }
             Ok(Err(kube::Error::Api(status))) if is_refusal(status.code) => {
-                Some(Fingerprint::default())
+                Some(Fingerprint::of_refusal(status.code))
             }
             Ok(Err(_)) | Err(_) => {
                 self.parts.clock.sleep(Duration::from_secs(1)).await;
@@ -196,10 +215,16 @@ impl Cache {
             for query in std::mem::take(&mut polls.failed) {
                 polls.push(query);
             }
+            for query in dependencies.polled() {
+                polls.push(query.clone());
+            }
             if watches.has_gaps() {
-                for query in dependencies.queries() {
+                for query in dependencies
+                    .queries()
+                    .filter(|query| query.part != Part::Kind)
+                {
+                    watches.cover(query, now, |scope| self.open(scope));
                     if !watches.reports(query) {
-                        watches.cover(query, now, |scope| self.open(scope));
                         polls.push(query.clone());
                     }
                 }
@@ -209,6 +234,7 @@ impl Cache {
             });
         }
         if watches.has_gaps()
+            || dependencies.has_polled()
             || !polls.failed.is_empty()
             || watches.views().any(|view| view.is_ahead())
         {

@@ -5,13 +5,18 @@ use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
 use configurator_core::kubernetes_call::{PAGE_SIZE, path_segment};
-use configurator_core::request::{KubernetesRequest, KubernetesVerb, ObjectRef, api_version};
+use configurator_core::request::{
+    KubernetesRequest, KubernetesVerb, ObjectKey, ObjectRef, api_version,
+};
 use kube::Client;
-use kube::api::{ApiResource, ListParams, ObjectMeta};
+use kube::api::{ApiResource, ListParams};
 
+use super::followed::Followed;
 use super::selector::Selector;
-use crate::informers::CachedObject;
+use crate::informers::{self, CachedObject};
 use crate::objects;
+use crate::sinks::kubernetes::{metadata, with_small_pages};
+use crate::watched::LazyObject;
 
 /// One object, or a list of objects.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -21,6 +26,8 @@ pub(super) struct Query {
     pub key: ObjectRef,
     pub selector: Option<Box<Selector>>,
     pub part: Part,
+    /// True if the objects have only their metadata. Such queries have their own watches.
+    pub metadata_only: bool,
 }
 
 /// The part of an object whose changes matter.
@@ -28,8 +35,12 @@ pub(super) struct Query {
 pub(super) enum Part {
     /// Everything, for a read.
     Whole,
-    /// A subresource that was read. Only the server can return it.
-    Subresource(Box<str>),
+    /// Some fields, for a read.
+    Fields(Arc<Followed>),
+    /// A subresource that was read, or some of its fields. Only the server can return it.
+    Subresource(Box<str>, Option<Arc<Followed>>),
+    /// The result of the lookup of a kind. Only the server can return it, and no watch reports it.
+    Kind,
     /// Everything that an apply can set.
     Content,
     /// The status, for a status write.
@@ -37,6 +48,13 @@ pub(super) enum Part {
 }
 
 impl Part {
+    pub(super) fn followed(&self) -> Option<&Followed> {
+        match self {
+            Self::Fields(followed) | Self::Subresource(_, Some(followed)) => Some(followed),
+            _ => None,
+        }
+    }
+
     pub(super) const fn is_written(&self) -> bool {
         matches!(self, Self::Content | Self::Status)
     }
@@ -51,16 +69,23 @@ impl Query {
             ),
             _ => (None, None),
         };
+        let followed = request
+            .follow
+            .as_deref()
+            .and_then(Followed::new)
+            .map(Arc::new);
         Self {
             resource,
+            metadata_only: request.metadata_only,
             key: ObjectRef {
                 namespace: request.namespace.clone(),
                 name: request.name.clone(),
             },
             selector: Selector::new(labels.unwrap_or_default(), fields.unwrap_or_default()),
             part: match (request.verb.is_mutating(), request.subresource.as_deref()) {
-                (false, None) => Part::Whole,
-                (false, Some(name)) => Part::Subresource(name.into()),
+                _ if request.is_discovery() => Part::Kind,
+                (false, None) => followed.map_or(Part::Whole, Part::Fields),
+                (false, Some(name)) => Part::Subresource(name.into(), followed),
                 (true, Some("status")) => Part::Status,
                 (true, _) => Part::Content,
             },
@@ -69,6 +94,17 @@ impl Query {
 
     pub(super) fn is_list(&self) -> bool {
         self.key.name.is_empty()
+    }
+
+    /// Returns the full key of an object of this resource.
+    pub(super) fn object_key(&self, key: &ObjectRef) -> ObjectKey {
+        ObjectKey {
+            group: self.resource.group.clone(),
+            version: self.resource.version.clone(),
+            plural: self.resource.plural.clone(),
+            namespace: key.namespace.clone(),
+            name: key.name.clone(),
+        }
     }
 
     pub(super) fn labels(&self) -> &str {
@@ -113,6 +149,7 @@ impl Query {
     pub(super) fn covers(&self, other: &Self) -> bool {
         self.spans(&other.key)
             && self.resource == other.resource
+            && self.metadata_only == other.metadata_only
             && self.fields() == other.fields()
             && (self.labels() == other.labels() || self.labels().is_empty() && other.is_parsed())
     }
@@ -127,27 +164,34 @@ impl Query {
             },
             selector: Selector::new("", self.fields()),
             part: Part::Whole,
+            metadata_only: self.metadata_only,
         }
     }
 
-    /// Reads from the server, with the verb of the original read, and passes each object to `visit`.
+    /// Reads from the server, with the verb of the original read, and passes each object to `visit`. The objects may have only their
+    /// metadata, unless the query follows other fields.
     pub(super) async fn fetch(
         &self,
         client: &Client,
-        mut visit: impl FnMut(&ObjectMeta) + Send,
+        mut visit: impl FnMut(LazyObject) + Send,
     ) -> kube::Result<()> {
-        let api = objects::api_for(client.clone(), &self.resource, &self.key.namespace);
+        let needs_content = !self.metadata_only && self.part != Part::Whole;
+        let client = match needs_content {
+            true => client.clone(),
+            false => metadata::client(client.clone()),
+        };
+        let api = informers::api::<LazyObject>(
+            &with_small_pages(client),
+            &self.resource,
+            &self.key.namespace,
+        );
         if !self.is_list() {
+            let name = path_segment(&self.key.name);
             let found = match &self.part {
-                Part::Subresource(name) => {
-                    let found = api
-                        .get_subresource(name, &path_segment(&self.key.name))
-                        .await;
-                    objects::if_exists(found)?.map(|object| object.metadata)
-                }
-                _ => objects::get_metadata(&api, &self.key.name).await?,
+                Part::Subresource(subresource, _) => api.get_subresource(subresource, &name).await,
+                _ => api.get(&name).await,
             };
-            found.iter().for_each(visit);
+            objects::if_exists(found)?.into_iter().for_each(visit);
             return Ok(());
         }
         let mut next = Some(
@@ -157,9 +201,9 @@ impl Query {
                 .limit(PAGE_SIZE as u32),
         );
         while let Some(params) = next {
-            let page = api.list_metadata(&params).await?;
-            for object in &page.items {
-                visit(&object.metadata);
+            let page = api.list(&params).await?;
+            for object in page.items {
+                visit(object);
             }
             next = objects::next_page(params, &page.metadata);
         }
@@ -171,6 +215,8 @@ impl Hash for Query {
     fn hash<H: Hasher>(&self, state: &mut H) {
         (
             &self.resource.plural,
+            &self.resource.kind,
+            self.part.followed().map(|followed| followed.id),
             &self.key,
             self.labels(),
             self.fields(),
@@ -182,7 +228,10 @@ impl Hash for Query {
 /// Formats the resource and the key. Omits the selectors, into which a handler may have put a secret.
 impl fmt::Display for Query {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.resource.plural)?;
+        match self.part {
+            Part::Kind => write!(f, "kind {}", self.resource.kind)?,
+            _ => f.write_str(&self.resource.plural)?,
+        }
         if !self.resource.group.is_empty() {
             write!(f, ".{}", self.resource.group)?;
         }

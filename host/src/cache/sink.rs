@@ -14,11 +14,14 @@ use configurator_core::request::{ObjectRef, Operation, Request};
 use configurator_core::result::SinkResponse;
 use configurator_core::run::{Attachment, Run};
 
+use super::dependencies::Progress;
 use super::fingerprint::Fingerprint;
 use super::query::Query;
 use super::writes::Write;
 use super::{Cache, InFlight, ReadCache, is_refusal};
+use crate::permissions::cache::WatchUse;
 use crate::redaction::Redactor;
+use crate::sinks::kubernetes::Unserved;
 use crate::sinks::response_budget::MAX_RESPONSE_SIZE;
 use crate::sinks::{Scope, Sink};
 use crate::unchanged;
@@ -60,7 +63,8 @@ impl ReadCache {
             } else {
                 operation.cached
             };
-        if !is_used || operation.is_discovery() {
+        // The group of a CRD contains a dot. The kinds of other groups change only with the server.
+        if !is_used || operation.is_discovery() && !operation.group.contains('.') {
             return self.write_through();
         }
         let members = run
@@ -133,6 +137,11 @@ impl<S: Sink> Sink for CachingSink<S> {
             access.hide_secrets(&query);
             return answer;
         }
+        let unserved = Arc::new(Unserved::default());
+        let scope = &Scope {
+            cache: Some(unserved.clone()),
+            ..scope.clone()
+        };
         if request.verb.is_mutating() {
             access.note_write(&query, may_answer);
             let dependency =
@@ -141,16 +150,26 @@ impl<S: Sink> Sink for CachingSink<S> {
             let write = Write::of_request(&access.cache, request, dependency);
             let response = self.0.execute(operation, scope).await;
             write.finish_request(request, scope, &response);
+            if unserved.is_set() {
+                access.await_kind(&query, readers);
+            }
             return response;
         }
         let mut dependency = InFlight::new(&access.cache, query.clone(), readers);
         access.hide_secrets(&query);
         let response = self.0.execute(operation, scope).await;
         dependency.result = (!readers.is_empty()).then(|| match &response {
-            Ok(response) => Fingerprint::of_response(&response.query_objects),
-            Err(fault) if fault.status.is_some_and(is_refusal) => Fingerprint::default(),
-            Err(_) => Fingerprint::FAILED,
+            Ok(response) => Fingerprint::of_response(&query.part, &response.query_objects),
+            Err(fault) => match fault.status {
+                _ if unserved.is_set() => Fingerprint::UNSERVED,
+                Some(404) => Fingerprint::default(),
+                Some(status) if is_refusal(status) => Fingerprint::of_refusal(status),
+                _ => Fingerprint::FAILED,
+            },
         });
+        if response.is_ok() {
+            access.cache.state().watches.on_served(&query);
+        }
         drop(dependency);
         response
     }
@@ -163,19 +182,20 @@ impl<S: Sink> Sink for CachingSink<S> {
 impl Access {
     /// Returns the objects that depend on a request, and whether the cache may answer it.
     fn plan(&self, call: &KubernetesCall) -> (&[ObjectRef], bool) {
-        let (request, options) = (call.request(), self.cache.parts.configurator.cache);
+        let (request, configurator) = (call.request(), &self.cache.parts.configurator);
+        let watch = WatchUse::of(configurator, request.verb, request.subresource.as_deref());
         let (is_tracked, may_answer) = if request.verb.is_mutating() {
-            let may_skip = options.reads && self.is_repeatable && unchanged::may_skip(call);
+            let may_skip = watch.answers && self.is_repeatable && unchanged::may_skip(call);
             (may_skip, may_skip)
         } else {
-            let is_cached = request.cached || options.reads && !request.live;
-            let has_version = matches!(
-                request.subresource.as_deref(),
-                None | Some("status" | "scale")
-            );
+            let is_cached = request.cached || configurator.cache.reads && !request.live;
+            let is_followed = request
+                .follow
+                .as_ref()
+                .is_none_or(|paths| !paths.is_empty());
             (
-                options.dependencies && self.is_repeatable && has_version,
-                is_cached && request.subresource.is_none(),
+                watch.tracks && self.is_repeatable && is_followed,
+                watch.answers && is_cached && !request.is_discovery(),
             )
         };
         (
@@ -233,7 +253,7 @@ impl Access {
             }
             let result = Fingerprint::of_cached(&query.part, &answer.objects);
             self.cache
-                .track(&mut state, query, readers, super::Progress::Cached(result));
+                .track(&mut state, query, readers, Progress::Cached(result));
             Some(if is_missing {
                 Err(not_found(call, query))
             } else {
@@ -272,9 +292,28 @@ impl Access {
         }
     }
 
-    /// Keeps a secret in the name of a dependency out of the log.
+    /// Makes the writers of an unserved target run again when the server serves it.
+    fn await_kind(&self, target: &Arc<Query>, writers: &[ObjectRef]) {
+        let mut state = self.cache.state();
+        // A poll of the target is a list, which gets the same answer as the watch.
+        if state.watches.is_unserved(target) {
+            self.cache.track(
+                &mut state,
+                target,
+                writers,
+                Progress::Cached(Fingerprint::UNSERVED),
+            );
+        }
+    }
+
+    /// Keeps a secret in the name or the selectors of a dependency out of the log and the trigger.
     fn hide_secrets(&self, query: &Query) {
-        if !self.redactor.is_empty() {
+        let has_secret = |text: &str| self.redactor.redact(text) != text;
+        if !self.redactor.is_empty()
+            && [query.to_string().as_str(), query.labels(), query.fields()]
+                .into_iter()
+                .any(has_secret)
+        {
             let redacted = self.redactor.redact(&query.to_string());
             self.cache.state().dependencies.describe(query, &redacted);
         }

@@ -1,7 +1,7 @@
 //! Decides which watches a Configurator's cache has.
 //!
 //! The first read of an object or a list watches only that. Many watches of a resource give way to one watch of their namespace, and then to
-//! one of the cluster. They stay if the wider watch is forbidden or does not fit into memory.
+//! one of the cluster. They stay if the printed roles or the server forbid the wider watch, or if it does not fit into memory.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,6 +11,7 @@ use configurator_core::time::Timestamp;
 use super::query::{Part, Query};
 use super::view::{Answer, View};
 use crate::informers::{Informer, Listener, SyncState};
+use crate::permissions::cache::GrantedWatches;
 use crate::resource::DegradedStatus;
 
 /// The number of watches of a resource in one namespace beyond which the cache watches that namespace. The same number applies to one
@@ -32,6 +33,7 @@ pub(super) const IDLE_TIMEOUT: Duration = Duration::from_secs(300);
 #[derive(Default)]
 pub(super) struct Watches {
     all: Vec<Watch>,
+    granted: GrantedWatches,
     /// The last time at which a read got no watch because of a limit.
     refused_at: Option<Timestamp>,
 }
@@ -42,6 +44,8 @@ struct Watch {
     opened_at: Timestamp,
     /// `None` for a wider watch that no read has relied on.
     used_at: Option<Timestamp>,
+    /// The last time at which a read relied on this watch, and no narrower one could replace it.
+    needed_at: Option<Timestamp>,
 }
 
 /// The state of the best watch for a query.
@@ -63,6 +67,13 @@ impl Watch {
 }
 
 impl Watches {
+    pub(super) fn new(granted: GrantedWatches) -> Self {
+        Self {
+            granted,
+            ..Self::default()
+        }
+    }
+
     /// Finds a watch for a query, or calls `open` to start one.
     pub(super) fn cover(
         &mut self,
@@ -80,7 +91,7 @@ impl Watches {
             .max_by_key(|(_, state)| match state {
                 SyncState::Synced => 3,
                 SyncState::Starting => 2,
-                SyncState::Broken(_) => 1,
+                SyncState::Broken(_) | SyncState::NotServed | SyncState::Unsupported => 1,
                 SyncState::Forbidden(_) | SyncState::OverBudget => 0,
             });
         if matches!(
@@ -96,6 +107,7 @@ impl Watches {
                 _listener: listener,
                 opened_at: now,
                 used_at: None,
+                needed_at: None,
             });
             return Coverage::Starting(informer, START_TIMEOUT);
         }
@@ -110,6 +122,11 @@ impl Watches {
             return Coverage::Starting(watch.view.informer.clone(), remaining);
         }
         watch.used_at = Some(now);
+        if query.covers(&watch.view.scope)
+            || matches!(state, SyncState::Forbidden(_) | SyncState::OverBudget)
+        {
+            watch.needed_at = Some(now);
+        }
         match state {
             SyncState::Synced => Coverage::Synced,
             _ => Coverage::Unavailable,
@@ -138,6 +155,12 @@ impl Watches {
             ..query.clone()
         };
         same_name.key.namespace.clear();
+        // Without a watch of the cluster, the watches of namespaces keep the number below its limit.
+        let per_namespace = if siblings().count() < PER_CLUSTER {
+            PER_NAMESPACE
+        } else {
+            1
+        };
         let candidates = [
             (
                 query.widened(""),
@@ -147,7 +170,7 @@ impl Watches {
                     usize::MAX
                 },
             ),
-            (query.widened(namespace), PER_NAMESPACE),
+            (query.widened(namespace), per_namespace),
             (
                 same_name,
                 if spans_namespaces && !query.is_list() {
@@ -166,6 +189,7 @@ impl Watches {
         ];
         let is_due = |(scope, threshold): &(Query, usize)| {
             scope.covers(query)
+                && (query.covers(scope) || self.granted.contains(&scope.resource, &scope.key))
                 && siblings().all(|watch| *watch.view.scope != *scope)
                 && siblings()
                     .filter(|watch| scope.covers(&watch.view.scope))
@@ -178,7 +202,7 @@ impl Watches {
     /// Returns the result of a query, or `None` if only the server has it.
     pub(super) fn answer(&self, query: &Query) -> Option<Answer> {
         // A store takes the `kind` of listed objects from the request.
-        if matches!(query.part, Part::Subresource(_)) || query.resource.kind.is_empty() {
+        if matches!(query.part, Part::Subresource(..)) || query.resource.kind.is_empty() {
             return None;
         }
         self.covering(query)
@@ -193,6 +217,19 @@ impl Watches {
             SyncState::OverBudget => query.labels().is_empty(),
             _ => false,
         })
+    }
+
+    /// Returns whether a watch has found that the server does not serve the resource of a query.
+    pub(super) fn is_unserved(&self, query: &Query) -> bool {
+        self.covering(query)
+            .any(|watch| watch.state() == SyncState::NotServed)
+    }
+
+    /// Retries the watches that wait for the resource of a query, because the server has answered the query.
+    pub(super) fn on_served(&self, query: &Query) {
+        for watch in self.covering(query) {
+            watch.view.informer.on_served();
+        }
     }
 
     fn covering<'a>(&'a self, query: &'a Query) -> impl Iterator<Item = &'a Watch> {
@@ -223,6 +260,8 @@ impl Watches {
         self.refused_at.take_if(|at| now.since(*at) >= IDLE_TIMEOUT);
         self.all.retain_mut(|watch| {
             watch.view.expire(now);
+            watch.view.informer.check_for_room();
+            watch.needed_at.take_if(|at| now.since(*at) >= IDLE_TIMEOUT);
             now.since(watch.used_at.unwrap_or(watch.opened_at)) < IDLE_TIMEOUT
                 || has_dependencies(&watch.view.scope)
         });
@@ -243,6 +282,10 @@ impl Watches {
             // The server's message and the name of an object can quote a secret that a handler put into its request.
             let (reason, cause) = match watch.state() {
                 SyncState::Synced => return None,
+                // Narrower watches take over.
+                SyncState::Forbidden(_) | SyncState::OverBudget if watch.needed_at.is_none() => return None,
+                SyncState::NotServed => ("KindNotServed", "it does not serve this resource in the requested version; install its CRD, unless the kind is optional"),
+                SyncState::Unsupported => ("WatchUnsupported", "the resource does not support watches"),
                 SyncState::Starting => ("WatchStarting", "their watch is still listing"),
                 SyncState::Broken(_) => ("WatchFailed", "their watch has failed; the host retries"),
                 SyncState::Forbidden(_) => ("WatchForbidden", "the account may not list and watch them; set spec.cache, and apply the output of `configurator rbac`"),

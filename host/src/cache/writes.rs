@@ -76,10 +76,7 @@ impl ReadCache {
         key: &ObjectRef,
         dependent: &ObjectRef,
     ) -> Option<Document> {
-        let cache = self
-            .0
-            .as_ref()
-            .filter(|cache| cache.parts.configurator.cache.reads)?;
+        let cache = self.0.as_ref().filter(|cache| cache.skips_statuses())?;
         let query = cache.status_of(resource, key);
         Box::pin(cache.watch(&query)).await;
         let readers = std::slice::from_ref(dependent);
@@ -171,6 +168,7 @@ impl Cache {
             key: key.clone(),
             selector: None,
             part: Part::Status,
+            metadata_only: false,
         })
     }
 
@@ -265,7 +263,7 @@ impl<'a> Write<'a> {
         self.record(|| {
             version
                 .parse()
-                .map_or(KnownChange::Unknown, KnownChange::WrittenAt)
+                .map_or(KnownChange::Unversioned, KnownChange::WrittenAt)
         });
     }
 

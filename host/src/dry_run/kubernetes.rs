@@ -10,7 +10,7 @@ use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::graph::member::MemberKey;
 use configurator_core::kubernetes_call::KubernetesCall;
-use configurator_core::request::{KubernetesRequest, KubernetesVerb, SinkName};
+use configurator_core::request::{KubernetesRequest, KubernetesVerb, SinkName, api_version};
 use configurator_core::result::SinkResponse;
 use kube::Client;
 use kube::api::ApiResource;
@@ -22,7 +22,7 @@ use super::diff::diff_objects;
 use super::{Journal, UnsentSink, dry_run_client};
 use crate::cluster::faults::fault_of;
 use crate::objects::text;
-use crate::sinks::kubernetes::KubernetesSink;
+use crate::sinks::kubernetes::{KubernetesSink, metadata};
 use crate::sinks::{Scope, Sink, misrouted};
 
 /// The subresources that are known to honor a dry run. Other subresources may ignore it. For example, a proxy would forward the request.
@@ -363,7 +363,17 @@ impl Sink for DryRunKubernetes {
             (
                 KubernetesVerb::Get,
                 Some(PlannedObject::Created(object) | PlannedObject::Updated(object)),
-            ) if subresource.is_none() => response(Some(&object), false),
+            ) if subresource.is_none() => {
+                let mut response = response(Some(&object), false)?;
+                if request.metadata_only {
+                    let version = api_version(&request.group, &request.version);
+                    let objects = response.query_objects.iter();
+                    response.query_objects = objects
+                        .filter_map(|object| metadata::reduce(object, &version, &request.kind))
+                        .collect();
+                }
+                Ok(response)
+            }
             (KubernetesVerb::Get | KubernetesVerb::List, _) => {
                 let response = self.sink.execute(operation, scope).await?;
                 self.learn_secrets(

@@ -15,6 +15,7 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 
 use super::connection::{Progress, observed};
 use super::{Budget, CachedObject, ObjectEvent, Registration, Store, WatchError};
+use crate::sinks::kubernetes::with_small_pages;
 use crate::tasks::{TaskKind, Tasks};
 
 /// The number of denials after which an informer retries less often. An account may lack the permission for good, because reads work
@@ -32,6 +33,8 @@ pub(crate) struct Informer {
     state_changed: Notify,
     /// Tells the task to open a new watch.
     restart: Arc<Notify>,
+    /// Ends the pause after a denial.
+    wake: Arc<Notify>,
     registration: Registration,
     _end: DropGuard,
 }
@@ -48,6 +51,10 @@ pub(crate) enum SyncState {
     Broken(String),
     /// The server denies the watch. The informer has dropped its store.
     Forbidden(String),
+    /// The server does not serve the resource in this version. The informer has dropped its store.
+    NotServed,
+    /// The resource does not support lists or watches. The informer has dropped its store.
+    Unsupported,
     /// The informer has dropped its store, and still reports changes. It checks for room each time the watch resumes.
     OverBudget,
 }
@@ -113,6 +120,7 @@ impl Informer {
             budget: budget.clone(),
             state_changed: Notify::new(),
             restart: Arc::default(),
+            wake: Arc::default(),
             registration,
             _end: end.clone().drop_guard(),
         });
@@ -126,20 +134,28 @@ impl Informer {
         let open = move |client: Client| subject.watch(&client).events(seed);
         let (client, restart) = (client.clone(), informer.restart.clone());
         let watches = futures::stream::repeat_with(move || {
-            observed(client.clone(), open.clone(), observer.clone())
-                .take_until(restart.clone().notified_owned())
+            observed(
+                with_small_pages(client.clone()),
+                open.clone(),
+                observer.clone(),
+            )
+            .take_until(restart.clone().notified_owned())
         });
         let mut events = watches
             .flatten()
             .take_until(end.clone().cancelled_owned())
             .boxed();
+        let wake = informer.wake.clone();
         tasks.spawn_until_drained(TaskKind::Watch, async move {
             let mut denials = 0_u32;
             while let Some(event) = events.next().await {
                 let is_denied = event.as_ref().is_err_and(WatchError::is_denial);
                 if let Some(informer) = running.informer() {
                     if is_denied {
-                        let was_denied = matches!(informer.state(), SyncState::Forbidden(_));
+                        let was_denied = matches!(
+                            informer.state(),
+                            SyncState::Forbidden(_) | SyncState::NotServed | SyncState::Unsupported
+                        );
                         denials = if was_denied {
                             denials.saturating_add(1)
                         } else {
@@ -150,7 +166,8 @@ impl Informer {
                 }
                 if is_denied && let Some(steps) = denials.checked_sub(QUICK_RETRIES) {
                     let pause = doubled(Duration::from_secs(1), steps, MAX_DENIAL_PAUSE);
-                    end.run_until_cancelled(tokio::time::sleep(pause)).await;
+                    end.run_until_cancelled(tokio::time::timeout(pause, wake.notified()))
+                        .await;
                 }
                 tokio::task::coop::consume_budget().await;
             }
@@ -179,6 +196,21 @@ impl Informer {
         state.needs_listing = true;
         if state.sync == SyncState::Synced {
             state.sync = SyncState::Starting;
+            self.restart.notify_one();
+        }
+    }
+
+    /// Tells the informer that the server has answered another request for its resource.
+    pub(crate) fn on_served(&self) {
+        if self.state.read().sync == SyncState::NotServed {
+            self.wake.notify_one();
+        }
+    }
+
+    /// Lists again if the store has exceeded the budget, and would fit now.
+    pub(crate) fn check_for_room(&self) {
+        let state = self.state.read();
+        if state.sync == SyncState::OverBudget && self.budget.has_room_for(state.needed_bytes) {
             self.restart.notify_one();
         }
     }
@@ -244,7 +276,14 @@ impl Informer {
     }
 
     fn on_event(&self, event: ObjectEvent) {
-        let cached = |object| CachedObject::new(object, &self.registration.subject.resource);
+        let subject = &self.registration.subject;
+        let cached = |object| {
+            let object = CachedObject::new(object, &subject.resource);
+            match subject.metadata_only {
+                true => object.to_metadata(&subject.resource),
+                false => object,
+            }
+        };
         match event {
             // `Progress::Listing` marks the start, because it precedes the request.
             Ok(Event::Init) => {}
@@ -272,11 +311,16 @@ impl Informer {
             return self.notify(&Change::Unstored(&new));
         };
         store.record_version(new.version);
-        let old = store.insert(new.clone());
-        let has_grown = old.as_ref().is_none_or(|old| old.size() < new.size());
-        let is_over_budget = has_grown && !self.budget.has_room_for(0);
+        let old = store.get(&new.key).cloned();
+        let growth = new
+            .size()
+            .saturating_sub(old.as_ref().map_or(0, |old| old.size()));
+        let is_over_budget = growth > 0 && !self.budget.has_room_for(growth);
         if is_over_budget {
             state.drop_store();
+            state.needed_bytes += growth;
+        } else {
+            store.insert(new.clone());
         }
         drop(state);
         let old = old.as_deref();
@@ -338,7 +382,11 @@ impl Informer {
     fn on_error(&self, error: WatchError) {
         self.state.write().is_watch_open = false;
         if error.is_denial() {
-            self.enter(SyncState::Forbidden(error.message));
+            self.enter(match error.status {
+                Some(404) => SyncState::NotServed,
+                Some(405) => SyncState::Unsupported,
+                _ => SyncState::Forbidden(error.message),
+            });
             self.state.write().drop_store();
         } else {
             self.enter(SyncState::Broken(error.message));

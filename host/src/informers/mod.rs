@@ -33,6 +33,7 @@ use self::shared::SharedWatch;
 pub(crate) use self::store::{Budget, CachedObject, Store};
 pub(crate) use self::watch::{Events, RESTARTS, Watch, WatchError, WatchEvent, try_map};
 use crate::objects;
+use crate::sinks::kubernetes::metadata;
 use crate::tasks::Tasks;
 use crate::watched::LazyObject;
 
@@ -51,6 +52,8 @@ pub(crate) struct Subject {
     pub label_selector: String,
     /// The field selector. Empty selects all objects.
     pub field_selector: String,
+    /// True if the watch asks only for metadata.
+    pub metadata_only: bool,
 }
 
 impl Subject {
@@ -66,6 +69,7 @@ impl Subject {
             namespace: namespace.to_owned(),
             label_selector: String::new(),
             field_selector: String::new(),
+            metadata_only: false,
         }
     }
 
@@ -77,7 +81,11 @@ impl Subject {
 
     /// Describes the watch of these objects. `client` must act as the account.
     pub(crate) fn watch(&self, client: &Client) -> Watch<LazyObject> {
-        Watch::new(api(client, &self.resource, &self.namespace))
+        let client = match self.metadata_only {
+            true => metadata::client(client.clone()),
+            false => client.clone(),
+        };
+        Watch::new(api(&client, &self.resource, &self.namespace))
             .labels(&self.label_selector)
             .fields(&self.field_selector)
             .streamed()

@@ -8,13 +8,17 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use configurator_core::document::Document;
 use configurator_core::request::ObjectRef;
 use kube::api::ApiResource;
+use parking_lot::Mutex;
 
+use crate::sinks::kubernetes::metadata;
 use crate::watched::LazyObject;
 
 /// The estimated memory for an object's uid, pointers and map entry.
 const OBJECT_OVERHEAD_BYTES: usize = 320;
 /// The estimated memory for a label's pointers and index entry.
 const LABEL_OVERHEAD_BYTES: usize = 96;
+/// The maximum number of digests that an object remembers.
+const MAX_DIGESTS: usize = 4;
 
 /// Whole objects. Their memory counts against a budget until the store is dropped.
 pub(crate) struct Store {
@@ -163,6 +167,8 @@ pub(crate) struct CachedObject {
     pub labels: Labels,
     /// The whole object, or `None` if it is nested too deeply for a document.
     pub json: Option<Document>,
+    /// The results of [`digest`](Self::digest), by their ids.
+    digests: Mutex<Vec<(u64, u64)>>,
 }
 
 impl CachedObject {
@@ -185,7 +191,37 @@ impl CachedObject {
             uid: object.uid().into(),
             version: object.version(),
             json,
+            digests: Mutex::default(),
         }
+    }
+
+    /// Returns a copy that has only the type and the metadata.
+    pub(crate) fn to_metadata(&self, resource: &ApiResource) -> Self {
+        let reduce =
+            |json: &Document| metadata::reduce(json, &resource.api_version, &resource.kind);
+        Self {
+            key: self.key.clone(),
+            uid: self.uid.clone(),
+            version: self.version,
+            labels: self.labels.clone(),
+            json: self.json.as_ref().and_then(reduce),
+            digests: Mutex::default(),
+        }
+    }
+
+    /// Computes a digest of the object once, so that an event does not parse all other objects of a list. `id` identifies `compute`.
+    pub(crate) fn digest(&self, id: u64, compute: impl FnOnce(&Document) -> u64) -> u64 {
+        let mut digests = self.digests.lock();
+        if let Some((_, digest)) = digests.iter().find(|(known, _)| *known == id) {
+            return *digest;
+        }
+        let digest = self
+            .json
+            .as_ref()
+            .map_or(self.version.unwrap_or_default(), compute);
+        digests.truncate(MAX_DIGESTS - 1);
+        digests.push((id, digest));
+        digest
     }
 
     /// Returns the estimated memory of the object in a store.

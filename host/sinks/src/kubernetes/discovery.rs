@@ -1,6 +1,7 @@
 //! Discovers the resources and subresources of a server.
 
 use std::collections::{BTreeSet, HashMap};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use configurator_background::owners::Owner;
@@ -17,6 +18,22 @@ use crate::response_budget::ResponseReservation;
 
 /// The resource names that a group and version serves, such as `pods` and `pods/status`.
 type Names = Arc<BTreeSet<String>>;
+
+/// A value for [`Scope::cache`](crate::Scope::cache), in which the sink notes that the server does not serve a request's path. The fault
+/// alone does not distinguish this from an absent object.
+#[derive(Debug, Default)]
+pub struct Unserved(AtomicBool);
+
+impl Unserved {
+    pub(super) fn set(&self) {
+        self.0.store(true, Ordering::Relaxed);
+    }
+
+    /// Returns whether the request failed for this reason.
+    pub fn is_set(&self) -> bool {
+        self.0.load(Ordering::Relaxed)
+    }
+}
 
 /// A cache of discovered subresources. It holds only subresources that exist.
 #[derive(Default)]

@@ -36,6 +36,7 @@ pub(super) struct ListItems<P> {
     field_start: usize,
     /// The current item.
     item: Vec<u8>,
+    is_item_complete: bool,
     /// The number of items before the current one.
     items_read: usize,
     is_in_items: bool,
@@ -62,6 +63,7 @@ impl<P: Iterator<Item = Bytes>> ListItems<P> {
             envelope: Vec::new(),
             field_start: 0,
             item: Vec::new(),
+            is_item_complete: false,
             items_read: 0,
             is_in_items: false,
             depth: 0,
@@ -71,7 +73,9 @@ impl<P: Iterator<Item = Bytes>> ListItems<P> {
 
     /// Returns the text of the next item, or `None` at the end of the list. In a background job, it may pause between parts.
     pub(super) fn next(&mut self) -> Result<Option<&str>, ListError> {
-        self.item.clear();
+        if std::mem::take(&mut self.is_item_complete) {
+            self.item.clear();
+        }
         loop {
             let run = self.scan_to_delimiter();
             let run = self.part.split_to(run);
@@ -80,6 +84,7 @@ impl<P: Iterator<Item = Bytes>> ListItems<P> {
                 let byte = self.part.get_u8();
                 if self.consume_delimiter(byte)? {
                     self.items_read += 1;
+                    self.is_item_complete = true;
                     return Ok(Some(text(&self.item)?));
                 }
             } else if let Some(part) = self.parts.next() {
@@ -89,6 +94,11 @@ impl<P: Iterator<Item = Bytes>> ListItems<P> {
                 return Ok(None);
             }
         }
+    }
+
+    /// Supplies a further part after [`next`](Self::next) has returned `None`.
+    pub(super) fn resume(&mut self, part: Bytes) {
+        self.part = part;
     }
 
     /// Returns the text without the items that the reader has extracted.

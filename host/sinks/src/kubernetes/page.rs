@@ -13,7 +13,7 @@ use serde_json::Value;
 
 use super::chunks::Chunks;
 use super::list_items::ListItems;
-use super::{generic, parse_document};
+use super::{generic, parse_document, requested_part};
 
 /// A page without its items.
 #[derive(Deserialize)]
@@ -45,7 +45,7 @@ pub(super) fn read_page(
         // A server formats all items of a list the same way.
         prefix.take_if(|prefix| objects.is_empty() && has_kind(item, prefix));
         let object = parse_document(with_type(item, prefix.as_deref()))?;
-        objects.push(object);
+        objects.push(requested_part(object, request)?);
         pause_if_due();
     }
     let envelope = items.envelope().map_err(|error| unreadable(&error))?;

@@ -16,10 +16,10 @@ use kube::client::Body;
 use serde_json::{Map, Value};
 
 use super::chunks::Chunks;
-use super::discovery::find_kind;
+use super::discovery::{Unserved, find_kind};
 use super::page::read_page;
 use super::versions::version_of;
-use super::{KubernetesSink, document, generic};
+use super::{KubernetesSink, document, generic, metadata, requested_part};
 use crate::response_budget::{MAX_RESPONSE_SIZE, ResponseReservation};
 
 /// The reason that a server reports for an object that already exists.
@@ -38,6 +38,7 @@ pub(super) struct Sender<'a> {
     pub(super) reservation: &'a ResponseReservation,
     /// Receives the server's warnings.
     pub(super) warnings: &'a crate::warnings::WarningHandler,
+    pub(super) unserved: Option<&'a Unserved>,
     /// The owner whose CPU time the background work counts against.
     pub(super) owner: Owner,
     /// The ServiceAccount to impersonate. `None` sends the call as the host.
@@ -67,11 +68,16 @@ impl Sender<'_> {
             let subresources = &self.sink.subresources;
             subresources
                 .check(self.sink, self.call, subresource, self.owner)
-                .await?;
+                .await
+                .inspect_err(|fault| self.note_unserved(fault))?;
         }
         match self.request().verb {
             KubernetesVerb::Get if self.request().is_discovery() => Ok(SinkResponse {
-                query_objects: vec![find_kind(self.sink, self.call, self.owner).await?],
+                query_objects: vec![
+                    find_kind(self.sink, self.call, self.owner)
+                        .await
+                        .inspect_err(|fault| self.note_unserved(fault))?,
+                ],
                 ..SinkResponse::default()
             }),
             KubernetesVerb::Get => self.get().await,
@@ -87,10 +93,25 @@ impl Sender<'_> {
         self.call.request()
     }
 
+    /// Tells the cache if a fault that is about the path, and not about an object, means that the server does not serve it.
+    fn note_unserved(&self, fault: &Fault) {
+        if let Some(unserved) = self.unserved
+            && matches!(
+                fault.kind,
+                FaultKind::ResourceNotFound | FaultKind::UnsupportedResourceOperation
+            )
+        {
+            unserved.set();
+        }
+    }
+
     async fn get(&self) -> Result<SinkResponse, Fault> {
         let body = self.receive(&self.call.object_url(), 0).await?;
         Ok(SinkResponse {
-            query_objects: vec![self.read(body, document).await?],
+            query_objects: vec![requested_part(
+                self.read(body, document).await?,
+                self.request(),
+            )?],
             ..SinkResponse::default()
         })
     }
@@ -288,6 +309,9 @@ impl Sender<'_> {
             header::ACCEPT,
             header::HeaderValue::from_static("application/json"),
         );
+        if self.request().metadata_only {
+            metadata::prefer(&mut outgoing);
+        }
         if let Some(account) = self.service_account {
             impersonate(outgoing.headers_mut(), account)
                 .map_err(|error| generic(format!("{description}: {error}")))?;
@@ -316,11 +340,13 @@ impl Sender<'_> {
             &parts.headers,
             &status_body,
         );
+        let is_unknown_path = parts.status == StatusCode::NOT_FOUND
+            && (verb == KubernetesVerb::List || !status_body.names_object());
+        if is_unknown_path {
+            self.note_unserved(&fault);
+        }
         // These verbs take a 404 as the absence of their object.
-        if parts.status == StatusCode::NOT_FOUND
-            && matches!(verb, KubernetesVerb::Get | KubernetesVerb::Delete)
-            && !status_body.names_object()
-        {
+        if is_unknown_path && matches!(verb, KubernetesVerb::Get | KubernetesVerb::Delete) {
             Box::pin(super::discovery::check_unserved(
                 self.sink, self.call, self.owner,
             ))

@@ -2,4 +2,7 @@
 
 mod dependencies;
 mod fixture;
+mod kinds;
+mod options;
 mod reads;
+mod watches;

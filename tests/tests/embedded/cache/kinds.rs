@@ -1,0 +1,77 @@
+//! Dependencies on kinds that the server starts or stops serving.
+
+use anyhow::Result;
+use configurator_host::objects;
+use serde_json::{Value, json};
+
+use super::fixture::{Stage, pass, read, spec};
+
+fn definition(versions: &[&str]) -> Value {
+    let schema = json!({"openAPIV3Schema": {"type": "object"}});
+    let versions = versions.iter().map(
+        |name| json!({"name": name, "served": true, "storage": *name == "v1", "schema": schema}),
+    );
+    json!({
+        "apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition", "metadata": {"name": "monitors.example.org"},
+        "spec": {"group": "example.org", "scope": "Namespaced", "names": {"kind": "Monitor", "plural": "monitors"}, "versions": Vec::from_iter(versions)},
+    })
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_object_runs_when_its_kind_becomes_served_or_unserved() -> Result<()> {
+    let unserved = "False KindNotServed";
+    for (reads, patch, condition) in [
+        (
+            true,
+            json!({"plural": "", "namespace": ""}),
+            "True AsExpected",
+        ),
+        (true, json!({"name": "x"}), unserved),
+        (false, json!({"name": "x"}), unserved),
+        (true, json!({"verb": "list"}), unserved),
+        (
+            true,
+            json!({"verb": "apply", "name": "x", "body": {}}),
+            unserved,
+        ),
+    ] {
+        let mut request = json!({"group": "example.org", "version": "v2", "plural": "monitors", "kind": "Monitor"});
+        json_patch::merge(&mut request, &patch);
+        let mut spec = spec(reads, true, &[read("probe", request)]);
+        spec["capabilities"] = json!({"kubernetes": [{"apiGroups": ["example.org"], "resources": ["monitors"], "namespaces": ["*"], "verbs": ["get", "list", "apply"]}]});
+        let stage = Stage::start(spec).await?;
+        let check = async |seconds, runs, condition: &str| {
+            pass(seconds).await;
+            let found = (
+                stage.log.runs.take().len(),
+                stage.condition("reader", "Cached").await?,
+            );
+            assert_eq!(
+                found,
+                (runs, condition.to_owned()),
+                "{patch} after {seconds} s"
+            );
+            anyhow::Ok(())
+        };
+        stage.run("a").await?;
+        check(700, 1, condition).await?;
+        stage.apply(definition(&["v1"])).await?;
+        check(30, 0, condition).await?;
+        stage.apply(definition(&["v1", "v2"])).await?;
+        check(25, 1, "True AsExpected").await?;
+        let definitions = objects::api(
+            &stage.client,
+            "apiextensions.k8s.io/v1",
+            "CustomResourceDefinition",
+            "",
+        )
+        .await?;
+        definitions
+            .delete("monitors.example.org", &Default::default())
+            .await?;
+        check(35, 1, condition).await?;
+        stage.apply(definition(&["v1", "v2"])).await?;
+        check(26, 1, "True AsExpected").await?;
+    }
+    Ok(())
+}
