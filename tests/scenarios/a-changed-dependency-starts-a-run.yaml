@@ -1,4 +1,5 @@
 description: A cached read is a dependency, and a fault reaches it like any other request
+recovery: true
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

@@ -1,4 +1,5 @@
 description: The run continues immediately, and the host retries the request until it succeeds
+recovery: true
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

@@ -1,4 +1,5 @@
 description: A declarative request that fails permanently is reported in an Event on its object
+recovery: true
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

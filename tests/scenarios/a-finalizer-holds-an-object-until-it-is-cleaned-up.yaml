@@ -1,4 +1,5 @@
 description: With deletion.by Finalizer an object stays until its deletion phases are done
+recovery: true
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

@@ -1,4 +1,5 @@
 description: The host publishes a handler's Event on its object, and applies its status
+recovery: true
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

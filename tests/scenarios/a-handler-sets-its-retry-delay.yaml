@@ -1,4 +1,5 @@
 description: The retry-after of a handler's error sets the delay before the next attempt
+recovery: true
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

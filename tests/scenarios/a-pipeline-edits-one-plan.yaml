@@ -1,4 +1,5 @@
 description: Steps read, add, replace and remove, and the host executes the plan once
+recovery: true
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

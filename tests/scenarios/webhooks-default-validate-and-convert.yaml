@@ -1,4 +1,5 @@
 description: The API calls the webhooks of the Configurator, in the watched version.
+recovery: true
 configurator: ../modules/webhooks/configurator.yaml
 manifests: [../modules/webhooks/crd.yaml]
 steps:

@@ -1,4 +1,5 @@
 description: A Pod takes its configuration from Node, Namespace, workload and itself
+recovery: true
 objects:
   - apiVersion: v1
     kind: Node

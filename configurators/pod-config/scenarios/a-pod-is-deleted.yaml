@@ -1,4 +1,5 @@
 description: Deleting a Pod removes its ConfigMap and its keys, even across a host restart
+recovery: true
 objects:
   - apiVersion: v1
     kind: Namespace

@@ -1,4 +1,5 @@
 description: A restart of the host runs every Pod again and changes nothing
+recovery: true
 objects:
   - apiVersion: v1
     kind: Namespace

@@ -1,4 +1,5 @@
 description: A conflict restarts the run from the root phase
+recovery: true
 objects:
   - apiVersion: v1
     kind: Namespace

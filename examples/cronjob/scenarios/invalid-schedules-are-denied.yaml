@@ -1,4 +1,5 @@
 description: The validating webhook checks the schedule in both versions
+recovery: true
 manifests: [../definition.yaml]
 steps:
   - denied:

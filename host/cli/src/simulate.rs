@@ -58,6 +58,7 @@ struct ScenarioResult {
     elapsed: Duration,
     failures: Vec<String>,
     explored: Option<ExplorationReport>,
+    lacks_recovery: bool,
 }
 
 /// Runs the scenarios and prints the failures. A scenario that cannot be read or run counts as failed and does not stop the others.
@@ -121,6 +122,7 @@ pub fn simulate(args: &SimulateArgs) -> anyhow::Result<ExitCode> {
         print(&scenario_result, is_changed);
         results.push(scenario_result);
     }
+    warn_without_recovery(&results);
     if let Some(file) = &args.junit {
         write_junit(file, &results)?;
     }
@@ -134,6 +136,19 @@ pub fn simulate(args: &SimulateArgs) -> anyhow::Result<ExitCode> {
     } else {
         ExitCode::FAILURE
     })
+}
+
+/// Prints one warning that names the scenarios without `recovery: true`.
+fn warn_without_recovery(results: &[ScenarioResult]) {
+    let lacking = results.iter().filter(|result| result.lacks_recovery);
+    let names = Vec::from_iter(lacking.map(|result| result.name.as_str()));
+    if !names.is_empty() {
+        crate::input::warn(format_args!(
+            "without `recovery: true`, the host handles failures differently than on a cluster; set it in these scenarios, and run again \
+             with --update: {}",
+            names.join(", ")
+        ));
+    }
 }
 
 /// Returns a random seed with few digits, so that it is easy to retype.
@@ -196,6 +211,7 @@ impl ScenarioRunner {
             elapsed: Duration::ZERO,
             failures: Vec::new(),
             explored: None,
+            lacks_recovery: false,
         };
         let _spinner = progress::spinner(format!("running {}", result.name));
         let evaluated = self.evaluate(file, update, exploration, &mut result);
@@ -218,6 +234,7 @@ impl ScenarioRunner {
         scenario.modules.extend(self.modules.iter().cloned());
         scenario.warnings().iter().for_each(crate::input::warn);
         crate::compat::files::warn_if_old(&scenario);
+        result.lacks_recovery = !scenario.recovery;
         result.description.clone_from(&scenario.description);
         if scenario.workloads {
             result.description += &format!(" (seed {})", scenario.seed);
@@ -268,6 +285,7 @@ fn print(result: &ScenarioResult, is_changed: bool) {
         elapsed,
         failures,
         explored,
+        ..
     } = result;
     let (style, mark) = if failures.is_empty() {
         (GOOD, "✓")

@@ -92,6 +92,7 @@ impl Recording {
         );
         let mut scenario = json!({
             "description": description,
+            "recovery": true,
             "configurator": configurator,
             "start": self.time,
         });

@@ -220,6 +220,7 @@ fn a_scenario_scripts_the_responses_of_extensions() -> Result<()> {
     let mut request = upsert("dns");
     request["onError"] = "fail".into();
     let scenario = json!({
+        "recovery": true,
         "configurator": sender_configurator(&request, rule()),
         "objects": [object()],
         "extensions": [

@@ -535,6 +535,7 @@ async fn check_scenario(configurator: &Value) -> Result<()> {
         String::from_utf8_lossy(&accepted.stdout)
     );
     assert!(simulate(false)?.status.success());
+    assert!(fs::read_to_string(&scenario)?.contains("recovery: true"));
     let golden = fs::read_to_string(scenarios.path().join("seen.golden.yaml"))?;
     let recording = Recording::read(&found[0])?;
     let output = recording.calls[1].result.as_ref().unwrap();

@@ -39,6 +39,11 @@ fn every_scenario_matches_its_golden_file() -> Result<()> {
         assert!(files.len() >= min_count, "{folder} has lost scenarios");
         for file in files {
             let scenario = read(&file)?;
+            assert!(
+                scenario.recovery,
+                "{} lacks `recovery: true`",
+                scenario.name()
+            );
             for problem in simulator.play(&scenario)?.problems(&scenario)? {
                 failures.push(format!("{}: {problem}", scenario.name()));
             }
@@ -62,6 +67,7 @@ fn a_scenario_is_deterministic() -> Result<()> {
 }
 
 const SMALL: &str = r#"
+recovery: true
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

@@ -164,6 +164,19 @@ fn an_unreadable_or_unplayable_scenario_does_not_block_others() -> Result<()> {
 }
 
 #[test]
+fn a_scenario_without_recovery_passes_with_a_warning() -> Result<()> {
+    let sandbox = sandbox()?;
+    let file = "scenarios/a-pod-appears.yaml";
+    sandbox.write(file, &sandbox.read(file)?.replace("recovery: true", ""))?;
+    let simulate = sandbox
+        .program("simulate", ARGUMENTS)
+        .args("--filter a-pod");
+    expect!["warning: without `recovery: true`, the host handles failures differently than on a cluster; set it in these scenarios, and run again with --update: a-pod-appears"]
+        .assert_eq(simulate.succeeds()?.lines().last().unwrap());
+    Ok(())
+}
+
+#[test]
 fn a_scenario_with_workloads_prints_its_seed() -> Result<()> {
     let sandbox = Sandbox::new()?;
     let file = guests::workspace().join("tests/scenarios/a-set-waits-for-simulated-workloads.yaml");

@@ -1,4 +1,5 @@
 description: The SDK discards the write and the status that follow a swallowed suspension, and six reads share a round
+recovery: true
 configurator: ../edges.yaml
 manifests: [../objects.yaml]
 config: {two/a/b: leaf}

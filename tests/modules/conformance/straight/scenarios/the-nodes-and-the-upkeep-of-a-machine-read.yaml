@@ -1,4 +1,5 @@
 description: A node sees no answers in its last entry, a node with `once` repeats a failed read, and the upkeep follows its member
+recovery: true
 configurator: ../machine.yaml
 manifests: [../objects.yaml]
 config: {basic/zone: north}
