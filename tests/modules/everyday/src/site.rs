@@ -6,7 +6,7 @@ use configurator_sdk::http::Http;
 use configurator_sdk::kubernetes::{CONFIG_MAP, Resource};
 use configurator_sdk::{
     DesiredEntry, DesiredSet, HandlerError, Input, ObjectRef, OnConflict, Operation, Output,
-    Request, RequestResult,
+    Request, RequestResult, Trigger,
 };
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -49,7 +49,6 @@ struct Parameters {
     set: bool,
     endpoint: bool,
     requeue: bool,
-    ticks: bool,
 }
 
 #[derive(Default, Deserialize)]
@@ -83,6 +82,7 @@ impl Site {
     pub fn write(
         &self,
         input: &Input,
+        trigger: Trigger,
         results: &[RequestResult],
         mut output: Output,
     ) -> Result<Output, HandlerError> {
@@ -93,10 +93,12 @@ impl Site {
         let parameters: Parameters = input.parameters()?;
         let settings: ConfigMap = settings.object()?;
         let copy: Option<ConfigMap> = copy.found()?.map(serde_json::from_str).transpose()?;
-        let number = json!(crate::secure_number(input).to_string());
-        let tick = parameters
-            .ticks
-            .then(|| format!("{:.16}:00Z", input.context.now));
+        let number = getrandom::u64().map_err(|error| HandlerError::fatal(error.to_string()))?;
+        let number = json!(number.to_string());
+        let tick = match trigger {
+            Trigger::Tick { time } => Some(time),
+            _ => None,
+        };
         let data = |place| {
             let stamp = (self.spec.stamp == Some(place)).then(|| input.context.now.clone());
             json!({"revision": self.spec.revision, "level": settings.data.get("level"), "color": "green", "stamp": stamp.unwrap_or_default()})

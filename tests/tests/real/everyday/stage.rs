@@ -2,10 +2,13 @@
 //!
 //! The embedded API has no RBAC and no quotas on ConfigMaps, so a layer in front of it refuses what the tenant's Role and quota would.
 
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 
 use anyhow::Result;
 use configurator_apiserver::ApiServerOptions;
+use configurator_core::backoff::mix;
+use configurator_core::time::Timestamp;
 use configurator_host::call_mode::CallMode;
 use configurator_host::clock::{Clock as _, SystemClock, VirtualClock};
 use configurator_host::host::HostBuilder;
@@ -99,6 +102,15 @@ impl Stage {
         let clock = VirtualClock::starting_at("2026-01-01T00:00:00Z".parse()?);
         let options = ApiServerOptions::new(move || {
             jiff::Timestamp::from_millisecond(clock.now().as_millis()).unwrap()
+        });
+        // Uids decide the shards and the generated names, so a seed must repeat them.
+        let state = AtomicU64::new(
+            namespace
+                .bytes()
+                .fold(0, |state, byte| mix(state ^ u64::from(byte))),
+        );
+        let options = options.with_random(move |bytes| {
+            bytes.fill_with(|| mix(state.fetch_add(1, Ordering::Relaxed)).to_le_bytes()[0])
         });
         let server = servers.server.take().unwrap().fork(options).await?;
         let client = cluster.map_or_else(
@@ -196,11 +208,10 @@ impl Stage {
         world.await
     }
 
-    /// Returns the time of the hosts, in milliseconds.
-    pub fn now(&self) -> i64 {
+    /// Returns the time of the hosts.
+    pub fn now(&self) -> Timestamp {
         self.clock
             .map_or_else(|| SystemClock.now(), |clock| clock.now())
-            .as_millis()
     }
 
     pub async fn api(&self, (api_version, kind): (&str, &str)) -> Result<Api<DynamicObject>> {

@@ -25,6 +25,9 @@ pub struct Combination {
     pub hosts: usize,
     /// The number of Sites. Four make the cache widen its watches.
     pub sites: usize,
+    pub catch_up: bool,
+    /// True for `secureRandom: Stable`. Otherwise, the default of the SDK applies.
+    pub stable_numbers: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -63,6 +66,8 @@ impl Combination {
             tenant: dice.one_in(2),
             hosts: dice.pick(&[1, 1, 2]),
             sites: dice.pick(&[1, 2, 2, 4]),
+            catch_up: dice.one_in(2),
+            stable_numbers: dice.one_in(6),
         }
     }
 
@@ -86,12 +91,12 @@ impl Combination {
         let mut verbs = vec!["get", "list", "create", "apply", "delete"];
         verbs.extend(self.set.then_some("watch"));
         let mut spec = json!({
-            "watch": {"apiVersion": SITE.0, "kind": SITE.1, "namespaces": [namespace], "resyncPeriod": "0s"},
+            "watch": {"apiVersion": SITE.0, "kind": SITE.1, "namespaces": [namespace]},
             "module": {"file": "everyday.wasm"},
             "chain": {"phases": [{"name": "read"}, {"name": "write"}]},
             "statusConditions": self.conditions,
             "deletion": {"phases": [{"name": "clean"}]},
-            "parameters": {"status": self.status, "set": self.set, "endpoint": self.endpoint, "requeue": self.requeue, "ticks": self.schedule == Schedule::Only},
+            "parameters": {"status": self.status, "set": self.set, "endpoint": self.endpoint, "requeue": self.requeue},
             "capabilities": {"kubernetes": [rule("", "configmaps", &verbs), rule("everyday.example", "sites", &["list"])]},
         });
         let endpoint = json!({
@@ -108,7 +113,7 @@ impl Combination {
             (self.dependencies, json!({"cache": {"dependencies": true}})),
             (
                 self.schedule != Schedule::None,
-                json!({"watch": {"schedule": {"cron": "* * * * *"}}}),
+                json!({"watch": {"schedule": {"cron": "* * * * *", "catchUp": self.catch_up}}}),
             ),
             (
                 self.schedule == Schedule::Only,
@@ -120,6 +125,7 @@ impl Combination {
                 json!({"deletion": {"by": "Finalizer"}}),
             ),
             (self.endpoint, endpoint),
+            (self.stable_numbers, json!({"secureRandom": "Stable"})),
             (self.tenant, json!({"serviceAccountName": "keeper"})),
         ];
         for (_, patch) in patches.iter().filter(|(applies, _)| *applies) {

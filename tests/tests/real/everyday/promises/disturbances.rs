@@ -1,13 +1,11 @@
 //! Short events that the hosts must absorb.
 
 use std::sync::atomic::Ordering::Relaxed;
-use std::time::Duration;
 
 use anyhow::Result;
 use kube::ResourceExt as _;
 use kube::api::DeleteParams;
 
-use super::combination::TICK;
 use super::dice::Dice;
 use super::scene::{Place, Scene};
 use crate::everyday::pass;
@@ -92,8 +90,7 @@ impl Disturbance {
                 scene.start_hosts().await?;
             }
             Self::AwaitTick => {
-                let rest = TICK - scene.stage.now() % TICK;
-                tokio::time::sleep(Duration::from_millis(rest.try_into()?)).await;
+                scene.await_tick().await;
             }
         }
         Ok(())

@@ -45,6 +45,7 @@ pub struct Attempt {
     /// The seconds since the start, as in the history.
     pub at: f32,
     pub host: usize,
+    pub run_id: String,
     pub cause: RunCause,
     pub site: Value,
     pub report: Report,
@@ -134,6 +135,7 @@ impl RunObserver for Witness {
                 let attempt = Attempt {
                     at: journal.seconds(),
                     host: *host,
+                    run_id: run.id().to_owned(),
                     cause: run.cause().clone(),
                     site: member.object.to_value(),
                     report: report.read().unwrap(),

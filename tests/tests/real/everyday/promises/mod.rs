@@ -89,6 +89,7 @@ async fn play(scene: &mut Scene) -> Result<()> {
     scene.calm().await?;
     oracles::check_convergence(scene).await?;
     oracles::check_quiet(scene).await?;
+    oracles::check_missed_tick(scene).await?;
     oracles::check_history(scene).await?;
 
     Disturbance::draw(&scene.dice).perform(scene).await?;

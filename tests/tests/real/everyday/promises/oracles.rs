@@ -7,7 +7,7 @@ use configurator_core::queue::RunCause;
 use configurator_core::time::Timestamp;
 use serde_json::{Value, json};
 
-use super::combination::{Schedule, TICK};
+use super::combination::Schedule;
 use super::journal::Attempt;
 use super::scene::{POOL, Place, Scene};
 use crate::everyday::pass;
@@ -24,6 +24,10 @@ pub enum Promise {
     TickHasOwnEffects,
     /// A new run reuses no secure number.
     SecureNumbersAreFresh,
+    /// A retry keeps its secure numbers. With `secureRandom: Stable`, so does every run of the same content.
+    SecureNumbersAreStable,
+    /// A tick that no host saw gets a run if, and only if, the schedule has `catchUp`.
+    MissedTickIsCaughtUp,
     /// With a schedule and without events, neither a change nor a dependency starts a run.
     ScheduleMeansItsTimes,
     /// After the disturbances, every object becomes what the handler wants.
@@ -38,7 +42,7 @@ pub enum Promise {
     ConditionsAreTrue,
     /// A deletion gets its cleanup, even if the host was down.
     DeletionCleansUp,
-    /// The server forbids no request.
+    /// The server forbids no request that the host needs.
     PrintedRolesSuffice,
 }
 
@@ -136,7 +140,7 @@ pub async fn check_quiet(scene: &Scene) -> Result<()> {
         journal.lock().writes,
         versions(scene).await?,
     );
-    let tick = Timestamp::from_millis((scene.stage.now() / TICK + 1) * TICK);
+    let tick = scene.next_tick();
     pass(65).await;
     let after = versions(scene).await?;
     journal.check(Promise::GoesQuiet, before == after, || {
@@ -157,11 +161,9 @@ pub async fn check_quiet(scene: &Scene) -> Result<()> {
         let has_run = attempts
             .iter()
             .any(|attempt| attempt.report.tick == Some(tick));
-        journal.check(
-            Promise::TickHasOwnEffects,
-            has_run == (combination.schedule == Schedule::Only),
-            || format!("{name} missed the tick {tick}"),
-        );
+        journal.check(Promise::TickHasOwnEffects, has_run == has_ticks, || {
+            format!("{name} missed the tick {tick}")
+        });
     }
     Ok(())
 }
@@ -180,15 +182,35 @@ async fn versions(scene: &Scene) -> Result<Vec<(String, String)>> {
         .collect())
 }
 
+pub async fn check_missed_tick(scene: &mut Scene) -> Result<()> {
+    if scene.combination.schedule == Schedule::None {
+        return Ok(());
+    }
+    let tick = scene.miss_tick().await?;
+    // The new hosts first wait for the Leases.
+    pass(40).await;
+    for (name, _) in &scene.revisions {
+        let has_job = ticks_of_jobs(scene, name).await?.contains(&tick);
+        scene.journal.check(
+            Promise::MissedTickIsCaughtUp,
+            has_job == scene.combination.catch_up,
+            || format!("{name} has a job for {tick}: {has_job}"),
+        );
+    }
+    Ok(())
+}
+
+async fn ticks_of_jobs(scene: &Scene, site: &str) -> Result<Vec<Timestamp>> {
+    let jobs = scene.generated(site, "job").await?.into_iter();
+    jobs.map(|mut job| Ok(serde_json::from_value(job.data["data"]["tick"].take())?))
+        .collect()
+}
+
 /// Checks each attempt against the earlier ones of its Site.
 pub async fn check_history(scene: &Scene) -> Result<()> {
     let attempts = scene.journal.lock().attempts.clone();
     for (name, attempts) in &attempts {
-        let jobs = scene.generated(name, "job").await?;
-        let jobs = Vec::from_iter(
-            jobs.iter()
-                .filter_map(|job| job.data["data"]["tick"].as_str()?.parse().ok()),
-        );
+        let jobs = ticks_of_jobs(scene, name).await?;
         for (index, attempt) in attempts.iter().enumerate() {
             let review = Review {
                 scene,
@@ -258,13 +280,26 @@ impl Review<'_> {
     }
 
     fn secure_number(&self) {
+        let Attempt {
+            run_id,
+            host,
+            cause,
+            report,
+            ..
+        } = self.attempt;
+        let is_stable = self.scene.combination.stable_numbers;
+        if let Some(last) = self.earlier.last().filter(|last| last.run_id == *run_id) {
+            let is_retry = *cause == RunCause::Retry && last.host == *host && !last.has_succeeded;
+            let holds = !(is_stable || is_retry) || last.report.number == report.number;
+            self.check(Promise::SecureNumbersAreStable, holds, "has a new number");
+        }
         let is_reused = self
             .earlier
             .iter()
-            .any(|other| other.has_succeeded && other.report.number == self.attempt.report.number);
+            .any(|other| other.has_succeeded && other.report.number == report.number);
         self.check(
             Promise::SecureNumbersAreFresh,
-            !is_reused,
+            is_stable || !is_reused,
             "has the number of a finished run",
         );
     }
@@ -331,11 +366,16 @@ impl Review<'_> {
             let all = same_spec.chain([self.attempt]);
             let ticks =
                 BTreeSet::from_iter(all.clone().filter_map(|other| other.report.tick)).len();
+            // A second writer changes the content if it takes a field of the status, and so does the run that takes it back.
+            let overwrites = all
+                .clone()
+                .filter(|other| other.site["status"]["data"]["color"] == "red")
+                .count();
             let keys = BTreeSet::from_iter(all.filter_map(|other| other.key.as_ref())).len();
-            let hides_ticks = self.scene.combination.schedule == Schedule::WithEvents;
+
             self.check(
                 Promise::NoEffectRepeats,
-                hides_ticks || keys <= 1 + ticks,
+                keys <= 1 + ticks + 2 * overwrites,
                 &format!("makes {keys} idempotency keys for one revision and {ticks} ticks"),
             );
         }

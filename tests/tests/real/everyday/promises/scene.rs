@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 
 use anyhow::Result;
+use configurator_core::time::Timestamp;
 use configurator_host::scope::HostScope;
 use configurator_host::shards::Sharding;
 use configurator_tests::world::World;
@@ -14,7 +15,7 @@ use serde::Serialize;
 use serde_json::{Value, json};
 use tokio::task::JoinSet;
 
-use super::combination::{Combination, SITE, definition};
+use super::combination::{Combination, SITE, TICK, definition};
 use super::dice::Dice;
 use super::journal::{Journal, Witness};
 use super::roles::Roles;
@@ -81,6 +82,7 @@ impl Scene {
         let wire = Arc::new(Wire {
             server,
             roles: cluster.is_none().then_some(Roles { printed, host }),
+            combination,
             dice: Dice::new(!seed),
             journal: journal.clone(),
             losses: 0.into(),
@@ -228,6 +230,25 @@ impl Scene {
         }
         self.journal.note("calm".into());
         Ok(())
+    }
+
+    /// Keeps all hosts down over the next tick, and returns that tick.
+    pub async fn miss_tick(&mut self) -> Result<Timestamp> {
+        self.kill_hosts().await?;
+        let tick = self.await_tick().await;
+        pass(1).await;
+        self.start_hosts().await?;
+        Ok(tick)
+    }
+
+    pub fn next_tick(&self) -> Timestamp {
+        Timestamp::from_millis((self.stage.now().as_millis() / TICK + 1) * TICK)
+    }
+
+    pub async fn await_tick(&self) -> Timestamp {
+        let tick = self.next_tick();
+        tokio::time::sleep(tick.since(self.stage.now())).await;
+        tick
     }
 
     pub async fn delete_while_down(&mut self) -> Result<()> {

@@ -12,6 +12,7 @@ use kube::Client;
 use kube::client::Body;
 use serde_json::{Value, json};
 
+use super::combination::Combination;
 use super::dice::Dice;
 use super::journal::Journal;
 use super::oracles::Promise;
@@ -23,6 +24,7 @@ pub struct Wire {
     pub server: Client,
     /// `None` if the server enforces the roles.
     pub roles: Option<Roles>,
+    pub combination: Combination,
     pub dice: Dice,
     pub journal: Journal,
     /// One bit for each of the next writes. If it is set, the write takes effect and its response is an error.
@@ -73,10 +75,11 @@ impl Wire {
             None => self.server.send(Request::from_parts(parts, body)).await?,
         };
         let code = response.status();
-        self.journal
-            .check(Promise::PrintedRolesSuffice, code != 403, || {
-                format!("{access:?}")
-            });
+        self.journal.check(
+            Promise::PrintedRolesSuffice,
+            code != 403 || self.is_probe(&access),
+            || format!("{access:?}"),
+        );
         if is_write {
             self.journal
                 .note(format!("  {verb} {resource} {name} {subresource}: {code}"));
@@ -90,6 +93,18 @@ impl Wire {
             }
         }
         Ok(response)
+    }
+
+    /// Returns whether the host expects that the roles may forbid this request.
+    fn is_probe(&self, access: &Access) -> bool {
+        let Combination { set, finalizer, .. } = self.combination;
+        match (&*access.verb, &*access.resource) {
+            // The host looks for the sets of an earlier generation.
+            ("list", "objectsets") => !set,
+            // The host checks that an object is gone, and falls back to a list.
+            ("get", "sites") => !set && !finalizer,
+            _ => false,
+        }
     }
 
     async fn send_under(
