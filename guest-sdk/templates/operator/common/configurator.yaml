@@ -2,7 +2,11 @@ apiVersion: configurator.dev/v1alpha1
 kind: ClusterConfigurator
 metadata: {name: my-module}
 spec:
-  watch: {apiVersion: example.org/v1, kind: App}
+  watch:
+    apiVersion: example.org/v1
+    kind: App
+    # To also run at fixed times, even if the host restarts just then:
+    # schedule: {cron: "30 2 * * *", catchUp: true}
   module: {file: my_module.wasm}
   chain: {phases: [{name: reconcile}]}
   # A finalizer keeps a deleted App until this handler has succeeded.
