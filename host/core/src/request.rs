@@ -253,6 +253,10 @@ impl Request {
 /// The operation of a request, by sink.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
+#[allow(
+    clippy::large_enum_variant,
+    reason = "most requests go to Kubernetes, and the variants are released"
+)]
 pub enum Operation {
     /// A request to the Kubernetes API.
     Kubernetes(KubernetesRequest),

@@ -58,6 +58,7 @@ impl Cache {
             new: Some(object), ..
         }
         | Change::Unstored(object) = *change
+            && !scope.metadata_only
         {
             self.parts.writes.loops.on_cached(object);
         }

@@ -141,7 +141,10 @@ impl Worker {
 
     /// Runs the objects again whose dependencies have changed.
     pub(super) fn on_dependencies(&mut self) {
-        for (key, read) in self.parts.context.cache.take_outdated() {
+        for (key, read, changed) in self.parts.context.cache.take_outdated() {
+            if let Some(changed) = changed {
+                self.queue.note_dependency(&key, changed);
+            }
             if self.queue.known(&key).is_none() {
                 self.parts.context.cache.forget(&key);
             } else if self.parts.context.machine.is_some() {

@@ -194,6 +194,16 @@ impl Stage {
 
     /// Returns the status and the reason of a condition.
     pub async fn condition(&self, configurator: &str, name: &str) -> Result<String> {
+        let found = self.condition_of(configurator, name).await?;
+        Ok(
+            format!("{} {}", text(&found, "/status"), text(&found, "/reason"))
+                .trim()
+                .to_owned(),
+        )
+    }
+
+    /// Returns a condition, or null.
+    pub async fn condition_of(&self, configurator: &str, name: &str) -> Result<Value> {
         pass(5).await;
         let api = objects::api(
             &self.client,
@@ -206,9 +216,7 @@ impl Stage {
         let found = items(&object, "/status/conditions")
             .iter()
             .find(|condition| condition["type"] == name);
-        Ok(found
-            .map(|found| format!("{} {}", text(found, "/status"), text(found, "/reason")))
-            .unwrap_or_default())
+        Ok(found.cloned().unwrap_or_default())
     }
 
     pub fn open_watches(&self) -> u64 {

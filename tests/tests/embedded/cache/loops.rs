@@ -31,7 +31,12 @@ async fn start(spec: Value) -> Result<Stage> {
 async fn interfere(stage: &Stage, name: &str, seconds: u32) -> Result<()> {
     let api = objects::api(&stage.client, "v1", "ConfigMap", "default").await?;
     for second in 0..seconds {
-        api.patch(name, &PatchParams::apply("rival"), &Patch::Merge(json!({"data": {"v": second.to_string()}}))).await?;
+        api.patch(
+            name,
+            &PatchParams::apply("rival"),
+            &Patch::Merge(json!({"data": {"v": second.to_string()}})),
+        )
+        .await?;
         pass(1).await;
     }
     Ok(())
@@ -40,7 +45,10 @@ async fn interfere(stage: &Stage, name: &str, seconds: u32) -> Result<()> {
 async fn assert_hot_loop(stage: &Stage, cause: &str) -> Result<()> {
     assert_eq!(stage.condition("reader", "Degraded").await?, "True HotLoop");
     let message = stage.condition_of("reader", "Degraded").await?["message"].take();
-    assert_eq!(message, format!("default/a keeps running because {cause}; the host delays these runs"));
+    assert_eq!(
+        message,
+        format!("default/a keeps running because {cause}; the host delays these runs")
+    );
     Ok(())
 }
 
@@ -58,7 +66,8 @@ async fn a_run_that_rewrites_its_dependency_stays_at_the_longest_delay() -> Resu
 #[tokio::test(start_paused = true)]
 async fn a_loop_through_a_related_object_backs_off() -> Result<()> {
     let mut spec = spec(false, false, &[write("x", "{now}")]);
-    spec["watch"] = json!({"related": [{"apiVersion": "v1", "kind": "ConfigMap", "relation": "Any"}]});
+    spec["watch"] =
+        json!({"related": [{"apiVersion": "v1", "kind": "ConfigMap", "relation": "Any"}]});
     let stage = start(spec).await?;
     stage.run("a").await?;
     pass(100).await;
@@ -80,14 +89,29 @@ async fn two_configurators_that_feed_each_other_back_off() -> Result<()> {
 async fn a_fight_over_a_target_or_a_member_shows_until_it_ends() -> Result<()> {
     let entry = json!({"name": "member", "object": config_map("member", "own")});
     let set = json!({"sets": {}, "parameters": {"root": {"desired": {"entries": [entry]}}}});
-    for (name, spec) in [("x", spec(true, true, &[get("x"), write("x", "own")])), ("member", set)] {
+    for (name, spec) in [
+        ("x", spec(true, true, &[get("x"), write("x", "own")])),
+        ("member", set),
+    ] {
         let stage = start(spec).await?;
         stage.run("a").await?;
         interfere(&stage, name, 100).await?;
-        assert!(stage.log.requests.take().iter().filter(|line| line.starts_with("PATCH")).count() < 35);
+        assert!(
+            stage
+                .log
+                .requests
+                .take()
+                .iter()
+                .filter(|line| line.starts_with("PATCH"))
+                .count()
+                < 35
+        );
         assert_hot_loop(&stage, &format!("the field manager \"rival\" changes data.v of configmaps default/{name}, and each run changes it back")).await?;
         pass(400).await;
-        assert_eq!(stage.condition("reader", "Degraded").await?, "False AsExpected");
+        assert_eq!(
+            stage.condition("reader", "Degraded").await?,
+            "False AsExpected"
+        );
     }
     Ok(())
 }
@@ -98,6 +122,9 @@ async fn a_copy_of_a_busy_source_follows_each_change() -> Result<()> {
     stage.run("a").await?;
     interfere(&stage, "x", 60).await?;
     assert_eq!(stage.log.runs.take().len(), 60);
-    assert_eq!(stage.condition("reader", "Degraded").await?, "False AsExpected");
+    assert_eq!(
+        stage.condition("reader", "Degraded").await?,
+        "False AsExpected"
+    );
     Ok(())
 }

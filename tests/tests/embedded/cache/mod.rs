@@ -3,6 +3,7 @@
 mod dependencies;
 mod fixture;
 mod kinds;
+mod loops;
 mod options;
 mod reads;
 mod watches;
