@@ -8,9 +8,12 @@
 //! ```text
 //! effects/{uid of the configurator}/{uid of the object}/{scope}/cause      {"object", "trigger", "scheduledAt", "cause"}
 //! effects/{uid of the configurator}/{uid of the object}/{scope}/{entry}    a request that has no response yet
+//! effects/{uid of the configurator}/{uid of the object}/{scope}/random     the key of an unfinished run's fresh numbers
 //! ```
 
-use std::collections::{BTreeMap, BTreeSet, HashSet};
+mod run_keys;
+
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
 use configurator_core::configurator::Configurator;
@@ -28,9 +31,10 @@ use futures::{StreamExt as _, TryStreamExt as _, stream};
 use parking_lot::{Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
 
+use self::run_keys::ChosenKey;
 use crate::clock::SharedClock;
 use crate::executor::IdempotencyKeys;
-use crate::seal::HostKey;
+use crate::seal::{HostKey, StateKey};
 use crate::sinks::cipher::Cipher;
 use crate::sinks::configstore::{ConfigStore, Fence, segments_below};
 use crate::sinks::is_safe;
@@ -56,6 +60,8 @@ pub(crate) struct Effects {
     clock: SharedClock,
     /// The store keys of requests that got a response but that the host could not remove yet.
     completed: Mutex<HashSet<String>>,
+    /// The stored run keys that this worker uses, with their keys in the config store, by the uid of the object.
+    run_keys: Mutex<HashMap<String, (ChosenKey, String)>>,
 }
 
 /// The effects that one run has read so far.
@@ -63,6 +69,8 @@ pub(crate) struct Effects {
 pub(crate) struct RunEffects {
     /// The effects of each object, by its uid.
     objects: BTreeMap<String, ObjectEffects>,
+    /// The key of the run's fresh numbers, if it has any.
+    pub(crate) run_key: Option<ChosenKey>,
 }
 
 struct ObjectEffects {
@@ -127,6 +135,7 @@ impl Effects {
                     .is_some_and(|schedule| schedule.catch_up),
             clock,
             completed: Mutex::default(),
+            run_keys: Mutex::default(),
         }
     }
 
@@ -149,7 +158,7 @@ impl Effects {
             return Ok(keyed);
         }
         let state_key = self.key.get().await?;
-        let cipher = Cipher::new(&state_key.derive(b"http requests").into());
+        let cipher = cipher_of(state_key);
         let members = requests
             .iter()
             .flat_map(|(_, step, _)| members_of(step, run));
@@ -157,6 +166,7 @@ impl Effects {
         let mut writes = self
             .load_missing(run, members, module.as_bytes(), known, fences)
             .await?;
+        writes.extend(self.store_run_key(run, &cipher, known)?);
         for (index, step, request) in requests {
             let members = members_of(step, run);
             let cause = known.cause_of(members);
@@ -250,6 +260,7 @@ impl Effects {
             return Ok(());
         }
         let prefix = format!("{}{uid}/", self.prefix);
+        self.run_keys.lock().remove(uid);
         self.completed().retain(|key| !key.starts_with(&prefix));
         self.store
             .write(vec![Write::DeletePrefix(prefix)], fences)
@@ -477,6 +488,10 @@ fn with_current_headers(request: &HttpRequest, earlier: HttpRequest) -> HttpRequ
     let mut headers = request.headers.clone();
     headers.retain(|(name, _)| !name.eq_ignore_ascii_case("content-length"));
     HttpRequest { headers, ..earlier }
+}
+
+fn cipher_of(state_key: &StateKey) -> Cipher {
+    Cipher::new(&state_key.derive(b"http requests").into())
 }
 
 /// Seals a request. Returns `None` if it is too large to store.

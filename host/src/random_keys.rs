@@ -101,8 +101,8 @@ pub(crate) struct FreshKeys {
 }
 
 impl FreshKeys {
-    /// Returns a key that a call shares only with its rounds and retries.
-    pub(crate) fn key_for(&self, run: &Run, call: &Call) -> Result<[u8; 32], Fault> {
+    /// Returns a key that a run shares only with its retries.
+    pub(crate) fn key_for(&self, run: &Run) -> Result<RunKey, Fault> {
         let secret = match self.secret.get() {
             Some(secret) => secret,
             None => {
@@ -111,7 +111,20 @@ impl FreshKeys {
             }
         };
         let serials = Vec::from_iter(run.origins().map(|origin| origin.serial));
-        Ok(secret.derive(format!("{}{serials:?}", identity(run, call)).as_bytes()))
+        Ok(RunKey(
+            secret.derive(format!("{}{serials:?}", run.id()).as_bytes()),
+        ))
+    }
+}
+
+/// The secret from which all fresh numbers of a run derive.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) struct RunKey(pub(crate) [u8; 32]);
+
+impl RunKey {
+    /// Returns the key of the call with this [`identity`].
+    pub(crate) fn for_call(self, identity: &str) -> [u8; 32] {
+        StateKey::new(self.0).derive(identity.as_bytes())
     }
 }
 

@@ -1,6 +1,7 @@
 """The interface through which the host calls the module. `configurator build` makes it the component's entry point."""
 
 import gc
+import os
 import random  # noqa: F401 - componentize-py would otherwise import it after `prepare`, and leave holes in the heap
 from types import CodeType
 from typing import Any
@@ -23,12 +24,14 @@ class Handler:
 
     def describe(self) -> wire.ModuleDescription:
         """Describes the module's handlers. A reserved handler declares the module's features."""
-        name, listed = "configurator.dev/features", "fresh-random triggers"
+        name, listed = "configurator.dev/features", "fresh-random marks-seeding triggers"
         features = wire.HandlerDescription(name, listed, wire.View.NONE, wire.Accepts.ONE, None, None)
         return wire.ModuleDescription([*handlers.describe().handlers, features])
 
     def handle(self, handler: str, input: wire.HandlerInput) -> wire.HandlerOutput:
         """Calls a handler."""
+        # One byte marks the end of the runtime's seeding, so that `random` stays stable when `secrets` is fresh.
+        os.urandom(1)
         try:
             return handlers.call(handler, Input(input)).to_wire()
         except HandlerError as error:

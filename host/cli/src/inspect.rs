@@ -52,13 +52,11 @@ pub fn inspect(file: &Path) -> anyhow::Result<ExitCode> {
             imports.join(", ")
         }
     );
-    if module.imports_secure_random() {
-        let numbers = match module.secure_random() {
-            SecureRandom::Fresh => "Fresh: new secure numbers in each run of a chain",
-            SecureRandom::Stable => "Stable: the same secure numbers while an object is unchanged",
-        };
-        outln!("{FAINT}random {FAINT:#} {numbers}, unless spec.secureRandom overrides it");
-    }
+    let numbers = match module.secure_random() {
+        SecureRandom::Fresh => "Fresh: new secure numbers in each run of a chain",
+        SecureRandom::Stable => "Stable: the same secure numbers while an object is unchanged",
+    };
+    outln!("{FAINT}random {FAINT:#} {numbers}, unless spec.secureRandom overrides it");
     outln!("{FAINT}handlers{FAINT:#}");
     for handler in &module.description().handlers {
         let accepts = match handler.accepts {

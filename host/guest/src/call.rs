@@ -23,14 +23,13 @@ use crate::limiter::{MemoryLimiter, TABLES_SIZE};
 use crate::log::{CallLog, LogSink, deduplicated, no_log};
 use crate::module::Module;
 use crate::options::LogLimits;
-use crate::origin;
 use crate::report::{CallCost, CallReport};
 use crate::slots::Slots;
 use crate::state::CallState;
 use crate::ticker::Ticker;
 use crate::trap::{classify, transfer_limit};
 use crate::v0_1::{HandleError, PreparedModule};
-use crate::wasi::Wasi;
+use crate::wasi::{CallKeys, Random, Wasi};
 
 /// A pending call.
 pub(crate) struct PendingCall<'w> {
@@ -39,7 +38,7 @@ pub(crate) struct PendingCall<'w> {
     pub(crate) input: &'w HandlerInput,
     pub(crate) limits: &'w CallLimits,
     pub(crate) log: LogSink,
-    pub(crate) random_key: Option<[u8; 32]>,
+    pub(crate) keys: CallKeys,
 }
 
 /// The instance or memory that an attempt starts with.
@@ -189,17 +188,17 @@ impl Caller {
             input,
             limits,
             log,
-            random_key,
+            keys,
         } = call;
         let stopwatch = Stopwatch::start();
         let _running = self.ticker.running();
         let log = CallLog::new(self.log_limits, log.clone());
         let context = &input.context;
         let features = module.metadata.features;
-        let random_key = random_key.or_else(|| origin::predictable_key(input));
+        let random = Random::for_call(input, *keys, features);
         let (mut store, live, calls) = match start {
             Start::New(memory) => {
-                let wasi = Wasi::new(context.now, context.seed, random_key);
+                let wasi = Wasi::new(context.now, random);
                 let limiter = MemoryLimiter::new(limits.memory, memory);
                 (self.store(CallState::new(limiter, log, wasi)), None, 0)
             }
@@ -211,7 +210,7 @@ impl Caller {
                 } = *instance;
                 let state = store.data_mut();
                 state.log = log;
-                state.wasi.restart(context.now, context.seed, random_key);
+                state.wasi.restart(context.now, random);
                 (store, Some(live), calls)
             }
         };
@@ -295,7 +294,7 @@ impl Caller {
         memory: Reservation,
     ) -> Result<Result<(ModuleDescription, u64), CallFault>, InstanceRequirement> {
         let log = CallLog::new(self.log_limits, no_log());
-        let wasi = Wasi::new(Timestamp::default(), 0, None);
+        let wasi = Wasi::new(Timestamp::default(), Random::default());
         let stopwatch = Stopwatch::start();
         let _running = self.ticker.running();
         let limiter = MemoryLimiter::new(limits.memory, memory);

@@ -12,6 +12,8 @@ pub(crate) struct Features {
     pub(crate) fresh_random: bool,
     /// True if only handlers draw secure random numbers, and the language's runtime does not.
     pub(crate) explicit_random: bool,
+    /// True if each call draws one secure byte, to mark that its runtime has seeded its own generators.
+    pub(crate) marks_seeding: bool,
     /// True if the module takes the triggers out of its arguments.
     pub(crate) triggers: bool,
 }
@@ -29,6 +31,7 @@ impl Features {
         let features = Self {
             fresh_random: has("fresh-random"),
             explicit_random: has("explicit-random") || !has_runtime,
+            marks_seeding: has("marks-seeding"),
             triggers: has("triggers"),
         };
         description

@@ -23,6 +23,7 @@ pub mod module;
 
 mod features;
 
+#[doc(hidden)]
 pub mod origin;
 
 pub mod report;

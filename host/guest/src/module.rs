@@ -89,6 +89,13 @@ impl Module {
         }
     }
 
+    /// Returns whether the module's runtime seeds its own generators from the stable key, even if the handler has a fresh one.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn marks_seeding(&self) -> bool {
+        self.metadata.features.marks_seeding
+    }
+
     /// Returns the version of `configurator:handler` that the module was built for, such as `0.1.0`.
     #[must_use]
     pub fn world_version(&self) -> &str {

@@ -28,6 +28,7 @@ use crate::report::CallReport;
 use crate::slots::Slots;
 use crate::ticker::Ticker;
 use crate::v0_1;
+use crate::wasi::CallKeys;
 
 /// The maximum number of concurrent instances for blocking callers: loading, and [`GuestRuntime::call_blocking`].
 const BLOCKING_SLOTS: u32 = 4;
@@ -39,7 +40,7 @@ const COMPILER_STACK: usize = 4 << 20;
 #[derive(Clone)]
 pub struct GuestRuntime {
     inner: Arc<Inner>,
-    random_key: Option<[u8; 32]>,
+    keys: CallKeys,
 }
 
 struct Inner {
@@ -120,7 +121,7 @@ impl GuestRuntime {
         };
         Ok(Self {
             inner: Arc::new(inner),
-            random_key: None,
+            keys: CallKeys::default(),
         })
     }
 
@@ -130,7 +131,23 @@ impl GuestRuntime {
     pub fn with_random_key(&self, key: [u8; 32]) -> Self {
         Self {
             inner: Arc::clone(&self.inner),
-            random_key: Some(key),
+            keys: CallKeys {
+                stable: Some(key),
+                ..self.keys
+            },
+        }
+    }
+
+    /// Returns a handle whose handlers get their secure numbers from this key. See [`Module::marks_seeding`] for the other key.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_fresh_key(&self, key: [u8; 32]) -> Self {
+        Self {
+            inner: Arc::clone(&self.inner),
+            keys: CallKeys {
+                fresh: Some(key),
+                ..self.keys
+            },
         }
     }
 
@@ -258,7 +275,7 @@ impl GuestRuntime {
         limits: CallLimits,
         log: LogSink,
     ) -> CallReport {
-        let (inner, random_key) = (&self.inner, self.random_key);
+        let (inner, keys) = (&self.inner, self.keys);
         let mut queue_time = Duration::ZERO;
         let mut need = InstanceRequirement::Any;
         let checked = check_call(
@@ -283,7 +300,7 @@ impl GuestRuntime {
                 input: &input,
                 limits: &limits,
                 log: log.clone(),
-                random_key,
+                keys,
             };
             let start = match inner.admit(&call, need, &mut queued).await {
                 Ok(start) => start,
@@ -300,7 +317,7 @@ impl GuestRuntime {
                     input: &input,
                     limits: &limits,
                     log,
-                    random_key,
+                    keys,
                 };
                 shared.caller.attempt(&call, start).await
             };
@@ -343,7 +360,7 @@ impl GuestRuntime {
             input,
             limits,
             log,
-            random_key: self.random_key,
+            keys: self.keys,
         })
     }
 }

@@ -18,7 +18,8 @@ use configurator_core::request::{KubernetesVerb, ObjectRef, Operation, SinkName}
 use configurator_core::result::RequestResult;
 use configurator_core::retry::Attempts;
 use configurator_core::run::{
-    Chain, Pause, Run, RunEnd, RunOutcome, SetOutcome, SetRequest, Step, UnreadyPlan, host_failure,
+    Chain, Finish, Pause, Run, RunEnd, RunOutcome, SetOutcome, SetRequest, Step, UnreadyPlan,
+    host_failure,
 };
 use configurator_core::time::Timestamp;
 use configurator_guest::module::Module;
@@ -415,6 +416,7 @@ impl Driver {
 
     /// Assigns idempotency keys to HTTP requests before the host sends them, so that each takes effect once.
     async fn assign_keys(&mut self, plan: &Plan) -> Result<KeyedPlan, Fault> {
+        self.run_key().await?;
         let Self {
             context,
             run,
@@ -509,6 +511,10 @@ impl Driver {
             let rollout = &self.context.rollout;
             rollout.record(self.run.module(), finish, &departed);
             self.context.cache.forget_absences(&self.run);
+        }
+        if matches!(end, RunEnd::Finished(Finish::Succeeded)) {
+            let fences = Permit::fences_of(self.permit.as_deref());
+            self.context.effects.remove_run_key(&self.run, fences).await;
         }
         let outcome = end.name();
         let key = &self.run.configurator().key;

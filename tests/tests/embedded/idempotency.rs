@@ -349,3 +349,35 @@ async fn a_member_request_does_not_take_effect_again_in_another_batch() -> Resul
     assert_eq!(effects, ["of a", "of b"]);
     world.stop().await
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn fresh_numbers_survive_a_restart_until_their_run_succeeds() -> Result<()> {
+    let endpoint = Endpoint::start().await?;
+    let servers = StoreLocation::default().open().await?;
+    let mut declared = sender_configurator(&endpoint, "");
+    declared["spec"]["module"] = json!({"file": "conformance.wasm"});
+    declared["spec"]["chain"] = json!({"phases": [{"name": "straight-password"}]});
+    declared["spec"]["capabilities"]["configstore"] =
+        json!([{"prefixes": ["basic/"], "verbs": ["get", "create", "update"]}]);
+    endpoint.drop_responses(true);
+    let world = start(&endpoint, servers.clone()).await?;
+    world.apply(&declared).await?;
+    world
+        .apply(&object("web", &format!("http://{}/", endpoint.authority())))
+        .await?;
+    endpoint.requests(1).await;
+    world.kill().await?;
+    endpoint.drop_responses(false);
+    for count in [1, 2] {
+        let world = start(&endpoint, servers.clone()).await?;
+        world.settled(&["sender"]).await?;
+        let (effects, keys) = (endpoint.effects(), world.keys().await?);
+        assert_eq!(effects.len(), count);
+        assert!(
+            keys[0].1.contains(&effects[count - 1]),
+            "{keys:?} {effects:?}"
+        );
+        world.stop().await?;
+    }
+    Ok(())
+}

@@ -3,6 +3,7 @@
 use std::fmt::Write as _;
 use std::sync::{Arc, Mutex};
 
+use configurator_core::configurator::SecureRandom;
 use configurator_core::desired::DesiredSet;
 use configurator_core::document::Document;
 use configurator_core::handler::{
@@ -180,4 +181,10 @@ pub fn check_seeded_rng(runtime: &GuestRuntime, module: &Arc<Module>) {
     let number = |seed| render_call(runtime, module, &Case::of_seed("random", seed));
     assert_eq!(number(1), number(1));
     assert_ne!(number(1), number(2));
+    if module.secure_random() == SecureRandom::Fresh {
+        let stable = runtime.with_random_key([1; 32]);
+        let number =
+            |runtime: &GuestRuntime| render_call(runtime, module, &Case::of_seed("random", 1));
+        assert_eq!(number(&stable.with_fresh_key([2; 32])), number(&stable));
+    }
 }

@@ -19,7 +19,7 @@ use wasmtime::component::{Component, HasSelf, Linker, Resource, ResourceTable};
 
 use self::clock::VirtualClock;
 use self::io::Pollable;
-use self::random::Random;
+pub(crate) use self::random::{CallKeys, Random};
 use crate::state::CallState;
 
 #[allow(
@@ -79,21 +79,21 @@ pub(crate) struct Wasi {
 }
 
 impl Wasi {
-    /// Creates the state for a run with this time, random seed and random key.
-    pub(crate) fn new(now: Timestamp, seed: u64, key: Option<[u8; 32]>) -> Self {
+    /// Creates the state for a run with this time and these generators.
+    pub(crate) fn new(now: Timestamp, random: Random) -> Self {
         let mut table = ResourceTable::new();
         table.set_max_capacity(MAX_HANDLES);
         Self {
             table,
             clock: VirtualClock::new(now),
-            random: Random::new(seed, key),
+            random,
         }
     }
 
     /// Resets the time and the generators for another run. The instance keeps its handles.
-    pub(crate) fn restart(&mut self, now: Timestamp, seed: u64, key: Option<[u8; 32]>) {
+    pub(crate) fn restart(&mut self, now: Timestamp, random: Random) {
         self.clock.restart(now);
-        self.random = Random::new(seed, key);
+        self.random = random;
     }
 
     /// Returns whether the current call has drawn secure random numbers.

@@ -1,28 +1,50 @@
 //! Implements `wasi:random` with deterministic random numbers, derived from the call's key or from the seed in its input.
 
 use configurator_core::backoff::mix;
+use configurator_core::handler::HandlerInput;
 
 use super::bindings::wasi::random::{insecure, insecure_seed, random};
 use super::keystream::Keystream;
+use crate::features::Features;
+use crate::origin;
 use crate::state::CallState;
 
 /// The maximum number of bytes that a guest may request at once.
 const MAX_BYTES: u64 = 1 << 20;
 
+/// The secret keys of a call.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct CallKeys {
+    pub(crate) stable: Option<[u8; 32]>,
+    pub(crate) fresh: Option<[u8; 32]>,
+}
+
 /// The generators of one call.
-pub(super) struct Random {
+#[derive(Default)]
+pub(crate) struct Random {
     /// The state of a SplitMix64 generator, which is predictable. Scenarios and recordings depend on its sequence.
     state: u64,
     /// The generator of the secure interface. Without it, all interfaces share the predictable generator.
     secure: Option<Keystream>,
+    /// The generator that replaces `secure` once the guest's runtime has seeded itself.
+    fresh: Option<Keystream>,
+    /// True until the guest marks the end of that seeding.
+    is_seeding: bool,
     pub(super) has_drawn_securely: bool,
 }
 
 impl Random {
-    pub(super) fn new(seed: u64, key: Option<[u8; 32]>) -> Self {
+    pub(crate) fn for_call(input: &HandlerInput, keys: CallKeys, features: Features) -> Self {
+        let secret = keys.stable.or(keys.fresh);
+        let fresh = match secret {
+            Some(_) => keys.fresh,
+            None => origin::predictable_key(input),
+        };
         Self {
-            state: seed,
-            secure: key.map(Keystream::new),
+            state: input.context.seed,
+            secure: secret.map(Keystream::new),
+            fresh: fresh.map(Keystream::new),
+            is_seeding: features.marks_seeding,
             has_drawn_securely: false,
         }
     }
@@ -43,7 +65,12 @@ impl Random {
 
     fn fill_securely(&mut self, zeros: &mut [u8]) -> wasmtime::Result<()> {
         self.has_drawn_securely = true;
-        let Some(secure) = &mut self.secure else {
+        if self.is_seeding && zeros.len() == 1 {
+            self.is_seeding = false;
+            return Ok(());
+        }
+        let fresh = self.fresh.as_mut().filter(|_| !self.is_seeding);
+        let Some(secure) = fresh.or(self.secure.as_mut()) else {
             self.fill(zeros);
             return Ok(());
         };

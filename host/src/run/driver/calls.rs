@@ -19,7 +19,7 @@ use super::Driver;
 use super::held_log::HeldLog;
 use crate::call_mode::CallMode;
 use crate::call_report::{log_sink, log_trap, outcome_of};
-use crate::random_keys;
+use crate::random_keys::{self, RunKey};
 
 impl Driver {
     pub(super) async fn call(&mut self, call: &Call) -> Step {
@@ -118,38 +118,66 @@ impl Driver {
         call
     }
 
+    /// Returns the key of the run's fresh numbers, or `None` if none of its modules gets any.
+    pub(super) async fn run_key(&mut self) -> Result<Option<RunKey>, Fault> {
+        let (context, run) = (&self.context, &self.run);
+        let is_fresh = |module: Arc<Module>| {
+            context.random_keys.apply_to(&module)
+                && random_keys::is_fresh(run.configurator(), &module)
+        };
+        let main = context.rollout.module_for(run.module());
+        let mut steps = run.configurator().modules.values();
+        if self.effects.run_key.is_none()
+            && (is_fresh(main.clone()) || steps.any(|step| step.get().is_some_and(is_fresh)))
+        {
+            let own = context.fresh_keys.key_for(run)?;
+            Box::pin(
+                context
+                    .effects
+                    .choose_run_key(run, &main, own, &mut self.effects),
+            )
+            .await?;
+        }
+        Ok(self.effects.run_key.map(|key| key.used))
+    }
+
     /// Returns the runtime with the key for a call's secure random numbers, or `None` if the call needs no key.
     async fn keyed_guest(
-        &self,
+        &mut self,
         call: &Call,
         module: &Arc<Module>,
         limits: CallLimits,
     ) -> Result<Option<GuestRuntime>, Fault> {
-        let context = &*self.context;
-        if !context.random_keys.apply_to(module) {
+        if !self.context.random_keys.apply_to(module) {
             return Ok(None);
         }
-        if random_keys::is_fresh(self.run.configurator(), module) {
-            let key = context.fresh_keys.key_for(&self.run, call)?;
-            return Ok(Some(context.guest.with_random_key(key)));
+        let identity = random_keys::identity(&self.run, call);
+        let mut guest = self.context.guest.clone();
+        if random_keys::is_fresh(self.run.configurator(), module)
+            && let Some(key) = self.run_key().await?
+        {
+            guest = guest.with_fresh_key(key.for_call(&identity));
+            if !module.marks_seeding() {
+                return Ok(Some(guest));
+            }
         }
+        let (context, guest) = (&*self.context, &guest);
         let limits = CallLimits {
             instance_calls: 1,
             ..limits
         };
         let result_with = move |key: [u8; 32]| async move {
-            let (mode, guest) = (&context.call_mode, context.guest.with_random_key(key));
+            let (mode, guest) = (&context.call_mode, guest.with_random_key(key));
             let called = mode.call(&guest, module, &call.handler, &call.input, limits, no_log());
             called.await.result
         };
-        let identity = random_keys::identity(&self.run, call);
         let choosing = Box::pin(context.random_keys.key_for(&identity, result_with));
         let has_reserve = || self.responses.has_reserve();
         let key = self
             .slot
             .call(choosing, &context.clock, has_reserve)
             .await?;
-        Ok(Some(context.guest.with_random_key(key)))
+        Ok(Some(guest.with_random_key(key)))
     }
 
     /// Redacts the failure that ends an attempt. A handler may have put a secret into the name or the target of a request.

@@ -72,6 +72,7 @@ configurator_sdk::module! {
         reconciler!("straight-step", straight::step),
         reconciler!("straight-origin", straight::origin),
         reconciler!("straight-token", straight::token),
+        reconciler!("straight-password", straight::password),
     ],
 }
 

@@ -118,3 +118,12 @@ pub fn token(_: Value, cluster: &Cluster) -> Result<Output, HandlerError> {
         _ => Ok(Output::new()),
     }
 }
+
+/// Posts a secure number to the URL in the object, and then stores it. Like [`token`], it tests the host.
+pub fn password(map: Value, cluster: &Cluster) -> Result<Output, HandlerError> {
+    let password = getrandom::u64().map_err(|error| HandlerError::fatal(error.to_string()))?;
+    let url = map["data"]["value"].as_str().unwrap_or_default();
+    cluster.send("post", Http::post(url).body(password.to_string()))?;
+    cluster.send("save", Basic::new("password").put(password.to_string()))?;
+    Ok(Output::new())
+}
