@@ -59,6 +59,7 @@ fn javascript() -> Result<()> {
 
 #[test]
 fn rust() -> Result<()> {
+    let _lock = shell::lock_cargo_target()?;
     check(
         "rust",
         r#"cargo add getrandom@0.4; sed -i 's/format!("hello, {name}")/getrandom::u64().unwrap().to_string()/' src/lib.rs"#,

@@ -4,7 +4,7 @@ use anyhow::Result;
 use configurator_host::recording::{DEFAULT_RECORDINGS_SIZE, MatchMode, Recorder, Recording};
 use configurator_tests::guests;
 use configurator_tests::world::{StoreLocation, World, guest, read};
-use serde_json::{Value, json};
+use serde_json::json;
 
 /// Returns the numbers of a run and of its requeue. Checks the status, the rounds and retries, and the recordings.
 async fn numbers(mode: Option<&str>) -> Result<[String; 2]> {
@@ -38,11 +38,7 @@ async fn numbers(mode: Option<&str>) -> Result<[String; 2]> {
                 && Recording::find(folder.path())?.len() == 4)
         })
         .await?;
-    let mut numbers = Vec::new();
-    for (_, stored) in world.keys().await? {
-        let stored: Value = serde_json::from_str(&stored)?;
-        numbers.push(stored["value"].as_str().unwrap().to_owned());
-    }
+    let numbers = Vec::from_iter(world.keys().await?.into_iter().map(|(_, number)| number));
     world.stop().await?;
     for run in numbers.chunks(4) {
         assert!(run.iter().all(|number| *number == run[0]), "{numbers:?}");

@@ -1,0 +1,114 @@
+end:
+  config: {}
+  events: []
+  objects: []
+  secrets: []
+runs:
+- calls:
+  - again: at once
+    attempt: 1
+    phase: straight-origin
+    reads:
+    - kubernetes: get configmaps default/settings
+      name: read#configmaps default/settings 569b50ae
+    requests: []
+  - again: at once
+    attempt: 1
+    phase: straight-origin
+    reads:
+    - kubernetes: list secrets default/
+      name: read#secrets default/ b674fa83
+    requests: []
+  - attempt: 1
+    phase: straight-origin
+    requests: []
+    statuses:
+    - args: 0
+      detail: ""
+      hasData: false
+      kind: change
+  ends:
+  - succeeded
+  objects:
+  - Added default/shop
+- calls:
+  - again: at once
+    attempt: 1
+    phase: straight-origin
+    reads:
+    - kubernetes: get configmaps default/settings
+      name: read#configmaps default/settings 569b50ae
+    requests: []
+  - again: at once
+    attempt: 1
+    phase: straight-origin
+    reads:
+    - kubernetes: list secrets default/
+      name: read#secrets default/ b674fa83
+    requests: []
+  - attempt: 1
+    phase: straight-origin
+    requests: []
+    statuses:
+    - args: 0
+      detail: configmaps settings
+      hasData: false
+      kind: dependency
+  ends:
+  - succeeded
+  objects:
+  - Resync default/shop
+- calls:
+  - again: at once
+    attempt: 1
+    phase: straight-origin
+    reads:
+    - kubernetes: get configmaps default/settings
+      name: read#configmaps default/settings 569b50ae
+    requests: []
+  - again: at once
+    attempt: 1
+    phase: straight-origin
+    reads:
+    - kubernetes: list secrets default/
+      name: read#secrets default/ b674fa83
+    requests: []
+  - attempt: 1
+    phase: straight-origin
+    requests: []
+    statuses:
+    - args: 0
+      detail: 2026-01-31T09:00:00.000Z 4a3e2d397462eb08
+      hasData: false
+      kind: tick
+  ends:
+  - succeeded
+  objects:
+  - Resync default/shop
+- calls:
+  - again: at once
+    attempt: 1
+    phase: straight-origin
+    reads:
+    - kubernetes: get configmaps default/settings
+      name: read#configmaps default/settings 569b50ae
+    requests: []
+  - again: at once
+    attempt: 1
+    phase: straight-origin
+    reads:
+    - kubernetes: list secrets default/
+      name: read#secrets default/ b674fa83
+    requests: []
+  - attempt: 1
+    phase: straight-origin
+    requests: []
+    statuses:
+    - args: 0
+      detail: 2026-01-31T10:00:00.000Z 04b4b7a9977cf512
+      hasData: false
+      kind: tick
+  ends:
+  - succeeded
+  objects:
+  - Resync default/shop
