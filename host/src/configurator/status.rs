@@ -24,6 +24,8 @@ use crate::resource::{
 };
 use crate::tenancy::permissions::PermissionVerdict;
 
+const HOT_LOOP: &str = "HotLoop";
+
 /// The maximum size of a list of objects in a status, in bytes. Servers reject objects above about 1.5 MiB.
 const MAX_LIST_SIZE: usize = 64 << 10;
 
@@ -129,7 +131,11 @@ pub fn status_of(
         )
         .chain(cached(state, others).map(|cached| (conditions::CACHED, cached)))
         .map(|(name, (status, reason, message))| {
-            let message = obstacles::with_way_out(state, (name, status), message);
+            let message = match reason {
+                // A deletion does not wait for the delay.
+                HOT_LOOP => message,
+                _ => obstacles::with_way_out(state, (name, status), message),
+            };
             let since = Transition::of(before, name, status);
             let since = since.cloned().unwrap_or_else(|| to_kubernetes_time(now));
             Condition {
@@ -433,7 +439,7 @@ fn degraded(state: &ObservedState, others: &[HostStatus]) -> (bool, &'static str
                 "{changing} changing because each run causes another change; the host delays these runs"
             ),
         };
-        return (true, "HotLoop", message);
+        return (true, HOT_LOOP, message);
     }
     if let Some(error) = &report.watch_error {
         return (true, "WatchFailed", error.clone());
@@ -442,6 +448,10 @@ fn degraded(state: &ObservedState, others: &[HostStatus]) -> (bool, &'static str
         .iter()
         .find_map(|other| Some((&other.name, other.degraded.as_ref()?)))
     {
+        // A loop belongs to its object, whichever host runs it.
+        if degraded.reason == HOT_LOOP {
+            return (true, HOT_LOOP, degraded.message.clone());
+        }
         let message = format!("on host {host}: {}: {}", degraded.reason, degraded.message);
         return (true, "HostDegraded", message);
     }

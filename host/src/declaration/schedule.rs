@@ -84,7 +84,7 @@ impl Times {
             .to_uppercase()
             .replace("@MIDNIGHT", "@DAILY")
             .replace('?', "*");
-        let mut fields = Vec::from_iter(text.split_whitespace().map(str::to_owned));
+        let mut fields = Vec::from_iter(text.split_whitespace().map(with_listed_wildcards));
         parse(&fields)?;
         if let [_, _, days, _, weekdays] = fields.as_mut_slice() {
             *weekdays = Vec::from_iter(weekdays.split(',').map(within_week)).join(",");
@@ -97,6 +97,18 @@ impl Times {
         }
         parse(&fields).map(|cron| Self::Fields(Box::new(cron)))
     }
+}
+
+/// Writes a wildcard in a list as `*/1`, the only form that the parser accepts there.
+fn with_listed_wildcards(field: &str) -> String {
+    let ranges = field.split(',').map(|range| {
+        if range == "*" && field != "*" {
+            "*/1"
+        } else {
+            range
+        }
+    });
+    Vec::from_iter(ranges).join(",")
 }
 
 /// Ends a range of weekdays on Saturday at the latest. The parser would continue to a second Sunday.

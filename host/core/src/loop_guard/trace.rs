@@ -27,6 +27,8 @@ use crate::time::Timestamp;
 const REACTION_TIME: Duration = Duration::from_secs(2);
 /// The number of runs without news that may each create an object. A handler may well create its objects one at a time.
 const ALLOWED_CREATIONS: u32 = 100;
+/// The number of runs in which a prompt edit of a spec may follow a status without counting as its answer. Scripts edit that fast too.
+const ALLOWED_EDITS: u32 = 100;
 /// The maximum number of changed inputs that wait for an explanation, and of remembered siblings.
 const MAX_CHANGES: usize = 1024;
 /// The id of the input that is the run's own object.
@@ -47,6 +49,7 @@ pub(super) struct Trace {
     has_busy_target: bool,
     /// The hashed uids of other objects in which a field has changed that these runs rewrite in their own.
     siblings: BTreeSet<u64>,
+    runs: u32,
     creations: u32,
     is_fighting: bool,
     run: Evidence,
@@ -104,8 +107,12 @@ impl Trace {
             cause,
             None | Some(Modified | Dependency(_) | Related | Member | Drift)
         );
+        self.runs = self.runs.saturating_add(1);
         self.run.is_modified = cause == Some(&Modified);
-        self.run.needs_number |= self.run.is_paced;
+        // A tick runs in spite of the delay, and must not end it.
+        let interrupts_delay =
+            cause == Some(&RunCause::Schedule) && now < self.repeats.held_until();
+        self.run.needs_number |= self.run.is_paced && !interrupts_delay;
         let mut sightings = self
             .targets
             .iter()
@@ -208,7 +215,9 @@ impl Trace {
         match targets().filter_map(|target| target.rewrite).max() {
             _ if targets().any(|target| target.has_rewritten(path)) => true,
             Some(Rewrite::Content) => is_remark(path),
-            Some(Rewrite::Remarks) => is_remark(path) && !self.has_busy_target,
+            Some(Rewrite::Remarks) => {
+                (is_remark(path) || self.runs > ALLOWED_EDITS) && !self.has_busy_target
+            }
             Some(Rewrite::Numbers) => false,
             // Another host runs the same handler for that object, and is in the same loop if the field changes again.
             None => {
@@ -238,7 +247,7 @@ impl Trace {
         };
         let repeated = match addition {
             _ if fight.is_some() => fight,
-            _ if run.has_news || !run.has_feedback => None,
+            _ if run.has_news || run.is_paced || !run.has_feedback => None,
             Some(_) => addition.filter(|_| self.creations > ALLOWED_CREATIONS),
             None => rewrite,
         };

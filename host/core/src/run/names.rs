@@ -2,7 +2,9 @@
 
 use super::Run;
 use super::identity::run_id;
+use crate::content::ContentDigest;
 use crate::digest::digest_of;
+use crate::handler::WatchEvent;
 use crate::machine::action::Role;
 use crate::plan::{EarlierSuccesses, EntryId, InvalidRequest, Plan};
 use crate::request::{KubernetesVerb, Request, Requests, SinkName};
@@ -34,7 +36,13 @@ impl Run {
         let (mut owners, mut tick) = (Vec::from_iter(owners.cloned()), None);
         for owner in &mut owners {
             if let Some(origin) = self.origins.get(&owner.uid) {
-                owner.content = origin.first_content.unwrap_or(owner.content);
+                owner.content = match origin.period {
+                    // An edit that starts no run must not give a tick a second name.
+                    Some(_) if !self.configurator.watch.starts_run(WatchEvent::Modified) => {
+                        ContentDigest::default()
+                    }
+                    _ => origin.first_content.unwrap_or(owner.content),
+                };
                 tick = tick.max(origin.period);
             }
         }

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use super::fixture::{Stage, config_map, get, pass, spec};
 
 fn write(name: &str, value: &str) -> Value {
-    let patch = json!({"verb": "patch", "plural": "configmaps", "namespace": "default", "name": name, "body": {"data": {"v": value}}});
+    let patch = json!({"verb": "patch", "plural": "configmaps", "kind": "ConfigMap", "namespace": "default", "name": name, "body": {"data": {"v": value}}});
     json!({"name": "write", "kubernetes": patch})
 }
 
@@ -65,7 +65,8 @@ async fn a_run_that_rewrites_its_dependency_stays_at_the_longest_delay() -> Resu
 
 #[tokio::test(start_paused = true)]
 async fn a_loop_through_a_related_object_backs_off() -> Result<()> {
-    let mut spec = spec(false, false, &[write("x", "{now}")]);
+    let mut spec = spec(false, false, &[write("x", "{calls} {now}")]);
+    spec["instancePolicy"] = json!("Reuse");
     spec["watch"] =
         json!({"related": [{"apiVersion": "v1", "kind": "ConfigMap", "relation": "Any"}]});
     let stage = start(spec).await?;

@@ -42,7 +42,7 @@ async fn two_configurators_that_trigger_each_other_are_throttled_and_reported() 
     }
     world.apply(&object("ball")).await?;
     let message = until_reason(&world, "ping", "Degraded", "HotLoop").await?;
-    expect!["default/ball keeps changing because each run causes another change; the host delays these runs"]
+    expect![[r#"default/ball keeps running because each run changes metadata.annotations.ping of configmaps default/ball, and then the field manager "ccfgr/pong" changes metadata.annotations.pong; the host delays these runs"#]]
         .assert_eq(&message);
     assert_eq!(
         world.metric_sum("configurator_looping_objects", "\"ping\""),

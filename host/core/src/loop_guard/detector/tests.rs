@@ -178,6 +178,19 @@ fn copies_of_a_busy_source_do_not_loop() {
 }
 
 #[test]
+fn an_endless_exchange_of_statuses_and_edits_loops() {
+    let found = first_finding(120, |world, n| {
+        world.set("editor", "a.spec.n", json!(n));
+        world.run("c", Some(("a.status.n", json!(n))))
+    });
+    assert!(
+        found
+            .unwrap()
+            .ends_with("the field manager \"editor\" changes spec.n")
+    );
+}
+
+#[test]
 fn a_poll_does_not_loop_and_neither_does_its_reader() {
     let found = first_finding(50, |world, n| {
         world.cause = Some(RunCause::Requeue);
