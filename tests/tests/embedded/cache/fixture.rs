@@ -308,7 +308,8 @@ async fn send(
                     biased;
                     Ok(()) = api.changed() => continue,
                     frame = body.frame(), if state != Api::Lagging => frame?,
-                    else => return None,
+                    // The stage is gone. A watch that ended would resume at once, and time would never advance.
+                    else => std::future::pending().await,
                 };
                 return Some((frame.map_err(anyhow::Error::from), Some((body, api))));
             }

@@ -69,7 +69,8 @@ async fn an_object_runs_when_its_kind_becomes_served_or_unserved() -> Result<()>
         definitions
             .delete("monitors.example.org", &Default::default())
             .await?;
-        check(35, 1, condition).await?;
+        // The applied object disappears before its kind.
+        check(35, 1 + usize::from(patch["verb"] == "apply"), condition).await?;
         stage.apply(definition(&["v1", "v2"])).await?;
         check(26, 1, "True AsExpected").await?;
     }

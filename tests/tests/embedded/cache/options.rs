@@ -90,7 +90,7 @@ async fn a_schedule_without_events_follows_nothing_and_skips_no_write() -> Resul
         true,
         &[
             get("x"),
-            json!({"name": "write", "apply": config_map("x", "night")}),
+            json!({"name": "write", "apply": config_map("y", "night")}),
         ],
     );
     spec["watch"] = json!({"events": [], "schedule": {"cron": "*/2 * * * *"}});
@@ -99,10 +99,11 @@ async fn a_schedule_without_events_follows_nothing_and_skips_no_write() -> Resul
     pass(125).await;
     stage.log.runs.take();
     stage.put("x", "day").await?;
+    stage.delete("ConfigMap", "y").await?;
     pass(30).await;
     assert!(stage.log.runs.take().is_empty());
     stage.log.requests.take();
     pass(240).await;
-    assert_eq!(stage.log.requests.take(), ["PATCH default/configmaps/x"; 2]);
+    assert_eq!(stage.log.requests.take(), ["PATCH default/configmaps/y"; 2]);
     Ok(())
 }

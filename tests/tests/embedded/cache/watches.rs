@@ -44,23 +44,45 @@ async fn a_write_disturbs_only_the_watches_that_select_its_object() -> Result<()
 }
 
 #[tokio::test(start_paused = true)]
+async fn thousands_of_writes_leave_an_unrelated_watch_alone() -> Result<()> {
+    let mut spec = spec(
+        false,
+        false,
+        &[read(
+            "list",
+            json!({"verb": "list", "labels": "v=other", "cached": true}),
+        )],
+    );
+    let write = |number| json!({"name": format!("w{number}"), "apply": config_map(&format!("{{name}}-{number}"), "1")});
+    spec["parameters"]["then"] = json!({"requests": Vec::from_iter((0..100).map(write))});
+    let stage = Stage::start(spec).await?;
+    for number in 0..22 {
+        assert_eq!(stage.run(&format!("o{number}")).await?, [""]);
+    }
+    pass(120).await;
+    assert_eq!(stage.log.requests.take().len(), 2200);
+    assert_eq!(stage.log.watches.take().len(), 1);
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
 async fn one_request_settles_a_write_whose_object_is_unknown() -> Result<()> {
     // The host learns only the version from its write of a finalizer.
     let mut spec = spec(true, false, &[list("v=of-{name}")]);
     spec["watch"] = json!({"kind": "ConfigMap"});
-    spec["deletion"] = json!({"detection": "Finalizer"});
+    let effect = json!({"verb": "apply", "plural": "secrets", "kind": "Secret", "name": "{name}", "body": {}});
+    spec["parameters"]["then"] = json!({"requests": [read("effect", effect)]});
+    spec["deletion"] =
+        json!({"by": "Finalizer", "phases": [{"name": "cleanup", "handler": "root"}]});
     let stage = Stage::start(spec).await?;
     for name in ["a", "b", "c"] {
         pass(20).await;
-        stage.log.requests.take();
         stage.put(name, "1").await?;
     }
+    stage.log.requests.take();
     stage.log.watches.take();
     pass(120).await;
-    assert_eq!(
-        stage.log.requests.take(),
-        ["PATCH default/configmaps/c", "GET default/configmaps"]
-    );
+    assert_eq!(stage.log.requests.take(), ["GET default/configmaps"]);
     assert_eq!(stage.log.watches.take(), NONE);
     Ok(())
 }

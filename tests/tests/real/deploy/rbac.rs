@@ -496,3 +496,30 @@ spec:
           get,list,watch secrets named login"#]]
     .assert_eq(&watched("{reads: true}"));
 }
+
+#[test]
+fn a_read_of_the_scale_gets_a_watch_only_if_the_cache_follows_it() {
+    for (watch, cache, is_watched) in [
+        ("", "dependencies", true),
+        ("", "reads", false),
+        (
+            ", events: [], schedule: {cron: '@daily'}",
+            "dependencies",
+            false,
+        ),
+    ] {
+        let rule = "{apiGroups: [apps], resources: [deployments], subresources: [scale], namespaces: ['*'], verbs: [get]}";
+        let lines = format!(
+            "  watch: {{apiVersion: v1, kind: Pod{watch}}}\n  cache: {{{cache}: true}}\n  capabilities: {{kubernetes: [{rule}]}}"
+        );
+        let file = write_temp_file(&configurator("a", &lines));
+        let objects: Vec<Value> =
+            configurator_yaml::from_multiple(&rbac(&[file.path()], "")).unwrap();
+        let mut rules = objects.iter().flat_map(summarize);
+        assert_eq!(
+            rules.any(|rule| rule == "  list,watch deployments of apps"),
+            is_watched,
+            "{lines}"
+        );
+    }
+}
