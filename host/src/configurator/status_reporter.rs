@@ -54,9 +54,9 @@ struct Writer {
     key: ObjectRef,
     uid: String,
     host_statuses: HostStatuses,
-    /// The last published combined status.
+    /// The last published combined status. `None` after a failed write, which may have taken effect.
     written: Option<PublishedStatus>,
-    /// The last published entry of this host.
+    /// The last published entry of this host. After a failed write it is empty, so that the host writes or removes it again.
     host_entry: Option<Box<HostStatus>>,
     /// The time of the next attempt after a failed write.
     retry_at: Option<Timestamp>,
@@ -226,7 +226,10 @@ impl Writer {
         }
         match status::write(&self.client, &self.key, &status).await {
             Ok(()) => self.written = Some(PublishedStatus::new(&status)),
-            Err(error) => self.on_write_error(&error),
+            Err(error) => {
+                self.written = None;
+                self.on_write_error(&error);
+            }
         }
     }
 
@@ -245,7 +248,7 @@ impl Writer {
             .await
             {
                 Ok(()) => self.host_entry = Some(Box::new(host_entry)),
-                Err(error) => self.on_write_error(&error),
+                Err(error) => self.on_entry_error(&error),
             }
         }
         if !self.is_status_writer() {
@@ -267,8 +270,13 @@ impl Writer {
         };
         match status::write_host(&self.client, &self.key, shards.identity(), None).await {
             Ok(()) => self.host_entry = None,
-            Err(error) => self.on_write_error(&error),
+            Err(error) => self.on_entry_error(&error),
         }
+    }
+
+    fn on_entry_error(&mut self, error: &kube::Error) {
+        self.host_entry = Some(Box::default());
+        self.on_write_error(error);
     }
 
     fn on_write_error(&mut self, error: &kube::Error) {

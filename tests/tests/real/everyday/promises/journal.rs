@@ -54,6 +54,13 @@ pub struct Attempt {
     pub has_succeeded: bool,
 }
 
+impl Attempt {
+    /// Returns whether the second writer holds a field of the status, which then counts as content.
+    pub fn is_overwritten(&self) -> bool {
+        self.site["status"]["data"]["color"] == "red"
+    }
+}
+
 /// The handler's account of one call.
 #[derive(Clone, Deserialize)]
 pub struct Report {

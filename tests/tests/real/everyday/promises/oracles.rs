@@ -135,11 +135,8 @@ pub async fn check_quiet(scene: &Scene) -> Result<()> {
         ..
     } = scene;
     pass(15).await;
-    let (start, writes, before) = (
-        journal.seconds(),
-        journal.lock().writes,
-        versions(scene).await?,
-    );
+    let before = versions(scene).await?;
+    let (start, writes) = (journal.seconds(), journal.lock().writes);
     let tick = scene.next_tick();
     pass(65).await;
     let after = versions(scene).await?;
@@ -220,7 +217,7 @@ pub async fn check_history(scene: &Scene) -> Result<()> {
             };
             review.earlier_writes();
             review.secure_number();
-            review.schedule(&jobs);
+            review.schedule(&jobs, attempts);
             review.idempotency_key();
         }
     }
@@ -304,7 +301,7 @@ impl Review<'_> {
         );
     }
 
-    fn schedule(&self, jobs: &[Timestamp]) {
+    fn schedule(&self, jobs: &[Timestamp], all: &[Attempt]) {
         let Attempt {
             cause,
             report,
@@ -330,8 +327,26 @@ impl Review<'_> {
                 count > 0 || !has_succeeded,
                 &evidence,
             );
-            self.check(Promise::NoEffectRepeats, count <= 1, &evidence);
+            self.check(
+                Promise::NoEffectRepeats,
+                count <= self.allowed_jobs(all),
+                &evidence,
+            );
         }
+    }
+
+    /// Returns 1, unless changes start runs and another host has caught the tick up after a change. That is a new run.
+    fn allowed_jobs(&self, all: &[Attempt]) -> usize {
+        if self.scene.combination.schedule == Schedule::Only {
+            return 1;
+        }
+        let mut attempts = Vec::from_iter(
+            all.iter()
+                .filter(|other| other.report.tick == self.attempt.report.tick),
+        );
+        attempts.dedup_by_key(|attempt| attempt.host);
+        attempts.dedup_by_key(|attempt| (attempt.site["spec"].clone(), attempt.is_overwritten()));
+        attempts.len()
     }
 
     fn idempotency_key(&self) {
@@ -367,10 +382,7 @@ impl Review<'_> {
             let ticks =
                 BTreeSet::from_iter(all.clone().filter_map(|other| other.report.tick)).len();
             // A second writer changes the content if it takes a field of the status, and so does the run that takes it back.
-            let overwrites = all
-                .clone()
-                .filter(|other| other.site["status"]["data"]["color"] == "red")
-                .count();
+            let overwrites = all.clone().filter(|other| other.is_overwritten()).count();
             let keys = BTreeSet::from_iter(all.filter_map(|other| other.key.as_ref())).len();
 
             self.check(
