@@ -3,7 +3,8 @@ end:
     basic/first: 66fe852a2133e781eaa06cd3850ef7d0
     basic/second: "1"
     basic/seen: "[{\"body\":null,\"error\":null,\"name\":\"first\",\"objects\":[\"{\\\"key\\\":\\\"basic/first\\\",\\\"value\\\":\\\"66fe852a2133e781eaa06cd3850ef7d0\\\"}\"],\"status\":null},{\"body\":null,\"error\":null,\"name\":\"second\",\"objects\":[\"{\\\"key\\\":\\\"basic/second\\\",\\\"value\\\":\\\"1\\\"}\"],\"status\":null}]"
-  events: []
+  events:
+  - "AttemptFailed: the host retries after ResourceMutation: injected by the scenario"
   objects: []
   secrets: []
 runs:

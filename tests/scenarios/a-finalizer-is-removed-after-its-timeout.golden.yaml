@@ -2,6 +2,7 @@ end:
   config:
     basic/made-web: "1"
   events:
+  - "AttemptFailed: the host retries after ResourceGeneric: phase \"clean\": the handler returned an error: the other side does not answer"
   - "DeletionTimedOut: the deletion phases did not end within deletion.timeout; the host releases the object"
   objects: []
   secrets: []

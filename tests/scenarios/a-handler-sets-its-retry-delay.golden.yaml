@@ -1,7 +1,8 @@
 end:
   config:
     basic/made-web: "2"
-  events: []
+  events:
+  - "AttemptFailed: the host retries after ResourceGeneric: phase \"root\": the handler returned an error: not yet"
   objects: []
   secrets: []
 runs:

@@ -1,6 +1,7 @@
 end:
   config: {}
-  events: []
+  events:
+  - "StatusRedacted: the status contained the value of a secret, which the host replaced with [redacted]; leave the value out, or keep it outside the secret"
   objects: []
   secrets:
   - door

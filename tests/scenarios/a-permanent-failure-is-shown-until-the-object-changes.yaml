@@ -24,7 +24,7 @@ configurator:
 objects:
   - {apiVersion: v1, kind: ConfigMap, metadata: {name: web, namespace: default, labels: {handled: "yes"}}, data: {level: "1"}}
 steps:
-  - wait: 10m
+  - wait: 1s
   - apply: {apiVersion: v1, kind: ConfigMap, metadata: {name: web, namespace: default, labels: {handled: "yes"}}, data: {level: "2"}}
 expect:
   failures: [default/web]

@@ -4,7 +4,8 @@ end:
     resources/pod/shop/web: "{\"uid\":\"ca5dc712-7763-48c8-91b9-23e62ed59fea\",\"value\":\"{\\\"config\\\":{\\\"region\\\":\\\"north\\\"},\\\"from\\\":{\\\"region\\\":\\\"namespace\\\"},\\\"index\\\":\\\"pods.shop.Pod.web\\\"}\"}"
     two/pods.shop.Pod.web: "{}"
     two/pods.shop.Pod.web/web: "{}"
-  events: []
+  events:
+  - "AttemptFailed: the host retries after ResourceConflict: the object has been modified"
   objects:
   - apiVersion: v1
     data:

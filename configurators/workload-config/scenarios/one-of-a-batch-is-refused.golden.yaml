@@ -4,6 +4,7 @@ end:
     resources/workload/shop/Deployment/db: "{\"uid\":\"75b224eb-6982-4f7e-8ad2-58e0dcccae2b\",\"value\":\"{\\\"replicas\\\":1,\\\"serviceAccount\\\":\\\"default\\\",\\\"containers\\\":[{\\\"name\\\":\\\"db\\\",\\\"image\\\":\\\"db:1\\\",\\\"ports\\\":[],\\\"env\\\":[]}],\\\"config\\\":{\\\"level\\\":\\\"db\\\"}}\"}"
     resources/workload/shop/Deployment/web: "{\"uid\":\"d1467243-cb4c-47d2-aec5-d6c09012b705\",\"value\":\"{\\\"replicas\\\":1,\\\"serviceAccount\\\":\\\"default\\\",\\\"containers\\\":[{\\\"name\\\":\\\"web\\\",\\\"image\\\":\\\"web:1\\\",\\\"ports\\\":[],\\\"env\\\":[]}],\\\"config\\\":{\\\"level\\\":\\\"web\\\"}}\"}"
   events:
+  - "RunFailed: ResourceGeneric: phase \"write\": the handler returned an error: the request `namespace/shop` failed: not this one"
   - "RunFailed: ResourcePermission: not this one"
   objects: []
   secrets: []
@@ -57,3 +58,21 @@ runs:
   - Added shop/bad
   - Added shop/db
   - Added shop/web
+- calls:
+  - attempt: 1
+    phase: root
+    requests:
+    - groupBy: namespaces
+      kubernetes: get namespaces shop
+      name: namespace/shop
+    - config: get workload Deployment shop/bad
+      groupBy: entries
+      name: entry/shop/bad
+      of: shop/bad
+  - attempt: 1
+    fault: "the handler returned an error: the request `namespace/shop` failed: not this one"
+    phase: write
+  ends:
+  - "failed permanently at attempt 1: ResourceGeneric: phase \"write\": the handler returned an error: the request `namespace/shop` failed: not this one"
+  objects:
+  - Resync shop/bad

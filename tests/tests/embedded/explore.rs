@@ -104,12 +104,12 @@ fn a_robust_handler_has_no_findings() -> Result<()> {
 }
 
 /// Fails each request of a scenario, one at a time and then some together, and expects the same end state.
-fn check_convergence(name: &str, more_faults_than: usize) {
+fn check_convergence(name: &str, more_faults_than: usize, max_calls: usize) {
     let file = format!("tests/scenarios/{name}.yaml");
     let mut scenario = Scenario::read(&guests::workspace().join(file)).unwrap();
     scenario.modules.push(guests::folder().unwrap());
     let exploration = Exploration {
-        max_calls: 450,
+        max_calls,
         ..Exploration::default()
     };
     let explored = simulator().unwrap().explore(&scenario, &exploration);
@@ -125,22 +125,22 @@ fn check_convergence(name: &str, more_faults_than: usize) {
 
 #[test]
 fn a_pipeline_converges_whichever_read_or_write_fails() {
-    check_convergence("a-pipeline-edits-one-plan", 10);
+    check_convergence("a-pipeline-edits-one-plan", 10, 450);
 }
 
 #[test]
 fn a_set_of_objects_converges() {
-    check_convergence("a-set-is-repaired-changed-and-deleted", 40);
+    check_convergence("a-set-is-repaired-changed-and-deleted", 40, 900);
 }
 
 #[test]
 fn a_set_that_spans_the_stores_converges() {
-    check_convergence("a-set-spans-the-stores", 40);
+    check_convergence("a-set-spans-the-stores", 40, 550);
 }
 
 #[test]
 fn a_set_that_a_machine_maintains_converges() {
-    check_convergence("a-machine-keeps-up-its-set", 40);
+    check_convergence("a-machine-keeps-up-its-set", 40, 450);
 }
 
 #[test]

@@ -240,7 +240,8 @@ fn a_scenario_scripts_the_responses_of_extensions() -> Result<()> {
         end:
           config:
             basic/www: "[{\"body\":null,\"error\":null,\"name\":\"upsert\",\"objects\":[\"{\\\"serial\\\":7}\"],\"status\":null}]"
-          events: []
+          events:
+          - "AttemptFailed: the host retries after ExtensionUnavailable: injected by the scenario"
           objects: []
           secrets: []
         runs:

@@ -1,7 +1,8 @@
 end:
   config:
     basic/zone: north
-  events: []
+  events:
+  - "AttemptFailed: the host retries after HttpUnavailable: injected by the scenario"
   objects: []
   secrets:
   - token
