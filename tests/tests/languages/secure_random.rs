@@ -53,7 +53,7 @@ fn python() -> Result<()> {
 fn javascript() -> Result<()> {
     check(
         "javascript",
-        r#"sed -i 's/`hello, ${name}`/crypto.randomUUID()/' index.js"#,
+        r#"npm install; sed -i 's/`hello, ${name}`/crypto.randomUUID()/' index.js"#,
     )
 }
 
