@@ -1787,6 +1787,13 @@ spec:
                     pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                     type: string
                 type: object
+              secureRandom:
+                description: The runs that share their secure random numbers.
+                enum:
+                - Fresh
+                - Stable
+                nullable: true
+                type: string
               serviceAccountName:
                 description: |-
                   The ServiceAccount that the host impersonates to read and write objects. It must be in the Configurator's namespace. Defaults to the
@@ -2152,12 +2159,23 @@ spec:
                     description: Runs every object at fixed times, with the event `resync`.
                     nullable: true
                     properties:
+                      catchUp:
+                        description: |-
+                          Runs the last tick that an object has missed during a restart, a hand-over or a suspension. The host records each object's last tick
+                          in the config store. Defaults to `false`.
+                        nullable: true
+                        type: boolean
                       cron:
                         description: >-
                           A cron expression with five fields, such as `30 2 * * MON-FRI`, or a macro such
                           as `@daily`.
                         maxLength: 512
                         minLength: 1
+                        type: string
+                      startingDeadline:
+                        description: The age beyond which `catchUp` skips a tick. By default, there is no limit.
+                        nullable: true
+                        pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                         type: string
                       timeZone:
                         description: The IANA name of the time zone, such as `Europe/Berlin`. Defaults to `UTC`.
@@ -2863,6 +2881,14 @@ spec:
                 - digest
                 - message
                 type: object
+              secureRandom:
+                description: The secure random numbers that the running modules get.
+                enum:
+                - Fresh
+                - Stable
+                - Mixed
+                nullable: true
+                type: string
             type: object
         required:
         - spec
@@ -4662,6 +4688,13 @@ spec:
                     pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                     type: string
                 type: object
+              secureRandom:
+                description: The runs that share their secure random numbers.
+                enum:
+                - Fresh
+                - Stable
+                nullable: true
+                type: string
               serviceAccountName:
                 description: |-
                   The ServiceAccount that the host impersonates to read and write objects. It must be in the Configurator's namespace. Defaults to the
@@ -5027,12 +5060,23 @@ spec:
                     description: Runs every object at fixed times, with the event `resync`.
                     nullable: true
                     properties:
+                      catchUp:
+                        description: |-
+                          Runs the last tick that an object has missed during a restart, a hand-over or a suspension. The host records each object's last tick
+                          in the config store. Defaults to `false`.
+                        nullable: true
+                        type: boolean
                       cron:
                         description: >-
                           A cron expression with five fields, such as `30 2 * * MON-FRI`, or a macro such
                           as `@daily`.
                         maxLength: 512
                         minLength: 1
+                        type: string
+                      startingDeadline:
+                        description: The age beyond which `catchUp` skips a tick. By default, there is no limit.
+                        nullable: true
+                        pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                         type: string
                       timeZone:
                         description: The IANA name of the time zone, such as `Europe/Berlin`. Defaults to `UTC`.
@@ -5738,6 +5782,14 @@ spec:
                 - digest
                 - message
                 type: object
+              secureRandom:
+                description: The secure random numbers that the running modules get.
+                enum:
+                - Fresh
+                - Stable
+                - Mixed
+                nullable: true
+                type: string
             type: object
         required:
         - spec
