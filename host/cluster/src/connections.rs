@@ -39,6 +39,11 @@ pub type ResponseBody = UnsyncBoxBody<Bytes, kube::Error>;
 #[derive(Clone)]
 pub(crate) struct OwnRequest;
 
+/// The extension that marks a request whose sender reads the response as it arrives, under its own timeout.
+#[doc(hidden)]
+#[derive(Clone)]
+pub struct Unbuffered;
+
 type Connection = HttpClient<Connector, Body>;
 
 /// Two connections for short requests, and more as watches need them.
@@ -91,8 +96,9 @@ impl Connections {
             }
             None => &self.short,
         };
+        let is_streamed = is_watch || request.extensions().get::<Unbuffered>().is_some();
         let response = connection.request(request);
-        match (is_own, is_watch) {
+        match (is_own, is_streamed) {
             (true, false) => within(OWN_TIMEOUT, Box::pin(buffered(response))),
             (true, true) => within(OWN_TIMEOUT, Box::pin(streamed(response, watch))),
             (false, _) => Box::pin(streamed(response, watch)),

@@ -41,7 +41,7 @@ use tower::util::BoxCloneSyncService;
 use tower::{BoxError, ServiceBuilder, ServiceExt as _};
 use tracing::Instrument as _;
 
-pub use self::connections::ResponseBody;
+pub use self::connections::{ResponseBody, Unbuffered};
 pub use self::error::AccessError;
 use self::renewal::Sessions;
 pub use self::retries::with_retries;

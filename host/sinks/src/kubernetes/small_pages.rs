@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use configurator_cluster::Unbuffered;
 use http::{Request, Response};
 use http_body_util::BodyExt as _;
 use kube::Client;
@@ -38,7 +39,7 @@ pub fn with_small_pages(client: Client) -> Client {
 async fn send(
     client: Client,
     open: Arc<Mutex<Option<OpenPage>>>,
-    request: Request<Body>,
+    mut request: Request<Body>,
 ) -> Result<Response<Body>, BoxError> {
     if !is_list(&request) {
         return Ok(client.send(request).await?);
@@ -47,9 +48,12 @@ async fn send(
     let mut page = if parameter(&request, "continue=") == Some(TOKEN) {
         earlier.ok_or("the list was interrupted")?
     } else {
+        request.extensions_mut().insert(Unbuffered);
         let response = client.send(request).await?;
         if !response.status().is_success() {
-            return Ok(response);
+            let (head, body) = response.into_parts();
+            let body = tokio::time::timeout(MAX_SILENCE, body.collect_bytes()).await??;
+            return Ok(Response::from_parts(head, Body::from(body)));
         }
         OpenPage {
             body: response.into_body(),
@@ -113,9 +117,11 @@ fn parameter<'a>(request: &'a Request<Body>, prefix: &str) -> Option<&'a str> {
 
 #[cfg(test)]
 mod tests {
+    use std::io::{BufRead as _, BufReader, Write as _};
     use std::sync::atomic::{AtomicUsize, Ordering};
 
     use configurator_cluster::objects::next_page;
+    use configurator_cluster::{connect, with_retries};
     use futures::{StreamExt as _, stream};
     use http_body::Frame;
     use http_body_util::StreamBody;
@@ -149,6 +155,27 @@ mod tests {
             next = next_page(params, &page.metadata);
         }
         Ok(count)
+    }
+
+    #[tokio::test]
+    async fn the_client_of_a_host_returns_a_part_before_the_response_ends() {
+        let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        let url = format!("http://{}", listener.local_addr().unwrap());
+        let server = std::thread::spawn(move || {
+            let (mut socket, _) = listener.accept().unwrap();
+            BufReader::new(&socket)
+                .lines()
+                .map(Result::unwrap)
+                .find(String::is_empty);
+            let item = json!({"data": {"a": "x".repeat(PAGE_BYTES)}});
+            write!(socket, "HTTP/1.1 200 OK\r\n\r\n{{\"items\":[{item},").unwrap();
+            socket
+        });
+        let cluster = connect(&kube::Config::new(url.parse().unwrap())).unwrap();
+        let api = Api::<ConfigMap>::all(with_small_pages(with_retries(&cluster.client)));
+        let page = api.list(&ListParams::default().limit(500)).await.unwrap();
+        assert_eq!(page.items.len(), 1);
+        server.join().unwrap();
     }
 
     #[tokio::test]
