@@ -40,6 +40,8 @@ struct Known {
     since: Option<Timestamp>,
     /// The last tick of each object, by uid.
     ticks: HashMap<String, Timestamp>,
+    /// The latest tick that this host has recorded.
+    latest: Timestamp,
     /// The reason why the last write has failed.
     error: Option<String>,
 }
@@ -113,7 +115,7 @@ impl TickRecords {
         *self.known.lock() = Known {
             since: since.or(Some(now)),
             ticks: ticks.collect(),
-            error: None,
+            ..Known::default()
         };
         Ok(())
     }
@@ -151,6 +153,9 @@ impl TickRecords {
         tick: Timestamp,
         fences: &[Fence],
     ) -> Result<(), Fault> {
+        if self.known.lock().ticks.get(uid) == Some(&tick) {
+            return Ok(());
+        }
         let record = json!(TickRecord {
             object: key.clone(),
             tick
@@ -165,7 +170,16 @@ impl TickRecords {
                 fences,
             )
             .await;
-        self.known.lock().error = written
+        let mut known = self.known.lock();
+        if written.is_ok() {
+            // Only the latest tick can be missed, so this also forgets deleted objects.
+            if known.latest < tick {
+                known.latest = tick;
+                known.ticks.retain(|_, last| *last >= tick);
+            }
+            known.ticks.insert(uid.to_owned(), tick);
+        }
+        known.error = written
             .as_ref()
             .err()
             .map(|fault| format!("a tick cannot be recorded: {}", fault.message));

@@ -26,6 +26,8 @@ pub const ECHO_WINDOW: Duration = Duration::from_secs(10);
 /// The maximum delay between two runs.
 pub const MAX_DELAY: Duration = Duration::from_secs(300);
 
+/// The time after a write within which another controller answers it. A later change has other reasons.
+const REACTION_TIME: Duration = Duration::from_secs(2);
 /// The time without a repeat, beyond the current delay, that ends a loop.
 const CALM: Duration = Duration::from_secs(30);
 
@@ -57,8 +59,10 @@ pub struct LoopGuard {
     echoes: u32,
     last_write: Option<Timestamp>,
     is_delayed: bool,
-    /// The time at which the echoes count as ended.
-    echoes_end: Timestamp,
+    /// The time at which the latest run was due.
+    due_at: Timestamp,
+    /// The time until which the object counts as changing by itself, so that no change is an echo.
+    busy_until: Timestamp,
     repeats: Repeats,
     /// True if the next run need not wait for the delay of the repeats.
     is_lifted: bool,
@@ -95,6 +99,7 @@ impl LoopGuard {
         let was_looping = self.is_looping();
         let window = ECHO_WINDOW.max(self.delay() * 2);
         let is_echo = event == Some(WatchEvent::Modified)
+            && now >= self.busy_until
             && self
                 .last_write
                 .take()
@@ -106,11 +111,18 @@ impl LoopGuard {
         };
         let delay = self.delay();
         self.is_delayed = !delay.is_zero();
-        self.echoes_end = now.after(delay * 3 + CALM);
+        self.due_at = now;
         (
             delay,
             (was_looping != self.is_looping()).then_some(self.is_looping()),
         )
+    }
+
+    /// Records a change of the object. If it comes while the runs rest, the earlier changes were no echoes either.
+    pub(crate) fn on_change(&mut self, now: Timestamp) {
+        if now < self.busy_until || self.is_delayed && now.since(self.due_at) > REACTION_TIME {
+            (self.echoes, self.is_delayed, self.busy_until) = (0, false, now.after(CALM));
+        }
     }
 
     pub(crate) fn set_repeats(&mut self, repeats: Repeats) {
@@ -143,7 +155,8 @@ impl LoopGuard {
 
     /// Returns the time at which the loop counts as ended, unless it continues.
     pub(crate) fn calm_at(&self) -> Option<Timestamp> {
-        let echoes = (self.echoes > ALLOWED_ECHOES).then_some(self.echoes_end);
+        let echoes =
+            (self.echoes > ALLOWED_ECHOES).then(|| self.due_at.after(self.delay() * 3 + CALM));
         echoes.max((self.repeats.count > ALLOWED_ECHOES).then(|| self.repeats.calm_at()))
     }
 

@@ -1,5 +1,6 @@
 //! Turns the requests of an output into a plan, and interprets their results.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -11,7 +12,7 @@ use crate::digest::digest_of;
 use crate::fault::{Fault, FaultKind, Reaction};
 use crate::field_manager;
 use crate::graph::order::{Node, Order, OrderError};
-use crate::kubernetes_call::generated_name::TakenNames;
+
 use crate::parking::Server;
 use crate::request::{ExecuteStrategy, ObjectRef, OnError, Operation, Request, Requests};
 use crate::result::{RequestResult, ResultEntry};
@@ -121,31 +122,27 @@ impl PlanRules<'_> {
         &self,
         request: &Request,
     ) -> Result<AuthorizedOperation, AuthorizationError> {
-        self.authorize_named(request, &TakenNames::default(), &|request| {
-            self.entry.effect(&request.name)
-        })
+        self.authorize_named(request, self.entry.name(request, None))
     }
 
     fn authorize_named(
         &self,
         request: &Request,
-        taken: &TakenNames,
-        effect_of: &dyn Fn(&Request) -> String,
+        naming: Naming,
     ) -> Result<AuthorizedOperation, AuthorizationError> {
-        // Only a generated name needs the effect, which is a digest.
-        let effect = match &request.operation {
-            Operation::Kubernetes(target) if target.name.is_empty() => {
-                taken.free_effect(target, effect_of(request))
-            }
-            _ => String::new(),
-        };
+        let mut operation = Cow::Borrowed(&request.operation);
+        if naming.must_be_new
+            && let Operation::Kubernetes(create) = operation.to_mut()
+        {
+            create.precheck_exist = false;
+        }
         let caller = Caller {
             field_manager: &field_manager::of_requests(self.configurator),
             namespace: namespace_of(request, self.namespace),
             partition: &self.configurator.namespace,
-            effect: &effect,
+            effect: &naming.effect,
         };
-        authorize(&request.operation, caller, self.capabilities, self.ceiling)
+        authorize(&operation, caller, self.capabilities, self.ceiling)
     }
 }
 
@@ -166,6 +163,35 @@ impl EntryId<'_> {
     pub fn effect(&self, request: &str) -> String {
         let number = self.number.to_string();
         digest_of([self.run, self.phase, &number, request].map(str::as_bytes))
+    }
+}
+
+/// The choice of a name for a `create` with `generateName`. The default serves any other request.
+#[derive(Default)]
+pub(crate) struct Naming {
+    /// The text from which the name derives.
+    pub effect: String,
+    /// True if an existing object of that name is a conflict.
+    pub must_be_new: bool,
+    /// True if the request asks for another object than an earlier attempt has created.
+    pub is_further: bool,
+}
+
+/// The source of generated names.
+pub(crate) trait Names {
+    /// `earlier` is the result of the request in an earlier attempt.
+    fn name(&self, request: &Request, earlier: Option<&RequestResult>) -> Naming;
+}
+
+impl Names for EntryId<'_> {
+    fn name(&self, request: &Request, _: Option<&RequestResult>) -> Naming {
+        match &request.operation {
+            Operation::Kubernetes(target) if target.name.is_empty() => Naming {
+                effect: self.effect(&request.name),
+                ..Naming::default()
+            },
+            _ => Naming::default(),
+        }
     }
 }
 
@@ -192,22 +218,15 @@ impl Plan {
         successes: &EarlierSuccesses,
         rules: PlanRules<'_>,
     ) -> Result<Self, InvalidRequest> {
-        Self::with_names(
-            requests,
-            successes,
-            rules,
-            &TakenNames::default(),
-            &|request| rules.entry.effect(&request.name),
-        )
+        Self::with_names(requests, successes, rules, &rules.entry)
     }
 
-    /// Works like [`of`](Self::of). Generated names derive from `effect_of`, and avoid those that are `taken`.
+    /// Works like [`of`](Self::of), with these generated names.
     pub(crate) fn with_names(
         requests: Requests,
         successes: &EarlierSuccesses,
         rules: PlanRules<'_>,
-        taken: &TakenNames,
-        effect_of: &dyn Fn(&Request) -> String,
+        names: &dyn Names,
     ) -> Result<Self, InvalidRequest> {
         let batch = requests.batch_error_strategy;
         let is_serial = requests.execute_strategy == ExecuteStrategy::Serial;
@@ -216,11 +235,10 @@ impl Plan {
             ExecuteStrategy::Serial | ExecuteStrategy::Parallel => None,
         };
         let step = |(index, request): (usize, Request)| {
-            let authorized = rules.authorize_named(&request, taken, effect_of);
-            // A handler that has counted the object of an earlier attempt asks for a further one.
-            let success = successes.get(&request.name).filter(|(operation, result)| {
-    !matches!(operation, Operation::Kubernetes(sent) if taken.has_result_of(sent, &result.query_objects))
-});
+            let success = successes.get(&request.name);
+            let naming = names.name(&request, success.map(|(_, result)| result));
+            let success = success.filter(|_| !naming.is_further);
+            let authorized = rules.authorize_named(&request, naming);
             let order = order.as_ref();
             let awaited = order.and_then(|order| {
                 // Use a placeholder if the object has no name yet. The host names it later.

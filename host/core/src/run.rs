@@ -19,7 +19,7 @@ use crate::document::Document;
 use crate::handler::{
     CallFault, Event, HandlerInput, HandlerOutput, Outcome, StatusUpdate, WatchEvent,
 };
-use crate::kubernetes_call::generated_name::TakenNames;
+
 use crate::machine::action::Role;
 use crate::machine::event::LeafOutput;
 use crate::metric::{self, Sample};
@@ -180,7 +180,7 @@ pub struct Run {
     cause: RunCause,
     /// The origins of the members, by uid.
     origins: BTreeMap<String, RunOrigin>,
-    taken_names: TakenNames,
+    reads: names::Reads,
 }
 
 /// A value that the host attaches to a run.
@@ -238,7 +238,7 @@ impl Run {
             writes: BTreeSet::new(),
             cause: RunCause::default(),
             origins: BTreeMap::new(),
-            taken_names: TakenNames::default(),
+            reads: names::Reads::default(),
         }
     }
 
@@ -303,6 +303,13 @@ impl Run {
             .get(self.position)
             .or_else(|| self.phases().last())
             .map_or("", |phase| phase.name.as_str())
+    }
+
+    /// Returns whether another phase follows the current one.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn has_phases_left(&self) -> bool {
+        self.position + 1 < self.phases().len()
     }
 
     /// Returns the entry number. See [`Context::entry`](crate::handler::Context::entry).
@@ -507,8 +514,7 @@ impl Run {
             self.set = SetProgress::Returned(Arc::new(SetRequest {
                 set,
                 taken_names: names.flatten().cloned().collect(),
-                needs_results: self.role() == Some(Role::Node)
-                    || self.position + 1 < self.phases().len(),
+                needs_results: self.role() == Some(Role::Node) || self.has_phases_left(),
                 is_partial,
             }));
         } else if let SetProgress::Returned(_) = self.set {

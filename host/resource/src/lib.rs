@@ -120,7 +120,7 @@ pub struct ConfiguratorSpec {
     #[serde(default)]
     pub instance_policy: InstancePolicySpec,
     /// The secure random numbers of a chain: new in each run (`Fresh`), or the same while the object is unchanged (`Stable`). Defaults to
-    /// what each module declares. A machine ignores this field.
+    /// what each module declares. A machine is always `Stable`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub secure_random: Option<SecureRandomSpec>,
     /// If true, the host records runs for `configurator replay`. Defaults to the host's setting.

@@ -289,6 +289,12 @@ impl<'a> Write<'a> {
                 .map(|response| response.query_objects.first()),
             request.subresource.as_deref(),
         ) {
+            // The object exists, which the cache may not show yet.
+            (Err(fault), None)
+                if request.verb == KubernetesVerb::Create && fault.status == Some(409) =>
+            {
+                self.record(|| KnownChange::Unversioned)
+            }
             (Err(fault), _) if fault.status.is_some_and(is_unapplied) => self.cache = None,
             (Err(_), _) => {}
             (Ok(None), _) => self.record(|| KnownChange::Absent),

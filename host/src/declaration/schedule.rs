@@ -61,9 +61,9 @@ impl Times {
             let interval =
                 crate::resource::duration::required(serde_json::Value::from(interval.trim()))
                     .map_err(|error| error.to_string())?;
-            let seconds = std::time::Duration::from(interval).as_secs().max(1);
-            return match interval.is_negative() {
-                true => Err("the interval is negative".to_owned()),
+            let seconds = std::time::Duration::from(interval).as_secs();
+            return match interval.is_negative() || seconds == 0 {
+                true => Err("the interval is shorter than a second".to_owned()),
                 false => Ok(Self::Every(seconds.cast_signed())),
             };
         }
@@ -85,7 +85,13 @@ impl Times {
             .replace("@MIDNIGHT", "@DAILY")
             .replace('?', "*");
         let mut fields = Vec::from_iter(text.split_whitespace().map(with_listed_wildcards));
-        parse(&fields)?;
+        parse(&fields).map_err(|error| {
+            if text.starts_with('@') {
+                "unknown shorthand".to_owned()
+            } else {
+                error
+            }
+        })?;
         if let [_, _, days, _, weekdays] = fields.as_mut_slice() {
             *weekdays = Vec::from_iter(weekdays.split(',').map(within_week)).join(",");
             // If one day field has a wildcard anywhere, only the other one counts.
@@ -235,6 +241,8 @@ mod tests {
             ("0 0 *,99 * *", "UTC", "cron: must be"),
             ("@every 1d", "UTC", "not a duration"),
             ("TZ=UTC @daily", "UTC", "`timeZone`"),
+            ("@every 0s", "UTC", "shorter than"),
+            ("@reboot", "UTC", "unknown shorthand"),
             ("@daily", "Berlin", "timeZone: unknown"),
         ] {
             let error = checked(cron, zone).unwrap_err().to_string();

@@ -18,8 +18,7 @@ use configurator_core::request::{KubernetesVerb, ObjectRef, Operation, SinkName}
 use configurator_core::result::RequestResult;
 use configurator_core::retry::Attempts;
 use configurator_core::run::{
-    Chain, Finish, Pause, Run, RunEnd, RunOutcome, SetOutcome, SetRequest, Step, UnreadyPlan,
-    host_failure,
+    Chain, Pause, Run, RunEnd, RunOutcome, SetOutcome, SetRequest, Step, UnreadyPlan, host_failure,
 };
 use configurator_core::time::Timestamp;
 use configurator_guest::module::Module;
@@ -512,7 +511,7 @@ impl Driver {
             rollout.record(self.run.module(), finish, &departed);
             self.context.cache.forget_absences(&self.run);
         }
-        if matches!(end, RunEnd::Finished(Finish::Succeeded)) {
+        if end.has_done_its_work(self.run.has_phases_left()) {
             let fences = Permit::fences_of(self.permit.as_deref());
             self.context.effects.remove_run_key(&self.run, fences).await;
         }
@@ -540,6 +539,7 @@ impl Driver {
             has_written: self.has_written,
             holds_readiness: self.holds_readiness,
             requeue_at: self.run.requeue_at(),
+            has_phases_left: self.run.has_phases_left(),
             run: self.run,
         }
     }

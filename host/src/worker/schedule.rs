@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use configurator_core::queue::schedule::PastTicks;
 use configurator_core::request::ObjectRef;
-use configurator_core::run::{Finish, RunEnd, RunMember, RunTrigger};
+use configurator_core::run::{RunMember, RunTrigger};
 use configurator_core::time::Timestamp;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
@@ -101,7 +101,7 @@ impl Worker {
         );
         let recording = async move {
             let report = run.await;
-            if ends_tick(&report.outcome.end) {
+            if report.outcome.has_done_its_work() {
                 for member in &report.outcome.members {
                     if let Some(tick) = ticks.get(&member.uid) {
                         record(
@@ -118,17 +118,6 @@ impl Worker {
             report
         };
         recording.boxed()
-    }
-}
-
-/// Returns whether a host that starts now should leave the run's tick alone.
-fn ends_tick(end: &RunEnd) -> bool {
-    match end {
-        RunEnd::Finished(Finish::Succeeded | Finish::Idle { .. }) => true,
-        RunEnd::Finished(Finish::Failed { failure, .. }) => !failure.may_pass(),
-        RunEnd::Finished(Finish::Restart { .. } | Finish::Split { .. }) | RunEnd::Paused(_) => {
-            false
-        }
     }
 }
 

@@ -1,14 +1,12 @@
 //! Generates object names from `metadata.generateName`.
 
-use std::collections::BTreeSet;
-
 use sha2::{Digest as _, Sha256};
 
 use super::body::{NAME_FIELDS, TYPE_FIELDS};
 use super::fields::Fields;
-use crate::digest::digest_of;
+
 use crate::document::Document;
-use crate::identifiers::Identifiers;
+
 use crate::request::{KubernetesRequest, KubernetesVerb};
 
 /// The alphabet that Kubernetes uses for generated names. It has no vowels and no easily confused characters.
@@ -18,56 +16,13 @@ const SUFFIX_LENGTH: usize = 10;
 /// The name length limit of many kinds, in bytes.
 const MAX_NAME: usize = 63;
 
-/// The generated names that the reads of a run have returned.
-#[derive(Debug, Clone, Default)]
-pub(crate) struct TakenNames {
-    of_earlier_phases: BTreeSet<String>,
-    of_attempt: BTreeSet<String>,
-}
-
-impl TakenNames {
-    pub(crate) fn learn(&mut self, object: &Document) {
-        // An update may have dropped `generateName`, so only the name itself tells.
-        let name = Identifiers::of(object.as_str()).name;
-        if name
-            .bytes()
-            .rev()
-            .take_while(|letter| LETTERS.contains(letter))
-            .count()
-            >= SUFFIX_LENGTH
-        {
-            self.of_attempt.insert(name);
-        }
-    }
-
-    /// Forgets the reads of a failed attempt. They may have followed its own `create`, which the next attempt must not repeat.
-    pub(crate) fn discard_attempt(&mut self) {
-        self.of_attempt.clear();
-    }
-
-    pub(crate) fn end_phase(&mut self) {
-        self.of_earlier_phases.append(&mut self.of_attempt);
-    }
-
-    fn contains(&self, name: &str) -> bool {
-        self.of_attempt.contains(name) || self.of_earlier_phases.contains(name)
-    }
-
-    /// Returns the effect from which a request's name derives: `effect`, or its first successor whose name is free.
-    pub(crate) fn free_effect(&self, request: &KubernetesRequest, mut effect: String) -> String {
-        while matches!(of(request, &effect), Ok(Some(name)) if self.contains(&name)) {
-            effect = digest_of([effect.as_bytes()]);
-        }
-        effect
-    }
-
-    /// Returns whether a read has returned the object that an earlier attempt of this request created under a generated name.
-    pub(crate) fn has_result_of(&self, request: &KubernetesRequest, created: &[Document]) -> bool {
-        request.name.is_empty()
-            && created
-                .iter()
-                .any(|object| self.contains(&Identifiers::of(object.as_str()).name))
-    }
+/// Returns whether a name ends like a generated one.
+pub(crate) fn may_be_generated(name: &str) -> bool {
+    name.bytes()
+        .rev()
+        .take_while(|letter| LETTERS.contains(letter))
+        .count()
+        >= SUFFIX_LENGTH
 }
 
 /// Returns the generated name for a `create` that has only a prefix. Returns `None` if the request has a name or has no prefix.
@@ -77,7 +32,7 @@ impl TakenNames {
 ///
 /// # Errors
 /// Fails if the body is malformed, or has both a name and a prefix.
-pub(super) fn of(request: &KubernetesRequest, effect: &str) -> Result<Option<String>, String> {
+pub(crate) fn of(request: &KubernetesRequest, effect: &str) -> Result<Option<String>, String> {
     let needs_name = request.verb == KubernetesVerb::Create
         && request.name.is_empty()
         && request.subresource.is_none();

@@ -19,6 +19,10 @@ pub(super) enum Act {
     },
     /// The runs create an object that another client deletes.
     Recreates { target: String },
+    /// The runs delete an object that another client creates.
+    Deletes { target: String },
+    /// The runs create and delete an object in turn.
+    Toggles { target: String },
     /// The runs give a field one new value after another.
     Rewrites { target: String, field: String },
     /// The runs write one new object after another.
@@ -65,6 +69,13 @@ impl fmt::Display for Finding {
                 write!(f, "each run writes another object, such as {target}")
             }
             (None, Some(other)) => write!(f, "after each run, {other}"),
+            (Some(Act::Deletes { target }), _) => write!(
+                f,
+                "another client creates {target}, and each run deletes it again"
+            ),
+            (Some(Act::Toggles { target }), _) => {
+                write!(f, "the runs create and delete {target} in turn")
+            }
             (None, None) => Ok(()),
         }
     }

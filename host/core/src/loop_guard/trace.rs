@@ -8,23 +8,20 @@ mod targets;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::time::Duration;
 
 use self::inputs::{Change, Inputs, Part};
 pub use self::targets::TracedWrite;
 use self::targets::{MAX_TARGETS, Rewrite, Targets, is_remark};
-use super::Repeats;
 use super::fields::manager_of;
 use super::finding::{Act, Finding, ForeignChange};
 use super::lineage::{Lineage, Source};
 use super::texts::Texts;
+use super::{REACTION_TIME, Repeats};
 use crate::digest::hash_of;
 use crate::field_manager;
 use crate::queue::RunCause;
 use crate::time::Timestamp;
 
-/// The time after a write within which another controller answers it. A later change has other reasons.
-const REACTION_TIME: Duration = Duration::from_secs(2);
 /// The number of runs without news that may each create an object. A handler may well create its objects one at a time.
 const ALLOWED_CREATIONS: u32 = 100;
 /// The number of runs in which a prompt edit of a spec may follow a status without counting as its answer. Scripts edit that fast too.
@@ -236,10 +233,15 @@ impl Trace {
     pub(super) fn end(&mut self, texts: &Texts, now: Timestamp) -> Option<Finding> {
         let run = std::mem::take(&mut self.run);
         let find = |is_wanted: fn(&Act) -> bool| run.acts.iter().find(|(_, act)| is_wanted(act));
-        let fight = find(|act| matches!(act, Act::Restores { .. } | Act::Recreates { .. }))
-            .filter(|_| !run.is_paced);
+        let fight = find(|act| {
+            matches!(
+                act,
+                Act::Restores { .. } | Act::Recreates { .. } | Act::Deletes { .. }
+            )
+        })
+        .filter(|_| !run.is_paced);
         let addition = find(|act| matches!(act, Act::Adds { .. }));
-        let rewrite = find(|act| matches!(act, Act::Rewrites { .. }));
+        let rewrite = find(|act| matches!(act, Act::Rewrites { .. } | Act::Toggles { .. }));
         self.creations = if run.has_news {
             0
         } else {

@@ -138,6 +138,12 @@ impl<R> Queue<R> {
             self.remove(&key, &uid, now);
         }
         let deleting = (observed.deleting_since).map(|since| (since, observed.uid.clone()));
+        if self
+            .known(&key)
+            .is_some_and(|(_, content)| content != observed.content)
+        {
+            self.change_guard(&key, |guard| guard.on_change(now));
+        }
         let event = self.update(observed);
         if let Some((since, uid)) = deleting
             && self

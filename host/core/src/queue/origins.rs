@@ -12,7 +12,7 @@ use crate::time::Timestamp;
 /// The latest run of an object.
 #[derive(Debug, Default)]
 pub(super) struct LatestRun {
-    origin: RunOrigin,
+    pub(super) origin: RunOrigin,
     content: Option<ContentDigest>,
     /// A hash of the object's uid, of whether it is deleted, and of the time at which the run was due.
     occasion: u64,
@@ -94,6 +94,7 @@ impl ObjectState {
             },
             trigger,
             serial: ticket.0,
+            conflicted_at: None,
             first_content: latest
                 .origin
                 .first_content

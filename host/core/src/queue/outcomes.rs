@@ -8,7 +8,7 @@ use super::{
     Action, AwaitedObjects, OWN_WRITE_TIMEOUT, PausedRun, Queue, SUSPECT_THRESHOLD, Ticket,
 };
 use crate::backoff::{jittered, mix};
-use crate::fault::Reaction;
+use crate::fault::{FaultKind, Reaction};
 use crate::handler::WatchEvent;
 use crate::parking::UnavailableReason;
 use crate::plan::Failure;
@@ -32,6 +32,7 @@ impl<R> Queue<R> {
             return self.finish_call(now);
         };
         self.record_writes(&outcome, now);
+        let is_done = outcome.has_done_its_work();
         let has_failed = matches!(outcome.end, RunEnd::Finished(Finish::Failed { .. }));
         let keeps_requeue = self.configurator.retry.recovers
             && outcome.end.failure().is_some_and(Failure::may_pass);
@@ -67,7 +68,7 @@ impl<R> Queue<R> {
                     timer: None,
                     awaits: AwaitedObjects::None,
                 };
-                self.pause_run(ticket, paused, pause, now);
+                self.pause_run(ticket, paused, pause, is_done, now);
             }
         }
         self.finish_call(now)
@@ -119,6 +120,7 @@ impl<R> Queue<R> {
         ticket: Ticket,
         mut paused: PausedRun<R>,
         pause: Pause,
+        is_done: bool,
         now: Timestamp,
     ) {
         if let Pause::Park { after, failure, .. } = &pause {
@@ -129,8 +131,8 @@ impl<R> Queue<R> {
         let awaits_objects = matches!(pause, Pause::Members { .. } | Pause::Unready { .. });
         for member in paused.members.iter().filter(|_| awaits_objects) {
             if let Some(state) = self.objects.get_mut(&member.key) {
-                // The wait has no limit, so a run that replaces this one is new. Only a tick must reach its end.
-                state.latest.is_unfinished = state.latest.is_tick();
+                // The wait has no limit, so a run that replaces this one is new. Only a tick must do all its work.
+                state.latest.is_unfinished = state.latest.is_tick() && !is_done;
                 if let Some(live) = state
                     .live
                     .as_mut()
@@ -425,6 +427,11 @@ impl<R> Queue<R> {
     ) {
         self.mark_idle(&member.key);
         self.record_retry_after(&member.key, failure, after, now);
+        if failure.fault.kind == FaultKind::ResourceConflict
+            && let Some(state) = self.objects.get_mut(&member.key)
+        {
+            state.latest.origin.conflicted_at = Some(now);
+        }
         if self.has_changed(chain, member) {
             self.wake(&member.key, now);
             return;
@@ -463,7 +470,7 @@ impl<R> Queue<R> {
             return;
         };
         state.is_failed = true;
-        state.latest.is_unfinished = failure.may_pass();
+        state.latest.is_unfinished = failure.may_pass() || state.latest.is_tick();
         state.has_failed = true;
         let mut resync = false;
         let mut deleted = None;

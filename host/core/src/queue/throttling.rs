@@ -50,7 +50,7 @@ impl<R> Queue<R> {
     }
 
     /// Changes an object's guard, and reports the start or the end of a hot loop.
-    fn change_guard<T>(
+    pub(super) fn change_guard<T>(
         &mut self,
         key: &ObjectRef,
         change: impl FnOnce(&mut LoopGuard) -> T,

@@ -46,6 +46,8 @@ pub struct RunOrigin {
     pub(crate) period: Option<Timestamp>,
     /// The content at the first attempt of a tick, if the object has changed since.
     pub(crate) first_content: Option<ContentDigest>,
+    /// The end of the latest attempt that failed with a conflict.
+    pub(crate) conflicted_at: Option<Timestamp>,
 }
 
 impl Run {

@@ -121,6 +121,17 @@ impl RunEnd {
         }
     }
 
+    /// Returns whether all handlers and their requests have succeeded. The run may still wait for the members of its set.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn has_done_its_work(&self, has_phases_left: bool) -> bool {
+        match self {
+            Self::Finished(Finish::Succeeded | Finish::Idle { .. }) => true,
+            Self::Paused(Pause::Members { .. }) => !has_phases_left,
+            Self::Finished(_) | Self::Paused(_) => false,
+        }
+    }
+
     /// Returns the label used in metrics and logs.
     #[must_use]
     pub const fn name(&self) -> &'static str {
@@ -166,6 +177,8 @@ pub struct RunOutcome<R> {
     pub holds_readiness: bool,
     /// The time at which a pipeline wants the objects to run again.
     pub requeue_at: Option<Timestamp>,
+    /// True if the run has not reached the last phase of its chain.
+    pub has_phases_left: bool,
 }
 
 impl<R> RunOutcome<R> {
@@ -181,7 +194,15 @@ impl<R> RunOutcome<R> {
             has_written: false,
             holds_readiness: false,
             requeue_at: None,
+            has_phases_left: false,
         }
+    }
+
+    /// See [`RunEnd::has_done_its_work`].
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn has_done_its_work(&self) -> bool {
+        self.end.has_done_its_work(self.has_phases_left)
     }
 
     /// Maps the resume state, and keeps the rest of the outcome.
@@ -195,6 +216,7 @@ impl<R> RunOutcome<R> {
             has_written: self.has_written,
             holds_readiness: self.holds_readiness,
             requeue_at: self.requeue_at,
+            has_phases_left: self.has_phases_left,
         }
     }
 }

@@ -87,7 +87,7 @@ impl Run {
         now: Timestamp,
     ) -> Step {
         self.commit_pending_effects();
-        self.taken_names.end_phase();
+        self.reads.end_phase();
         self.position += 1;
         self.entered_at = now;
         self.results = results;

@@ -172,7 +172,7 @@ impl Run {
     /// Discards the rounds of a failed attempt, so that the next attempt may repeat their applies.
     pub(super) fn abort_rounds(&mut self) {
         self.rounds = None;
-        self.taken_names.discard_attempt();
+        self.reads.discard_attempt();
         let phase = self.phase().to_owned();
         self.applied.retain(|_, applied_by| *applied_by != phase);
     }

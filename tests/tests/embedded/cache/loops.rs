@@ -129,3 +129,29 @@ async fn a_copy_of_a_busy_source_follows_each_change() -> Result<()> {
     );
     Ok(())
 }
+
+#[tokio::test(start_paused = true)]
+async fn deletions_take_part_in_loops_and_fights() -> Result<()> {
+    for (if_absent, cause) in [
+        (
+            json!([{"name": "add", "apply": config_map("x", "0")}]),
+            "the runs create and delete configmaps default/x in turn",
+        ),
+        (
+            json!([]),
+            "another client creates configmaps default/x, and each run deletes it again",
+        ),
+    ] {
+        let mut spec = spec(true, true, &[get("x")]);
+        spec["parameters"]["then"] = json!({"requests": [{"name": "drop", "deleteConfigMap": "x"}], "ifError": {"requests": if_absent}});
+        let stage = start(spec).await?;
+        stage.run("a").await?;
+        for _ in 0..60 {
+            stage
+                .put(if if_absent == json!([]) { "x" } else { "y" }, "0")
+                .await?;
+        }
+        assert_hot_loop(&stage, cause).await?;
+    }
+    Ok(())
+}

@@ -31,7 +31,13 @@ impl World {
             member(name).uid,
         );
         object[part][field] = value.clone();
-        let owned = json!([{"manager": manager, "fieldsV1": {format!("f:{part}"): {format!("f:{field}"): {}}}}]);
+        let fields = json!({format!("f:{part}"): {format!("f:{field}"): {}}});
+        let mut owned = object["metadata"]["managedFields"]
+            .as_array()
+            .cloned()
+            .unwrap_or_default();
+        owned.retain(|entry| entry["fieldsV1"] != fields);
+        owned.push(json!({"manager": manager, "fieldsV1": fields}));
         object["metadata"] = json!({"uid": uid, "resourceVersion": self.version.to_string(), "managedFields": owned});
         let object = Document::of(object).unwrap();
         for detector in self.detectors.values_mut() {

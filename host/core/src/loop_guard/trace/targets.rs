@@ -31,7 +31,11 @@ pub struct TracedWrite {
 
 /// The objects that recent runs have written, the latest last.
 #[derive(Default)]
-pub(super) struct Targets(VecDeque<Target>);
+pub(super) struct Targets {
+    written: VecDeque<Target>,
+    /// The addresses and uids of the deleted ones.
+    deleted: VecDeque<(u64, String)>,
+}
 
 pub(super) struct Target {
     /// A hash of the resource, the name and the subresource.
@@ -76,7 +80,44 @@ pub(super) fn is_remark(path: &str) -> bool {
 
 impl Targets {
     pub(super) fn iter(&self) -> impl Iterator<Item = &Target> {
-        self.0.iter()
+        self.written.iter()
+    }
+
+    fn record_deletion(
+        &mut self,
+        target: String,
+        address: u64,
+        response: &str,
+        was_written: bool,
+    ) -> Effect {
+        // A server responds with the object, or with a `Status`.
+        let response: Value = serde_json::from_str(response).unwrap_or_default();
+        let uid = response
+            .pointer("/metadata/uid")
+            .or(response.pointer("/details/uid"));
+        let uid = uid.and_then(Value::as_str).unwrap_or_default().to_owned();
+        let is_again = self
+            .deleted
+            .iter()
+            .rfind(|(known, _)| *known == address)
+            .is_some_and(|(_, earlier)| *earlier != uid);
+        if self.deleted.len() >= MAX_TARGETS {
+            self.deleted.pop_front();
+        }
+        self.deleted.push_back((address, uid.clone()));
+        let act = if was_written {
+            Act::Toggles { target }
+        } else {
+            Act::Deletes { target }
+        };
+        Effect {
+            changes: vec![Change {
+                uid: uid.clone(),
+                part: Part::Gone,
+            }],
+            uid,
+            act: is_again.then_some(act),
+        }
     }
 
     pub(super) fn record(&mut self, write: TracedWrite, texts: &mut Texts) -> Effect {
@@ -88,19 +129,12 @@ impl Targets {
         } = write;
         let address = hash_of((&target, &subresource));
         let known = self
-            .0
+            .written
             .iter()
             .position(|known| known.address == address)
-            .and_then(|index| self.0.remove(index));
+            .and_then(|index| self.written.remove(index));
         let Some(body) = body else {
-            let changes = Vec::from_iter(known.map(|known| Change {
-                uid: known.uid,
-                part: Part::Gone,
-            }));
-            return Effect {
-                changes,
-                ..Effect::default()
-            };
+            return self.record_deletion(target, address, &response, known.is_some());
         };
         let Identifiers {
             uid,
@@ -122,8 +156,11 @@ impl Targets {
         };
         let (parts, act) = match known {
             Some(known) if known.uid == uid => written.compare(known, target, &body, texts),
-            Some(_) => (vec![Part::Appeared], Some(Act::Recreates { target })),
-            None => {
+            // A pool replaces the objects that others use up, and may reuse their names.
+            Some(_) if body.pointer("/metadata/generateName").is_none() => {
+                (vec![Part::Appeared], Some(Act::Recreates { target }))
+            }
+            _ => {
                 let (sent, fields, nothing) = (
                     Fields::of(&body),
                     Fields::parse(&written.response),
@@ -139,10 +176,10 @@ impl Targets {
                 )
             }
         };
-        if self.0.len() >= MAX_TARGETS {
-            self.0.pop_front();
+        if self.written.len() >= MAX_TARGETS {
+            self.written.pop_front();
         }
-        self.0.push_back(written);
+        self.written.push_back(written);
         let changes = parts
             .into_iter()
             .map(|part| Change {

@@ -20,10 +20,14 @@ pub(super) fn change_dependency(harness: &mut Harness) -> &mut Harness {
 fn retries_keep_the_origin_and_other_runs_get_a_new_one() {
     let mut harness = started();
     let first = origin(&harness);
-    assert_eq!(origin(harness.end("a", restart(1)).wait(1000)), first);
     assert_eq!(
-        origin(change_dependency(harness.end("a", restart(2)))),
-        first
+        origin(harness.end("a", restart(1)).wait(1000)).serial,
+        first.serial
+    );
+    let retry = origin(change_dependency(harness.end("a", restart(2))));
+    assert_eq!(
+        (retry.serial, retry.trigger),
+        (first.serial, RunTrigger::Change)
     );
     let second = origin(change_dependency(harness.succeed("a")));
     assert_eq!(
@@ -50,4 +54,28 @@ fn a_tick_lasts_until_a_run_completes_it_and_its_period_until_the_next_tick() {
         (later.trigger, later.period),
         (RunTrigger::Change, Some(at(60_000)))
     );
+}
+
+#[test]
+fn a_fatal_error_keeps_a_tick_and_a_wait_for_members_ends_it() {
+    let mut harness = started();
+    let failure = Failure {
+        reaction: crate::fault::Reaction::Fail,
+        request_name: String::new(),
+        is_caused_by_module: true,
+        ..failure(FaultKind::ResourceGeneric)
+    };
+    harness.succeed("a").wait(60_000).end(
+        "a",
+        Finish::Failed {
+            failure,
+            failures: 1,
+        },
+    );
+    assert_eq!(
+        origin(change_dependency(&mut harness)).trigger,
+        RunTrigger::Tick { time: at(60_000) }
+    );
+    await_members(&mut harness, "a", None);
+    assert_eq!(origin(harness.observe("a", 2)).trigger, RunTrigger::Change);
 }

@@ -57,3 +57,22 @@ fn a_tick_an_edit_and_a_deletion_do_not_wait() {
         assert_eq!(event(&mut harness).in_flight.len(), 1);
     }
 }
+
+#[test]
+fn an_object_that_keeps_changing_while_its_runs_rest_has_no_echoes() {
+    let mut harness = Harness::listed(configurator());
+    for second in 0..300 {
+        harness.wait(1000).observe("a", second / 6);
+        if !harness.in_flight.is_empty() {
+            let ticket = harness.ticket_of("a");
+            let outcome = RunOutcome {
+                has_written: true,
+                ..harness.finished(ticket, Finish::Succeeded)
+            };
+            let actions = harness.queue.end(ticket, outcome, harness.now);
+            harness.record(actions);
+        }
+    }
+    assert_eq!(harness.text.matches("start").count(), 49);
+    assert_eq!(harness.text.matches("loop").count(), 2);
+}

@@ -7,11 +7,18 @@ use crate::request::{KubernetesVerb, Operation};
 
 /// Plays a run that reads these names in its first phase and nothing in its second. Returns the name that its third phase generates.
 fn generated(read: &[&str], period: Option<Timestamp>) -> String {
+    generated_with(
+        read,
+        RunOrigin {
+            period,
+            ..RunOrigin::default()
+        },
+    )
+}
+
+fn generated_with(read: &[&str], origin: RunOrigin) -> String {
     let (mut run, _) = Run::start(start(phases(&["root", "next", "last"]), &["a"]), at(0));
-    run.set_origins([RunOrigin {
-        period,
-        ..RunOrigin::default()
-    }]);
+    run.set_origins([origin]);
     run.on_call(Ok(with_requests([get("pods")])), at(0));
     let mut result = result_for(&get("pods"));
     result.query_objects = read
@@ -47,4 +54,15 @@ fn a_name_changes_only_with_the_tick_or_when_a_read_has_returned_it() {
         second,
     ];
     assert_eq!(BTreeSet::from(names).len(), 5);
+}
+
+#[test]
+fn the_retry_of_a_tick_keeps_its_name_although_it_reads_that_object() {
+    let tick = RunOrigin {
+        trigger: RunTrigger::Tick { time: at(1) },
+        period: Some(at(1)),
+        ..RunOrigin::default()
+    };
+    let first = generated_with(&[], tick.clone());
+    assert_eq!(generated_with(&[&first], tick), first);
 }

@@ -15,6 +15,8 @@ pub enum Disturbance {
     Edit,
     ChangeSettings,
     DeleteFromPool,
+    /// A consumer takes an object out of the pool by removing its label.
+    ClaimFromPool,
     Overwrite,
     /// About half of the watches deliver nothing for some time.
     Lag {
@@ -36,7 +38,8 @@ impl Disturbance {
         match dice.below(20) {
             0..3 => Self::Edit,
             3..6 => Self::ChangeSettings,
-            6..8 => Self::DeleteFromPool,
+            6 => Self::DeleteFromPool,
+            7 => Self::ClaimFromPool,
             8 => Self::Overwrite,
             9..12 => Self::Lag {
                 seconds: dice.pick(&[2, 10, 45]),
@@ -66,6 +69,16 @@ impl Disturbance {
                     scene
                         .maps
                         .delete(&map.name_any(), &DeleteParams::default())
+                        .await?;
+                }
+            }
+            Self::ClaimFromPool => {
+                let patch =
+                    kube::api::Patch::Merge(serde_json::json!({"metadata": {"labels": null}}));
+                if let Some(map) = scene.generated(site, "pool").await?.first() {
+                    scene
+                        .maps
+                        .patch(&map.name_any(), &Default::default(), &patch)
                         .await?;
                 }
             }
