@@ -67,7 +67,8 @@ async fn a_status_whose_response_was_lost_is_corrected() -> Result<()> {
             .tap
             .faults
             .send_modify(|faults| faults.lagging = lagging);
-        pass(20).await;
+        // The client resends a request for about half a minute.
+        pass(90).await;
         assert_eq!(
             oracles::condition(&scene.configurator().await?, "Ready")["status"],
             ready

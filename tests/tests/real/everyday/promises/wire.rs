@@ -18,7 +18,8 @@ use super::journal::Journal;
 use super::oracles::Promise;
 use super::roles::{Access, Roles};
 
-const DELAYS: &[u64] = &[0, 0, 1, 3, 10, 40];
+/// The delays, in milliseconds. None is zero, because a loop that writes the time would end if a run took no time.
+const DELAYS: &[u64] = &[1, 1, 2, 3, 10, 40];
 
 pub struct Wire {
     pub server: Client,
