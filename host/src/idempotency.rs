@@ -31,7 +31,7 @@ use futures::{StreamExt as _, TryStreamExt as _, stream};
 use parking_lot::{Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
 
-use self::run_keys::ChosenKey;
+use self::run_keys::{ChosenKey, StoredKey};
 use crate::clock::SharedClock;
 use crate::executor::IdempotencyKeys;
 use crate::seal::{HostKey, StateKey};
@@ -60,8 +60,8 @@ pub(crate) struct Effects {
     clock: SharedClock,
     /// The store keys of requests that got a response but that the host could not remove yet.
     completed: Mutex<HashSet<String>>,
-    /// The stored run keys that this worker uses, with their keys in the config store, by the uid of the object.
-    run_keys: Mutex<HashMap<String, (ChosenKey, String)>>,
+    /// The stored run keys that this worker uses, by the uid of the object.
+    run_keys: Mutex<HashMap<String, StoredKey>>,
 }
 
 /// The effects that one run has read so far.

@@ -28,6 +28,14 @@ pub(crate) struct ChosenKey {
     pub(crate) used: RunKey,
 }
 
+/// The record of a run's key for one object.
+pub(super) struct StoredKey {
+    chosen: ChosenKey,
+    /// The key of the record in the config store.
+    record: String,
+    run_id: String,
+}
+
 impl Effects {
     /// Chooses the key of an unfinished run with the same cause, or else the run's `own` key.
     ///
@@ -70,7 +78,11 @@ impl Effects {
         module: &Module,
         own: RunKey,
     ) -> Result<Option<RunKey>, Fault> {
-        let chosen = self.run_keys.lock().get(&member.uid).map(|(key, _)| *key);
+        let chosen = self
+            .run_keys
+            .lock()
+            .get(&member.uid)
+            .map(|stored| stored.chosen);
         if let Some(chosen) = chosen.filter(|chosen| chosen.own == own) {
             return Ok(Some(chosen.used));
         }
@@ -92,7 +104,11 @@ impl Effects {
         let cipher = cipher_of(self.key.get().await?);
         let found = open(&cipher, &purpose(run, key, &record.cause), sealed);
         if let Some(used) = found {
-            let entry = (ChosenKey { own, used }, key.clone());
+            let entry = StoredKey {
+                chosen: ChosenKey { own, used },
+                record: key.clone(),
+                run_id: run.id().to_owned(),
+            };
             self.run_keys.lock().insert(member.uid.clone(), entry);
         }
         Ok(found)
@@ -122,15 +138,26 @@ impl Effects {
                 object.pending.insert(key.clone(), sealed.clone());
                 writes.push(Write::Put(key.clone(), sealed));
             }
-            self.run_keys.lock().insert(uid.clone(), (chosen, key));
+            let entry = StoredKey {
+                chosen,
+                record: key,
+                run_id: run.id().to_owned(),
+            };
+            self.run_keys.lock().insert(uid.clone(), entry);
         }
         Ok(writes)
     }
 
     /// Removes the key of a run that has succeeded, so that the next run has new numbers.
     pub(crate) async fn remove_run_key(&self, run: &Run, fences: &[Fence]) {
-        let take = |member: &RunMember| Some(self.run_keys.lock().remove(&member.uid)?.1);
-        let keys = Vec::from_iter(run.members().iter().filter_map(take));
+        let take = |member: &RunMember| Some(self.run_keys.lock().remove(&member.uid)?.record);
+        let mut keys = Vec::from_iter(run.members().iter().filter_map(take));
+        // An object that has left the batch would bring the key back to those that succeeded.
+        if run.configurator().batch.is_some() && !run.members().is_empty() {
+            let mut all = self.run_keys.lock();
+            let departed = all.extract_if(|_, stored| stored.run_id == run.id());
+            keys.extend(departed.map(|(_, stored)| stored.record));
+        }
         if keys.is_empty() {
             return;
         }
