@@ -207,7 +207,7 @@ fn a_configurator_stays_in_its_namespace() {
 
 #[test]
 fn a_machine_refuses_fresh_numbers() {
-    let machine = json!({"initial": "Idle", "phases": [{"name": "Idle", "stable": true}, {"name": "Interrupted", "stable": true}]});
+    let machine = json!({"initial": "Idle", "phases": [{"name": "Idle", "stable": true}]});
     check(
         |object| {
             json_patch::merge(

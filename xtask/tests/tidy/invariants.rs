@@ -157,6 +157,7 @@ fn only_the_listed_files_branch_on_the_kind_of_a_fault() {
             host/core/src/authorization.rs
             host/core/src/ceiling.rs
             host/core/src/plan.rs
+            host/core/src/queue/outcomes.rs
             host/core/src/run/leaf.rs
             host/core/src/run/rounds.rs
             host/etcd/src/lib.rs

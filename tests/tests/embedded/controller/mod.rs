@@ -5,6 +5,7 @@ mod endpoints;
 mod failures;
 mod finalizers;
 mod fixture;
+mod lost_status;
 mod misbehavior;
 mod parameters;
 mod readiness;

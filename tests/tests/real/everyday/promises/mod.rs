@@ -13,8 +13,6 @@ mod scene;
 mod troubles;
 mod wire;
 
-use std::sync::atomic::Ordering::Relaxed;
-
 use anyhow::{Result, ensure};
 use configurator_tests::controlplane::ControlPlaneOptions;
 use futures::future::join_all;
@@ -22,7 +20,7 @@ use futures::future::join_all;
 use self::disturbances::Disturbance;
 use self::scene::Scene;
 use self::troubles::Trouble;
-use super::pass;
+
 use crate::deploy::cluster::Cluster;
 
 #[test]
@@ -51,30 +49,6 @@ async fn promises_hold_under_the_printed_roles() -> Result<()> {
     let reports = String::from_iter(join_all(scenes).await.into_iter().flatten());
     ensure!(reports.is_empty(), "{reports}");
     Ok(())
-}
-
-#[tokio::test(start_paused = true)]
-async fn a_status_whose_response_was_lost_is_corrected() -> Result<()> {
-    let mut scene = Scene::open(None, 0).await?;
-    scene.start().await?;
-    pass(5).await;
-    scene.kill_hosts().await?;
-    // The next host reports that it is listing, and then returns to the status that it found.
-    scene.wire.losses.store(u32::MAX, Relaxed);
-    scene.start_hosts().await?;
-    for (lagging, ready) in [(u8::MAX, "Unknown"), (0, "True")] {
-        scene
-            .tap
-            .faults
-            .send_modify(|faults| faults.lagging = lagging);
-        // The client resends a request for about half a minute.
-        pass(90).await;
-        assert_eq!(
-            oracles::condition(&scene.configurator().await?, "Ready")["status"],
-            ready
-        );
-    }
-    scene.kill_hosts().await
 }
 
 /// Plays a scene. If it breaks promises, prints its history and returns them.
