@@ -57,7 +57,8 @@ impl RunObserver for PausedRunObserver {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+// The observer learns that a run resumed only at its next call. On a second thread, another run could pause in between.
+#[tokio::test(flavor = "multi_thread", worker_threads = 1)]
 async fn delayed_runs_share_a_part_of_the_response_memory() -> Result<()> {
     let paused = PausedRunObserver::default();
     let observer = paused.clone();
