@@ -2,12 +2,23 @@
 //!
 //! The owner is the object whose run returns the set. A member is a Kubernetes object, a config store key or a secret.
 
+#[doc(hidden)]
+pub mod admission;
+#[doc(hidden)]
+pub mod adoption;
 pub mod check;
 pub mod difference;
+mod field_paths;
+#[doc(hidden)]
+pub mod hand_edits;
 pub mod history;
 pub mod managed_fields;
 pub mod marks;
 mod normalize;
+#[doc(hidden)]
+pub mod ownership;
+#[doc(hidden)]
+pub mod replacement;
 pub mod store_mark;
 pub mod writes;
 
@@ -130,7 +141,7 @@ pub struct SecretContent {
     pub partition: Option<String>,
 }
 
-/// The policy for a field that another field manager owns and that the entry sets to a different value.
+/// The policy for a field that another field manager owns, that the set never owned, and that the entry sets to a different value.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum OnConflict {

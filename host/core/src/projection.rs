@@ -100,6 +100,11 @@ impl Projection {
         }
     }
 
+    /// Replaces the values at the configured paths with null.
+    pub(crate) fn erase(&self, object: &mut Value) {
+        self.configured().for_each(|path| erase(path, object));
+    }
+
     /// Also keeps `metadata.generation`.
     pub fn keep_generation(&mut self) {
         if !self.keeps_all() {
@@ -157,6 +162,19 @@ fn first<'v>(path: &[Segment], value: &'v Value) -> Option<&'v Value> {
         (Segment::Wildcard, Value::Array(items)) => items.iter().find_map(|item| first(rest, item)),
         _ => None,
     }
+}
+
+fn erase(path: &[Segment], value: &mut Value) {
+    let Some((segment, rest)) = path.split_first() else {
+        return drop(value.take());
+    };
+    let selected = match (segment, value) {
+        (Segment::Field(name), value) => Vec::from_iter(value.get_mut(name)),
+        (Segment::Index(index), value) => Vec::from_iter(value.get_mut(*index)),
+        (Segment::Wildcard, Value::Object(fields)) => fields.values_mut().collect(),
+        (Segment::Wildcard, value) => value.as_array_mut().into_iter().flatten().collect(),
+    };
+    selected.into_iter().for_each(|value| erase(rest, value));
 }
 
 fn select(path: &[Segment], value: &Value) -> Option<Value> {
