@@ -42,7 +42,8 @@ pub struct SetsSpec {
     pub idle_after: Duration,
     /// The field managers whose fields the set takes over when an object becomes a member through `on-existing: adopt`. `*` matches any
     /// number of characters. The host removes fields that these managers have set and that the entry does not mention. Other managers keep
-    /// their fields. Defaults to the managers of kubectl, Helm, and sets that have released the object.
+    /// their fields. The default list also stands for any manager that owns the entry's selector, containers or data keys. Any other list is
+    /// exact.
     #[serde(default = "default_adopted_managers")]
     #[schemars(length(max = 64))]
     pub adopted_managers: Vec<String>,

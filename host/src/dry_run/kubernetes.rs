@@ -20,7 +20,7 @@ use tokio::sync::Mutex;
 use super::change::{Approximation, ChangeAction};
 use super::diff::diff_objects;
 use super::{Journal, UnsentSink, dry_run_client};
-use crate::cluster::faults::fault_of;
+use crate::cluster::faults::{fault_of, is_immutable};
 use crate::objects::text;
 use crate::sinks::kubernetes::{KubernetesSink, metadata};
 use crate::sinks::{Scope, Sink, misrouted};
@@ -293,7 +293,11 @@ impl DryRunKubernetes {
                     || self.changes_object("namespaces", &request.namespace).await
             }
             // The server has not stored the earlier write, with which a set claims this field in order to remove it.
-            422 if earlier.is_some() && fault.message.contains(".rollingUpdate: ") => {
+            422 if earlier.is_some_and(|earlier| {
+                marks::set_of(earlier).is_some() && !is_immutable(fault)
+                    || fault.message.contains(".rollingUpdate: ")
+            }) =>
+            {
                 return Some(Approximation::EarlierWrite);
             }
             400 | 422 | 500 => self.changes_schema(request).await,

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::desired::check::CheckedSet;
 use configurator_core::desired::marks::{Marks, SetId};
+use configurator_core::desired::replacement::Purpose;
 use configurator_core::desired::{DesiredEntry, OnConflict};
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
@@ -22,25 +23,26 @@ use serde_json::Value;
 use tracing::Instrument as _;
 
 use super::containers::Survivors;
+use super::inventory::receipts::Receipt;
 use super::kinds::{KindName, ServedKind, ServedKinds};
-use super::live::LiveSet;
+use super::live::{LiveSet, object_of};
 use super::member_cache::MemberCache;
+use super::refusals::Refusal;
 use super::requests::{MemberRequests, Target};
 use super::snapshot::{ReadSource, generation};
 use super::stores::{Stores, if_found};
+use super::turn::Goal;
 use crate::clock::SharedClock;
 use crate::executor::Executor;
 use crate::executor::scope_for;
 use crate::metrics::Metrics;
 use crate::objects::text;
 use crate::redaction::Redactor;
+use crate::seal::StateKey;
 use crate::shards::Permit;
 use crate::sinks::configstore::Companion;
 use crate::sinks::response_budget::RunResponses;
 use crate::watched::without_managed_fields;
-
-/// The message text with which servers reject an apply that conflicts with another field manager.
-pub(super) const FIELD_CONFLICT_MESSAGE: &str = "Apply failed with";
 
 /// Executes the actions of one run.
 #[derive(Clone, Copy)]
@@ -65,8 +67,10 @@ pub(super) struct PreparedAction {
     kind: Option<ServedKind>,
     /// The kind that the entry names, if the API did not serve it at the last lookup.
     name: Option<KindName>,
-    version: Option<u64>,
+    pub(super) version: Option<u64>,
     generation: Option<u64>,
+    /// True if the member has `spec.replicas`.
+    pub(super) has_replicas: bool,
     /// The nonce of a member whose uid the inventory does not have yet.
     pub(super) unconfirmed: Option<String>,
     pub(super) step: PreparedStep,
@@ -89,6 +93,7 @@ pub(super) enum PreparedStep {
     Mark(u64),
     Delete {
         uid: String,
+        purpose: Purpose,
         is_marked_for_pruning: bool,
     },
     Release,
@@ -102,6 +107,11 @@ pub(super) struct Entry {
     pub(super) digest: String,
     pub(super) set: SetId,
     pub(super) object_set: ObjectRef,
+    pub(super) receipt: Arc<Receipt>,
+    /// The key of the hashes in the receipt.
+    pub(super) key: StateKey,
+    /// True if the member is a Job that has completed the entry's object.
+    pub(super) has_completed: bool,
 }
 
 /// The outcome of an action.
@@ -112,6 +122,8 @@ pub(super) enum ActionOutcome {
     Created(Document),
     /// The host repaired a drifted member. If another manager owned its fields, the string holds the server's conflict message.
     Repaired(Box<Value>, Option<String>),
+    /// The host left the drift at these JSON pointers, because only a replacement could repair it.
+    Unrepaired(Box<Value>, Vec<String>),
     /// The API does not serve the kind.
     NoKind,
     /// The API has stopped serving the version of the entry. Another version may serve the member.
@@ -124,7 +136,7 @@ pub(super) enum ActionOutcome {
 
 impl PreparedAction {
     /// Prepares an action. Returns `None` if the action changes only the inventory, or if the set lacks the entry or member to apply.
-    pub(super) fn new(action: &Action, live: &LiveSet) -> Option<Self> {
+    pub(super) fn new(action: &Action, live: &LiveSet, goal: Goal<'_>) -> Option<Self> {
         let desired = live.desired.as_ref();
         let key = match action {
             Action::Apply { entry, .. } => &desired?.checked.graph.entries().get(*entry)?.key,
@@ -154,6 +166,9 @@ impl PreparedAction {
                     digest: entry.digest.clone(),
                     set: live.id.clone(),
                     object_set: live.stored.object_set.clone(),
+                    receipt: live.stored.receipts.get(&member?.nonce),
+                    key: desired.key.clone(),
+                    has_completed: live.has_completed(key),
                 });
                 match uid {
                     None => PreparedStep::Create(prepared),
@@ -170,6 +185,10 @@ impl PreparedAction {
             Action::Mark(..) => PreparedStep::Mark(live.stored.version),
             Action::Delete(_, uid) => PreparedStep::Delete {
                 uid: uid.clone(),
+                purpose: match goal {
+                    Goal::Desired(..) if desired?.entry_of(key).is_some() => Purpose::Replacement,
+                    Goal::Desired(policy, ..) | Goal::Empty(policy, _) => Purpose::Removal(policy),
+                },
                 is_marked_for_pruning,
             },
             Action::Release(..) => PreparedStep::Release,
@@ -183,6 +202,7 @@ impl PreparedAction {
             name: unserved.and_then(|(entry, _)| KindName::of(entry)),
             version: seen.and_then(|seen| seen.version),
             generation: seen.and_then(|seen| seen.generation),
+            has_replicas: seen.is_some_and(|seen| seen.replicas.is_some()),
             unconfirmed: member
                 .filter(|member| member.uid.is_none())
                 .map(|member| member.nonce.clone()),
@@ -310,12 +330,7 @@ impl MemberActions<'_> {
                 if *is_marked_for_pruning {
                     self.send(key, &requests.unmark(member, uid)?).await?;
                 }
-                let update = super::updates::Update {
-                    actions: self,
-                    member,
-                    entry,
-                    uid,
-                };
+                let update = super::updates::Update::new(self, member, entry, uid)?;
                 if *is_drift
                     && !*is_adopted
                     && !*is_marked_for_pruning
@@ -339,11 +354,13 @@ impl MemberActions<'_> {
             }
             PreparedStep::Delete {
                 uid,
+                purpose,
                 is_marked_for_pruning,
             } => {
+                self.check_removal(member, *purpose).await?;
                 let version = prepared.version.filter(|_| *is_marked_for_pruning);
                 let version = version.map(|version| version.to_string());
-                let operation = requests.delete(member, uid, version.as_deref())?;
+                let operation = requests.delete(member, uid, version.as_deref(), *purpose)?;
                 match self.send(key, &operation).await {
                     Err(fault)
                         if !matches!(
@@ -380,7 +397,14 @@ impl MemberActions<'_> {
         entry: &Entry,
         start: impl Future<Output = ()>,
     ) -> Result<ActionOutcome, Fault> {
-        let operation = self.apply(member, entry, Target::Absent, entry.forces_conflicts());
+        let operation = entry.created().and_then(|object| {
+            self.apply(
+                member,
+                (entry, &object),
+                Target::Absent,
+                entry.forces_conflicts(),
+            )
+        });
         start.await;
         match self.fetch_object(member.0, &operation?).await {
             Ok(Some(object)) => Ok(ActionOutcome::Created(object)),
@@ -393,7 +417,7 @@ impl MemberActions<'_> {
     pub(super) fn apply(
         self,
         member: (&MemberKey, &ServedKind),
-        entry: &Entry,
+        (entry, object): (&Entry, &Document),
         target: Target<'_>,
         force: bool,
     ) -> Result<AuthorizedOperation, Fault> {
@@ -404,13 +428,7 @@ impl MemberActions<'_> {
             nonce: &entry.nonce,
             digest: &entry.digest,
         };
-        let Some(declared) = entry.declared() else {
-            return Err(Fault::new(
-                FaultKind::ResourceGeneric,
-                "the set has no such entry",
-            ));
-        };
-        MemberRequests { run: self.run }.apply(member, declared, marks, target, force)
+        MemberRequests { run: self.run }.apply(member, object, marks, target, force)
     }
 
     /// Sends a write. If the member is not in the state that the write expects, reads the member.
@@ -435,7 +453,8 @@ impl MemberActions<'_> {
             )),
             Ok(None) => self.observe(member).await,
             Err(fault)
-                if fault.kind == FaultKind::ResourceConflict && !is_field_conflict(&fault) =>
+                if fault.kind == FaultKind::ResourceConflict
+                    && Refusal::of(&fault) != Refusal::FieldConflict =>
             {
                 self.observe(member).await
             }
@@ -476,7 +495,7 @@ impl MemberActions<'_> {
         Ok(object.as_ref().and_then(object_in))
     }
 
-    async fn fetch_object(
+    pub(super) async fn fetch_object(
         self,
         name: &(impl Display + ?Sized),
         operation: &AuthorizedOperation,
@@ -538,7 +557,15 @@ impl Entry {
         self.desired.set.entries.get(self.index)
     }
 
-    /// Returns whether the entry takes fields from other managers.
+    /// Returns the declaration, and its object.
+    pub(super) fn object(&self) -> Result<(&DesiredEntry, &Document), Fault> {
+        let both = self
+            .declared()
+            .and_then(|entry| Some((entry, object_of(entry)?)));
+        both.ok_or_else(|| Fault::new(FaultKind::ResourceGeneric, "the set has no such entry"))
+    }
+
+    /// Returns whether the entry takes fields that the set never owned from other managers.
     pub(super) fn forces_conflicts(&self) -> bool {
         self.declared()
             .is_some_and(|entry| entry.on_conflict == OnConflict::Force)
@@ -549,9 +576,4 @@ impl Entry {
 pub(super) fn object_in(response: &Document) -> Option<Value> {
     let object = without_managed_fields(response.as_str()).ok();
     object.filter(|object| !text(object, "/metadata/uid").is_empty())
-}
-
-/// Returns whether a server rejected an apply because other managers own its fields.
-pub(super) fn is_field_conflict(fault: &Fault) -> bool {
-    fault.kind == FaultKind::ResourceConflict && fault.message.contains(FIELD_CONFLICT_MESSAGE)
 }

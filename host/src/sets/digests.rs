@@ -12,16 +12,18 @@ pub(super) struct Digests {
     /// The digest of everything that the set's validation depends on.
     pub(super) all: String,
     pub(super) entries: Vec<String>,
+    /// The key of these hashes.
+    pub(super) key: StateKey,
 }
 
 impl Digests {
     pub(super) fn of(key: &StateKey, request: &SetRequest) -> Self {
         let set = &request.set;
-        let digest = |entry: &DesiredEntry| {
-            let text = serde_json::to_string(entry).unwrap_or_default();
-            key.seal(&[b"entry", text.as_bytes()])
-        };
-        let entries: Vec<String> = set.entries.iter().map(digest).collect();
+        let entries: Vec<String> = set
+            .entries
+            .iter()
+            .map(|entry| digest_of_entry(key, entry))
+            .collect();
         let others = (
             &set.orders,
             &set.pre_terminate,
@@ -33,7 +35,13 @@ impl Digests {
         let parts: Vec<&[u8]> = parts.chain(entries.iter().map(String::as_bytes)).collect();
         Self {
             all: key.seal(&parts),
+            key: key.clone(),
             entries,
         }
     }
+}
+
+pub(super) fn digest_of_entry(key: &StateKey, entry: &DesiredEntry) -> String {
+    let text = serde_json::to_string(entry).unwrap_or_default();
+    key.seal(&[b"entry", text.as_bytes()])
 }

@@ -1,52 +1,157 @@
-//! Remembers that a Job has completed, because Kubernetes deletes a Job with `ttlSecondsAfterFinished` afterwards.
+//! Remembers that a Job has completed, because Kubernetes deletes a Job with `ttlSecondsAfterFinished` afterwards, and backup tools do not
+//! restore a completed one.
 
-use configurator_core::desired::marks;
+use configurator_core::desired::{DesiredSet, marks};
 use configurator_core::field;
+use configurator_core::graph::entry::{OnExisting, OnImmutable};
 use configurator_core::graph::health::health;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::graph::observation::Health;
 use serde_json::Value;
 
-use super::live::LiveSet;
+use super::applied::keyed_hash;
+use super::digests::digest_of_entry;
+use super::inventory::receipts::CompletedJob;
+use super::live::{CompiledSet, LiveSet, object_of};
+
+/// The largest number of dependencies with which the host recognizes an earlier form of an entry.
+const MAX_EARLIER_DEPENDENCIES: usize = 64;
 
 pub(super) fn is_job(key: &MemberKey) -> bool {
     key.group_kind() == ("batch", "Job")
 }
 
-impl LiveSet {
-    /// Records whether this object is a completed Job that expires. Returns whether the record has changed.
-    pub(super) fn observe_job(&mut self, key: &MemberKey, object: &Value) -> bool {
-        if !is_job(key) || field::at(object, "/spec/ttlSecondsAfterFinished").is_none() {
-            return false;
+/// A member that is a Job, and its current entry.
+struct JobEntry {
+    nonce: String,
+    digest: String,
+    /// The hash of the entry's object. Other options or dependencies do not make it another Job.
+    object: String,
+    earlier_digests: Box<[String]>,
+    is_create_only: bool,
+}
+
+impl CompiledSet {
+    /// Lets the host recognize a Job without a receipt after its entry has gained dependencies or `on-immutable`. That happens when the host
+    /// and the module are upgraded together. `returned` is the set as the handler returned it.
+    pub(super) fn add_earlier_digests(&mut self, returned: &DesiredSet) {
+        let entries = self
+            .checked
+            .graph
+            .entries()
+            .iter()
+            .zip(&returned.entries)
+            .zip(&mut self.entries);
+        for ((_, entry), compiled) in entries.filter(|((member, _), _)| is_job(&member.key)) {
+            let (mut earlier, mut digests) = (entry.clone(), Vec::new());
+            for count in (0..=entry.depends_on.len().min(MAX_EARLIER_DEPENDENCIES)).rev() {
+                earlier.depends_on.truncate(count);
+                for policy in [OnImmutable::Fail, OnImmutable::Recreate] {
+                    earlier.on_immutable = policy;
+                    digests.push(digest_of_entry(&self.key, &earlier));
+                }
+            }
+            compiled.earlier_digests = digests.into();
         }
-        self.has_expiring_jobs = true;
-        let member = self
-            .members
-            .get(key)
-            .and_then(|known| known.member.as_ref());
-        let Some(member) =
-            member.filter(|member| marks::annotation(object, marks::NONCE) == Some(&member.nonce))
+    }
+}
+
+impl LiveSet {
+    fn job_entry(&self, key: &MemberKey) -> Option<JobEntry> {
+        let set = self.desired.as_ref().filter(|_| is_job(key))?;
+        let (entry, compiled) = set.entry_of(key)?;
+        Some(JobEntry {
+            nonce: self.members.get(key)?.member.as_ref()?.nonce.clone(),
+            digest: compiled.digest.clone(),
+            earlier_digests: compiled.earlier_digests.clone(),
+            is_create_only: entry.on_existing == OnExisting::CreateOnly,
+            object: keyed_hash(&set.key, &object_of(entry)?.to_value().to_string()),
+        })
+    }
+
+    /// Records whether this object is a completed Job. Returns whether the record has changed.
+    pub(super) fn observe_job(&mut self, key: &MemberKey, object: &Value) -> bool {
+        let Some(job) = self
+            .job_entry(key)
+            .filter(|job| marks::annotation(object, marks::NONCE) == Some(&job.nonce))
         else {
             return false;
         };
-        let digest = marks::digest_of(object).filter(|_| health(object, false) == Health::Ready);
-        let has_changed = self.stored.completions.set(&member.nonce, digest);
+        let expires = field::at(object, "/spec/ttlSecondsAfterFinished").is_some();
+        self.has_expiring_jobs |= expires;
+        let is_complete = health(object, false) == Health::Ready;
+        let digest = marks::digest_of(object);
+        let is_current = job.is_create_only
+            || self.completion_of(&job).is_some()
+            || job
+                .earlier_digests
+                .iter()
+                .any(|earlier| digest == Some(earlier));
+        let digest = if is_current {
+            Some(&*job.digest)
+        } else {
+            digest
+        };
+        let completed = CompletedJob {
+            object: job.object,
+            inventory: (!expires).then(|| self.stored.uid().to_owned()),
+        };
+        let mut has_changed = self
+            .stored
+            .completions
+            .set(&job.nonce, digest.filter(|_| expires && is_complete));
+        if !is_complete || digest == Some(&job.digest) {
+            has_changed |= self.stored.receipts.update(&job.nonce, |receipt| {
+                receipt.completed = is_complete.then_some(completed)
+            });
+        }
         self.update_done(key);
         has_changed
     }
 
-    /// Tells the plans whether the Job of the current entry has completed.
+    /// Returns whether a Job has completed the object of its current entry.
+    pub(super) fn has_completed(&self, key: &MemberKey) -> bool {
+        self.job_entry(key)
+            .is_some_and(|job| self.completion_of(&job).is_some())
+    }
+
+    fn completion_of(&self, job: &JobEntry) -> Option<CompletedJob> {
+        self.stored
+            .receipts
+            .get(&job.nonce)
+            .completed
+            .clone()
+            .filter(|completed| job.is_create_only || completed.object == job.object)
+    }
+
+    /// Tells the plans whether the Job of the current entry may be absent. A Job that a person deletes runs again.
     pub(super) fn update_done(&mut self, key: &MemberKey) {
-        let entry = self
-            .desired
-            .as_ref()
-            .and_then(|desired| desired.entry_of(key));
-        let known = self.members.get_mut(key);
-        let both = known.member.as_ref().zip(entry);
-        known.is_done = both.is_some_and(|(member, (_, entry))| {
-            self.stored
-                .completions
-                .confirm(&member.nonce, &entry.digest)
+        let is_done = self.job_entry(key).is_some_and(|job| {
+            let completions = &self.stored.completions;
+            if self
+                .completion_of(&job)
+                .is_some_and(|completed| completed.inventory.as_deref() != Some(self.stored.uid()))
+                || job.is_create_only && completions.has(&job.nonce)
+                || job
+                    .earlier_digests
+                    .iter()
+                    .any(|digest| completions.contains(&job.nonce, digest))
+            {
+                self.stored.completions.set(&job.nonce, Some(&job.digest));
+            }
+            let is_done = self.stored.completions.confirm(&job.nonce, &job.digest);
+            if is_done {
+                // An earlier release, or a new state key, has left no receipt.
+                let completed = CompletedJob {
+                    object: job.object,
+                    inventory: None,
+                };
+                self.stored
+                    .receipts
+                    .update(&job.nonce, |receipt| receipt.completed = Some(completed));
+            }
+            is_done
         });
+        self.members.get_mut(key).is_done = is_done;
     }
 }

@@ -7,9 +7,8 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
 use configurator_core::desired::check::CheckedSet;
-use configurator_core::desired::difference::difference;
 use configurator_core::desired::marks::{self, SetId};
-use configurator_core::desired::{Content, DesiredEntry, store_mark};
+use configurator_core::desired::{Content, DesiredEntry};
 use configurator_core::document::Document;
 use configurator_core::field;
 use configurator_core::graph::member::MemberKey;
@@ -32,6 +31,7 @@ use super::snapshot::{MemberSnapshot, ReadSource, content_hash, is_known};
 use super::status::Revisions;
 use crate::objects::text;
 use crate::readiness::ReadyWhen;
+use crate::seal::StateKey;
 
 /// The inventory of a set, the observed state of its members, and the entries that a handler last returned.
 pub(crate) struct LiveSet {
@@ -69,6 +69,8 @@ pub(crate) struct CompiledSet {
     pub(crate) checked: Arc<CheckedSet>,
     /// The digest of all entries.
     pub(crate) digest: String,
+    /// The key of the digests.
+    pub(super) key: StateKey,
     /// The compiled entries, in the order in which the handler returned them.
     pub(super) entries: Vec<CompiledEntry>,
     by_key: HashMap<MemberKey, usize>,
@@ -82,6 +84,8 @@ pub(crate) struct CompiledSet {
 pub(crate) struct CompiledEntry {
     /// The digest of the entry.
     pub(crate) digest: String,
+    /// For a Job, the digests that the entry may have had with fewer options.
+    pub(super) earlier_digests: Box<[String]>,
     /// The kind of the entry's object, or `None` if the API did not serve it at the last lookup.
     pub(crate) kind: Option<ServedKind>,
     pub(super) conditions: Conditions,
@@ -94,19 +98,18 @@ pub(super) struct Conditions {
 }
 
 impl CompiledSet {
-    /// Compiles the expressions of a checked set. `digests` and `kinds` are indexed like the entries.
+    /// Compiles the expressions of a checked set. `kinds` is indexed like the entries.
     ///
     /// # Errors
     /// Fails on the first expression that does not compile. The message names its entry.
-    pub(crate) fn new(
+    pub(super) fn new(
         checked: Arc<CheckedSet>,
-        digest: String,
-        digests: Vec<String>,
+        digests: Digests,
         kinds: Vec<Option<ServedKind>>,
     ) -> Result<Self, String> {
         let set = &checked.set.entries;
         let mut entries = Vec::with_capacity(set.len());
-        for ((entry, digest), kind) in set.iter().zip(digests).zip(kinds) {
+        for ((entry, digest), kind) in set.iter().zip(digests.entries).zip(kinds) {
             let entry_error = |error: String| format!("entry {:?}: {error}", entry.name);
             let default = match &entry.content {
                 Content::Kubernetes(_) => Readiness::Healthy,
@@ -120,6 +123,7 @@ impl CompiledSet {
             });
             entries.push(CompiledEntry {
                 digest,
+                earlier_digests: Box::default(),
                 kind,
                 conditions: Conditions {
                     ready_when: ReadyWhen::new(ready_when).map_err(entry_error)?,
@@ -135,7 +139,8 @@ impl CompiledSet {
             by_key: by_key.collect(),
             waits_for_status: false,
             checked,
-            digest,
+            digest: digests.all,
+            key: digests.key,
             entries,
         })
     }
@@ -143,6 +148,7 @@ impl CompiledSet {
     pub(super) fn digests(&self) -> Digests {
         Digests {
             all: self.digest.clone(),
+            key: self.key.clone(),
             entries: Vec::from_iter(self.entries.iter().map(|entry| entry.digest.clone())),
         }
     }
@@ -284,16 +290,14 @@ impl LiveSet {
         let is_unwatched = key.partition().is_none()
             && marks::configurator_of(object) != Some(&self.stored.configurator)
             && seen.settled != Some(content);
+        let differs = self.compare(key, object, source, seen.settled == Some(content));
         let desired = self
             .desired
             .as_ref()
             .and_then(|desired| desired.entry_of(key));
         let (differs, health) = match desired {
             None => (false, Health::Ready),
-            Some((entry, desired)) => (
-                is_unwatched || desired.differs(entry, object, &seen, content),
-                self.health(desired, object, &seen),
-            ),
+            Some((_, desired)) => (is_unwatched || differs, self.health(desired, object, &seen)),
         };
         if !differs {
             seen.settled = Some(content);
@@ -532,39 +536,6 @@ fn is_same(before: &Presence, after: &Presence) -> bool {
                 && before.health == after.health
         }
         (before, after) => before == after,
-    }
-}
-
-impl CompiledEntry {
-    fn differs(
-        &self,
-        entry: &DesiredEntry,
-        object: &Value,
-        seen: &MemberSnapshot,
-        content: u64,
-    ) -> bool {
-        if seen.digest.as_deref() != Some(&*self.digest) {
-            return true;
-        }
-        if seen.settled == Some(content) {
-            return false;
-        }
-        let Some(desired) = object_of(entry) else {
-            // An external change to a generated secret is permanent and does not count as drift.
-            let is_generated =
-                matches!(&entry.content, Content::Secret(secret) if secret.value.is_none());
-            return store_mark::is_changed(object)
-                && !(is_generated && object.get("version").is_some());
-        };
-        let mut desired = desired.to_value();
-        super::ignored_paths(entry).copy(object, &mut desired);
-        // A server ignores the status in an apply if the kind has the subresource.
-        if let Value::Object(fields) = &mut desired
-            && self.kind.as_ref().is_some_and(|kind| kind.has_status)
-        {
-            fields.remove("status");
-        }
-        difference(&desired, object).is_some()
     }
 }
 

@@ -10,10 +10,13 @@
 
 mod abandonment;
 mod actions;
+mod applied;
 mod containers;
 mod corrections;
 mod deletion;
 mod digests;
+mod drift_events;
+mod dry_runs;
 mod idle;
 mod inspection;
 mod inventory;
@@ -29,6 +32,7 @@ mod pre_terminate;
 mod preview;
 mod reconcile;
 mod recreation;
+mod refusals;
 mod registry;
 mod requests;
 mod snapshot;

@@ -44,7 +44,9 @@ impl SetRun<'_> {
             for action in planned.actions {
                 if action.is_inventory_write() {
                     set.members.record(action, || "planned".to_owned());
-                } else if !has_records && let Some(prepared) = PreparedAction::new(&action, set) {
+                } else if !has_records
+                    && let Some(prepared) = PreparedAction::new(&action, set, goal)
+                {
                     if let Action::Apply { .. } = action {
                         written.insert(prepared.key.clone());
                     }

@@ -398,13 +398,13 @@ impl<'a> SetRun<'a> {
             taken_names: &taken,
             is_namespaced: &is_namespaced,
         })?;
-        let Digests { all, entries } = digests;
+
         let options = configurator.sets.as_deref();
         checked
             .graph
             .set_prunes_early(options.is_some_and(|options| options.prune_early));
-        let mut compiled =
-            CompiledSet::new(Arc::new(checked), all, entries, kinds).map_err(invalid)?;
+        let mut compiled = CompiledSet::new(Arc::new(checked), digests, kinds).map_err(invalid)?;
+        compiled.add_earlier_digests(set);
         compiled.waits_for_status = options.is_some_and(|options| options.wait_for_status);
         permissions::check_entries(self.run, &compiled)?;
         Ok(compiled)

@@ -1,79 +1,121 @@
-//! Checks the replacement of a member before the host deletes the member to recreate it.
+//! Gathers the facts from which [`replacement`](configurator_core::desired::replacement) decides whether the host may delete a member.
 
-use configurator_core::fault::{Fault, FaultKind};
+use std::collections::BTreeMap;
+
+use configurator_core::desired::ownership::omits_replicas;
+use configurator_core::desired::replacement::{Purpose, Successor};
+use configurator_core::document::Document;
+use configurator_core::fault::Fault;
+use configurator_core::graph::member::MemberKey;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use kube::api::PostParams;
-use kube::core::Request;
-use serde_json::Value;
+use kube::core::{Selector, SelectorExt as _};
+use serde::Deserialize as _;
+use serde_json::{Value, json};
 
-use super::requests::Target;
+use super::actions::{Entry, MemberActions};
+use super::kinds::ServedKind;
+use super::reconcile::invalid;
+use super::refusals::{has_several_causes, rehearsal};
+use super::requests::{Target, document};
 use super::updates::Update;
 use crate::cluster::faults::fault_of;
 use crate::objects::{WrittenObject, items};
 
+impl Entry {
+    /// Returns the object that creates the member. A replacement keeps a count of replicas that the entry omits or ignores.
+    pub(super) fn created(&self) -> Result<Document, Fault> {
+        let (entry, object) = self.object()?;
+        let Some(count) = self.receipt.replicas else {
+            return Ok(object.clone());
+        };
+        let mut object = object.to_value();
+        let (count, mut ignored) = (json!({"spec": {"replicas": count}}), json!({}));
+        super::ignored_paths(entry).copy(&count, &mut ignored);
+        if omits_replicas(&object) || ignored == count {
+            json_patch::merge(&mut object, &count);
+        }
+        document(&object)
+    }
+}
+
+impl MemberActions<'_> {
+    /// Fails if the removal of a member would take along what the termination policy keeps.
+    pub(super) async fn check_removal(
+        self,
+        member: (&MemberKey, &ServedKind),
+        purpose: Purpose,
+    ) -> Result<(), Fault> {
+        if purpose != Purpose::Replacement
+            && purpose.is_guarded(member.0)
+            && let Some(live) = self.read(member).await?
+            && let Some(loss) = purpose.loss(member.0, &live, None)
+        {
+            return Err(invalid(format!(
+                "{} is not deleted, because {loss}",
+                member.0
+            )));
+        }
+        Ok(())
+    }
+}
+
 impl Update<'_> {
-    /// Asks the server, with a dry run, whether it would create the entry's object. `refusal` is its response to the update.
-    pub(super) async fn check_replacement(self, refusal: &Fault) -> Result<(), Fault> {
-        let Self {
-            actions,
-            member,
-            entry,
-            ..
-        } = self;
-        let (key, kind) = member;
-        let creation = actions.apply(member, entry, Target::Absent, false)?;
-        let body = creation.kubernetes().and_then(|call| call.body());
-        let mut object: Value = serde_json::from_str(body.unwrap_or_default()).unwrap_or_default();
+    /// Fails if a replacement would destroy data, or if the server would not create it. `refusal` is the response to the update.
+    pub(super) async fn check_replacement(
+        &self,
+        live: &Value,
+        refusal: &Fault,
+    ) -> Result<(), Fault> {
+        let key = self.member.0;
+        let mut object = self.marked(&self.entry.created()?, Target::Absent)?;
+        let successor = Successor {
+            created: &object,
+            applied: &self.desired(live),
+            selects_pods: selects_pods(&object, live) == Some(true),
+            set: &self.manager,
+        };
+        if let Some(loss) = Purpose::Replacement.loss(key, live, Some(&successor)) {
+            return Err(invalid(format!(
+                "{key} is not recreated, because {loss}: {}",
+                refusal.message
+            )));
+        }
         if let Some(version) = object.pointer_mut("/metadata/resourceVersion") {
             version.take();
         }
-        if key.group_kind() == ("", "Service")
-            && let Some(live) = actions.read(member).await?
-        {
-            omit_allocations(&mut object, &live);
+        if key.group_kind() == ("", "Service") {
+            omit_allocations(&mut object, live);
         }
         let params = PostParams {
             dry_run: true,
             field_manager: None,
         };
-        let request = Request::new(kind.api(actions.client, key.namespace()).resource_url())
-            .create(&params, object.to_string().into());
-        let Err(error) = WrittenObject::send(actions.client, request).await else {
-            return Ok(());
-        };
-        if let kube::Error::Api(status) = &error {
-            let is_unchecked = status.message.contains("cannot create resource")
-                || status.message.contains("does not support dry run");
-            let has_one_cause = !refusal.message.contains(" is invalid: [");
-            // A server validates and admits an object before it notices that the name is taken.
-            if status.reason == "AlreadyExists"
-                || exceeds_only_counts(&status.message)
-                || is_unchecked && has_one_cause
-            {
-                return Ok(());
+        let request = self.requests().create(&params, object.to_string().into());
+        match WrittenObject::send(self.actions.client, request).await {
+            Err(error) if !rehearsal(&error).allows_replacement(has_several_causes(refusal)) => {
+                let fault = fault_of(
+                    &format!("{key} is not recreated, because the server refuses its replacement"),
+                    true,
+                    &error,
+                );
+                Err(if fault.kind.is_outage() {
+                    fault
+                } else {
+                    invalid(fault.message)
+                })
             }
+            _ => Ok(()),
         }
-        let fault = fault_of(
-            &format!("{key} is not recreated, because the server refuses its replacement"),
-            true,
-            &error,
-        );
-        Err(match fault.kind.is_outage() {
-            true => fault,
-            false => Fault::new(FaultKind::ResourceGeneric, fault.message),
-        })
     }
 }
 
-/// Returns whether a quota refuses an object only for its number, which the deletion frees.
-fn exceeds_only_counts(message: &str) -> bool {
-    let requested = message
-        .split_once("exceeded quota: ")
-        .and_then(|(_, rest)| rest.split_once("requested: ")?.1.split_once(", used: "));
-    let is_count = |item: &str| {
-        item.starts_with("count/")
-            || matches!(item, "pods=1" | "services=1" | "configmaps=1" | "secrets=1")
-    };
-    requested.is_some_and(|(requested, _)| requested.split(',').all(is_count))
+/// Returns whether the selector of a workload matches the Pod template of its predecessor.
+fn selects_pods(workload: &Value, predecessor: &Value) -> Option<bool> {
+    let selector = LabelSelector::deserialize(workload.pointer("/spec/selector")?).ok()?;
+    let labels =
+        BTreeMap::deserialize(predecessor.pointer("/spec/template/metadata/labels")?).ok()?;
+    Some(Selector::try_from(selector).ok()?.matches(&labels))
 }
 
 /// Omits the addresses and ports of a Service that its predecessor holds, because the deletion frees them.

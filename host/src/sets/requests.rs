@@ -5,13 +5,14 @@
 
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::desired::marks::{self, Marks, PRUNING};
+use configurator_core::desired::replacement::Purpose;
 use configurator_core::desired::{DesiredEntry, managed_fields};
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::field_manager;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::request::{
-    KubernetesRequest, KubernetesVerb, ObjectRef, Operation, Precondition, PropagationPolicy,
+    KubernetesRequest, KubernetesVerb, ObjectRef, Operation, Precondition,
 };
 use configurator_core::run::Run;
 use serde::Serialize;
@@ -35,8 +36,8 @@ pub(super) struct MemberRequests<'a> {
 pub(super) enum Target<'a> {
     /// The object must not exist.
     Absent,
-    /// The object exists and has this uid. If the entry has ignored paths, the second field holds the object as last read.
-    Present(&'a str, Option<&'a Value>),
+    /// The object has this uid, and this version if one is given.
+    Present(&'a str, Option<&'a str>),
 }
 
 impl<'a> MemberRequests<'a> {
@@ -66,29 +67,20 @@ impl<'a> MemberRequests<'a> {
     pub(super) fn apply(
         self,
         (key, kind): (&MemberKey, &ServedKind),
-        entry: &DesiredEntry,
+        object: &Document,
         marks: Marks<'_>,
         target: Target<'_>,
         force: bool,
     ) -> Result<AuthorizedOperation, Fault> {
-        let object = object_of(entry).cloned().unwrap_or_else(Document::null);
         let mut request = request(KubernetesVerb::Apply, key, kind);
-        let (object, version) = match target {
-            Target::Absent => (object, Some(NO_VERSION)),
-            Target::Present(uid, live) => {
-                request.precondition = Some(precondition(uid, None));
-                let object = match live {
-                    Some(live) => {
-                        let mut object = object.to_value();
-                        super::ignored_paths(entry).copy(live, &mut object);
-                        document(&object)?
-                    }
-                    None => object,
-                };
-                (object, None)
+        let version = match target {
+            Target::Absent => Some(NO_VERSION),
+            Target::Present(uid, version) => {
+                request.precondition = Some(precondition(uid, version));
+                None
             }
         };
-        let marked = marks.apply_to(&object, version).map_err(|error| {
+        let marked = marks.apply_to(object, version).map_err(|error| {
             let message = format!("the object of an entry is {error}");
             Fault::new(FaultKind::ResourceGeneric, message)
         })?;
@@ -156,15 +148,10 @@ impl<'a> MemberRequests<'a> {
         (key, kind): (&MemberKey, &ServedKind),
         uid: &str,
         version: Option<&str>,
+        purpose: Purpose,
     ) -> Result<AuthorizedOperation, Fault> {
         let mut request = request(KubernetesVerb::Delete, key, kind);
-        // A foreground deletion never ends if an operator keeps recreating the dependents of its custom object.
-        let is_custom = kind.group.contains('.') && !kind.group.ends_with(".k8s.io");
-        request.propagation_policy = if is_custom {
-            PropagationPolicy::Background
-        } else {
-            PropagationPolicy::Foreground
-        };
+        request.propagation_policy = purpose.propagation(key);
         request.precondition = Some(precondition(uid, version));
         self.authorize(request, &field_manager::of_sets(self.configurator()))
     }
@@ -233,6 +220,6 @@ fn precondition(uid: &str, version: Option<&str>) -> Precondition {
     }
 }
 
-fn document(value: &impl Serialize) -> Result<Document, Fault> {
+pub(super) fn document(value: &impl Serialize) -> Result<Document, Fault> {
     Document::of(value).map_err(|error| Fault::new(FaultKind::ResourceGeneric, error.to_string()))
 }

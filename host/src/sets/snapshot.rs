@@ -14,6 +14,8 @@ use crate::objects::{hash, text};
 pub(super) struct MemberSnapshot {
     pub(super) version: Option<u64>,
     pub(super) generation: Option<u64>,
+    /// The value of `spec.replicas`.
+    pub(super) replicas: Option<u64>,
     /// The digest that the object carries.
     pub(super) digest: Option<String>,
     /// The [`content_hash`] that the object had when it last matched its entry.
@@ -43,6 +45,7 @@ impl MemberSnapshot {
         Self {
             version: text(object, "/metadata/resourceVersion").parse().ok(),
             generation,
+            replicas: field::at(object, "/spec/replicas").and_then(Value::as_u64),
             digest: marks::digest_of(object).map(str::to_owned),
             settled: before.and_then(|before| before.settled),
             status,
@@ -114,6 +117,7 @@ mod tests {
     fn status_before_holds_the_status_at_the_last_generation_change() {
         let snapshot = |generation, status, status_before| MemberSnapshot {
             unused_class: None,
+            replicas: None,
             version: None,
             generation: Some(generation),
             digest: None,

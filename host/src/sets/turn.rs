@@ -11,6 +11,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use configurator_core::backoff::mix;
 use configurator_core::desired::check::CheckedSet;
 use configurator_core::desired::marks;
+use configurator_core::desired::replacement::Purpose;
 use configurator_core::fault::{Fault, FaultKind, Reaction};
 use configurator_core::graph::deletion::{DeletionInput, TerminationPolicy, delete};
 use configurator_core::graph::member::MemberKey;
@@ -21,19 +22,18 @@ use configurator_core::retry::{self, Decision};
 use configurator_core::time::Timestamp;
 use serde_json::Value;
 
-use super::actions::{ActionOutcome, FIELD_CONFLICT_MESSAGE, PreparedAction, object_in};
+use super::actions::{ActionOutcome, PreparedAction, PreparedStep, object_in};
 use super::kinds::KindName;
 use super::live::{CompiledSet, LiveSet};
 use super::outcome::{AttemptEnd, PlannedState, counts, outcome_and_status};
 use super::reconcile::{SetRun, generation_of, invalid};
+use super::refusals::Refusal;
 use super::registry::Inbox;
 use super::snapshot::ReadSource;
 use super::status;
 use super::watched_kinds::WatchedKind;
 use super::window::{StartPermits, Window};
 use crate::clock::sleep_until;
-use crate::cluster::faults::is_immutable;
-use crate::events::HostEvent;
 use crate::metrics::{MemberCounts, SetCounts};
 use crate::resource::object_set::ObjectSetStatus;
 
@@ -95,7 +95,7 @@ impl SetRun<'_> {
         let parallel = self.run.configurator().concurrency;
         let starts = StartPermits::new(parallel);
         let mut window = Window::new(&starts, parallel);
-        let (mut is_dirty, mut has_new_members) = (false, false);
+        let (mut is_dirty, mut must_save) = (false, false);
         let mut published = self.clock.now();
         loop {
             inbox.apply_events(set, self.clock.now());
@@ -111,19 +111,26 @@ impl SetRun<'_> {
                 .into_iter()
                 .partition(Action::is_inventory_write);
             let has_records = !records.is_empty();
-            has_new_members |= record_all(set, records)?;
+            must_save |= record_all(set, records)?;
             is_dirty |= has_records;
             if has_records {
                 continue;
             }
             window.extend(to_perform.iter().filter_map(|action| {
-                let prepared = PreparedAction::new(action, set)?;
+                let prepared = PreparedAction::new(action, set, goal)?;
+                if let PreparedStep::Delete {
+                    purpose: Purpose::Replacement,
+                    ..
+                } = prepared.step
+                {
+                    must_save |= set.record_replicas(&prepared.key);
+                }
                 set.members.get_mut(&prepared.key).observation.is_busy = true;
                 Some(actions.perform(prepared, starts.wait()))
             }));
-            // A member must be in the inventory before the host creates it. The host writes all other inventory changes at the end of the
-            // attempt.
-            if std::mem::take(&mut has_new_members) {
+            // A member must be in the inventory before the host creates it, and its count of replicas before the host replaces it. The host
+            // writes all other inventory changes at the end of the attempt.
+            if std::mem::take(&mut must_save) {
                 // A Job can complete and expire before the attempt ends.
                 if set
                     .members
@@ -160,7 +167,7 @@ impl SetRun<'_> {
                     end = AttemptEnd::Waiting(None);
                 }
                 self.complete(set, &mut status);
-                if is_dirty || set.stored.completions.is_unsaved {
+                if is_dirty || set.stored.completions.is_unsaved || set.stored.receipts.is_unsaved {
                     self.save_with(set, Some(&status)).await?;
                 }
                 self.publish(set, status, counts(&planned.state)).await?;
@@ -273,6 +280,11 @@ impl SetRun<'_> {
                 self.report_repair(set, key, message.as_deref(), starts_contention);
                 None
             }
+            ActionOutcome::Unrepaired(object, fields) => {
+                set.observe(key, Some(&object), ReadSource::Write, now);
+                self.report_unrepaired(key, &fields);
+                None
+            }
             ActionOutcome::NoKind => {
                 set.mark_kind_unserved(key);
                 None
@@ -306,7 +318,12 @@ impl SetRun<'_> {
         now: Timestamp,
     ) -> Rejection {
         let attempts = set.attempts.entry(key.clone()).or_default();
-        let is_immutable = is_immutable(&fault);
+        let refusal = Refusal::of(&fault);
+        let is_member = set
+            .members
+            .get(key)
+            .and_then(|known| known.member.as_ref())
+            .is_some_and(|member| member.uid.is_some());
         // Waiting does not resolve a conflict with another field manager.
         let is_conflict = fault.kind == FaultKind::ResourceConflict;
         let mut failure = Failure::of_request(key.to_string(), fault);
@@ -319,69 +336,16 @@ impl SetRun<'_> {
         *attempts = verdict.attempts;
         Rejection {
             kind: match verdict.decision {
-                _ if is_immutable => RejectionKind::Immutable,
+                _ if refusal == Refusal::Immutable => RejectionKind::Immutable,
                 Decision::Resend { after }
                 | Decision::Restart { after }
                 | Decision::Park { after } => RejectionKind::RetryAt(now.after(after)),
                 Decision::Fail => RejectionKind::Permanent,
             },
-            message: self.redactor.redact(&verdict.failure.fault.message),
-        }
-    }
-
-    /// Reports that the host corrected a member, and names the field manager from which it took fields back.
-    fn report_repair(
-        self,
-        set: &LiveSet,
-        key: &MemberKey,
-        conflict: Option<&str>,
-        starts_contention: bool,
-    ) {
-        let (Some(owner), None) = (self.run.members().first(), self.journal) else {
-            return;
-        };
-        self.sets.metrics.repaired();
-        let conflicts = match conflict {
-            None if key.partition().is_some() => " the store does not record the writer",
-            None => " no field manager owns the fields that differed",
-            Some(conflict) => conflict
-                .split(FIELD_CONFLICT_MESSAGE)
-                .nth(1)
-                .unwrap_or(conflict),
-        };
-        tracing::info!(configurator = %self.run.configurator().key, object = %owner.key, member = %key, "a member had drifted and was repaired");
-        let emit_event = |reason: &'static str, message: String| {
-            self.publisher.publish(HostEvent {
-                action: key.to_string(),
-                ..HostEvent::warning(self.subject(owner), reason, self.redactor.redact(&message))
-            });
-        };
-        emit_event(
-            "DriftRepaired",
-            format!("{key} was repaired after an external change:{conflicts}"),
-        );
-        let next_repair = set
-            .corrections
-            .get(key)
-            .and_then(|corrections| corrections.next());
-        if let Some((next_repair, loops)) = next_repair.zip(self.executor.cache().loops()) {
-            let cause = format!(
-                "another client changes the member {key}, and the host changes it back:{conflicts}"
-            );
-            loops.on_contention(&owner.key, &self.redactor.redact(&cause), next_repair);
-        }
-        if starts_contention {
-            self.sets.metrics.contention_started();
-            let advice = match key.partition() {
-                None => "list the fields in `ignored-paths` of the entry, or stop the other writer",
-                Some(_) => "stop the other writer, or remove the entry",
-            };
-            emit_event(
-                "DriftContention",
-                format!(
-                    "{key} keeps being changed externally, so the host repairs it with a backoff; {advice}:{conflicts}"
-                ),
-            );
+            message: refusal.explain(
+                &self.redactor.redact(&verdict.failure.fault.message),
+                is_member,
+            ),
         }
     }
 

@@ -1,74 +1,107 @@
 //! Updates an object that is a member of a set, including the changes that one server-side apply cannot make.
 
-use configurator_core::desired::{managed_fields, marks};
+use configurator_core::desired::admission::{Deviation, deviations};
+use configurator_core::desired::adoption::earlier_deployers;
+use configurator_core::desired::ownership::{self, OwnedFields};
+use configurator_core::desired::{DesiredEntry, managed_fields, marks};
+use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::graph::entry::OnImmutable;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::{field_manager, glob};
-use serde_json::Value;
+use serde_json::{Value, json};
 
-use super::actions::{
-    ActionOutcome, Entry, MemberActions, PreparedAction, is_field_conflict, object_in,
-};
+use super::actions::{ActionOutcome, Entry, MemberActions, PreparedAction, object_in};
+use super::applied::desired_object;
 use super::kinds::ServedKind;
-use super::requests::{MemberRequests, Target};
-use crate::cluster::faults::is_immutable;
+use super::reconcile::invalid;
+use super::refusals::Refusal;
+use super::requests::{MemberRequests, Target, document};
+use super::snapshot::ReadSource;
+use crate::objects::text;
+use crate::resource::SetsSpec;
 use crate::unchanged::Apply;
 
+type Response = Result<Option<Value>, Fault>;
+
 /// The update of the object with this uid.
-#[derive(Clone, Copy)]
 pub(super) struct Update<'a> {
     pub(super) actions: MemberActions<'a>,
     pub(super) member: (&'a MemberKey, &'a ServedKind),
     pub(super) entry: &'a Entry,
     pub(super) uid: &'a str,
+    /// The field manager of the set.
+    pub(super) manager: String,
+    declared: &'a DesiredEntry,
+    object: &'a Document,
 }
 
-/// The drift that an update repairs.
-struct Drift {
-    /// The server's message that names the other field manager, if one owned the fields.
+/// What an update has learned from the server so far.
+#[derive(Default)]
+struct Attempt {
+    /// The member with its `managedFields`. It is null until the update needs it.
+    live: Value,
+    /// The message of the conflict that the update overrides.
     conflict: Option<String>,
+    /// True if the apply leaves the admitted deviations as they are.
+    keeps_admitted: bool,
+    /// True if the apply must not add a count of replicas.
+    drops_replicas: bool,
+    /// True if the update undoes another client's change of an applied entry.
+    is_repair: bool,
 }
 
-impl Update<'_> {
+fn is_refused(response: &Response, refusal: Refusal) -> bool {
+    response
+        .as_ref()
+        .is_err_and(|fault| Refusal::of(fault) == refusal)
+}
+
+impl<'a> Update<'a> {
+    pub(super) fn new(
+        actions: MemberActions<'a>,
+        member: (&'a MemberKey, &'a ServedKind),
+        entry: &'a Entry,
+        uid: &'a str,
+    ) -> Result<Self, Fault> {
+        let (declared, object) = entry.object()?;
+        let manager = field_manager::of_sets(&actions.run.configurator().key);
+        Ok(Self {
+            actions,
+            member,
+            entry,
+            uid,
+            manager,
+            declared,
+            object,
+        })
+    }
+
     pub(super) async fn run(
-        self,
+        &self,
         prepared: &PreparedAction,
         is_adopted: bool,
         is_drift: bool,
     ) -> Result<ActionOutcome, Fault> {
-        let mut drift = is_drift.then_some(Drift { conflict: None });
-        let recreates = self
-            .entry
-            .declared()
-            .is_some_and(|entry| entry.on_immutable == OnImmutable::Recreate);
-        match (self.write(is_adopted, &mut drift).await, drift) {
-            (Ok(Some(object)), Some(Drift { conflict }))
-                if conflict.is_some() || prepared.differs_from(&object) =>
-            {
-                Ok(ActionOutcome::Repaired(Box::new(object), conflict))
-            }
-            (Err(fault), _) if recreates && is_immutable(&fault) => {
-                self.check_replacement(&fault).await?;
-                Err(fault)
-            }
-            (response, _) => self.actions.on_written(self.member, response).await,
+        match self.write(prepared, is_adopted, is_drift).await {
+            Err(fault) => self.actions.on_written(self.member, Err(fault)).await,
+            outcome => outcome,
         }
     }
 
     /// Returns the cached member if the update would not change it, as when the server has only normalized a value. `seen` is the version
     /// that seemed to differ.
-    pub(super) fn unchanged(self, seen: Option<u64>) -> Option<Value> {
+    pub(super) fn unchanged(&self, seen: Option<u64>) -> Option<Value> {
         let cached = self.actions.cache?.get(self.member, seen)?;
         let live = cached.to_value();
-        let target = Target::Present(self.uid, Some(&live));
-        let operation = self
-            .actions
-            .apply(self.member, self.entry, target, false)
+        let body = self
+            .marked(
+                &document(&self.desired(&live)).ok()?,
+                Target::Present(self.uid, None),
+            )
             .ok()?;
-        let body: Value = serde_json::from_str(operation.kubernetes()?.body()?).ok()?;
         let apply = Apply {
-            manager: &field_manager::of_sets(&self.actions.run.configurator().key),
+            manager: &self.manager,
             subresource: "",
             body: &body,
         };
@@ -76,116 +109,309 @@ impl Update<'_> {
     }
 
     async fn write(
-        self,
+        &self,
+        prepared: &PreparedAction,
         is_adopted: bool,
-        drift: &mut Option<Drift>,
-    ) -> Result<Option<Value>, Fault> {
+        is_drift: bool,
+    ) -> Result<ActionOutcome, Fault> {
+        let is_secret = self.member.0.group_kind() == ("", "Secret");
+        let mut attempt = Attempt::default();
+        let copies_values = !self.declared.ignored_paths.is_empty()
+            || prepared.has_replicas && ownership::omits_replicas(&self.object.to_value());
+        if is_adopted || is_drift || is_secret || copies_values || self.entry.has_completed {
+            attempt.live = self.read().await?;
+        }
+        if self.is_unchanged(&attempt.live) {
+            let has_drifted = self
+                .drift(&self.desired(&attempt.live), &attempt.live)
+                .iter()
+                .any(Deviation::matters);
+            if !has_drifted && self.has_marks(&attempt.live)? {
+                return Ok(ActionOutcome::Observed(
+                    object_in(&document(&attempt.live)?).map(Box::new),
+                    ReadSource::Write,
+                ));
+            }
+            attempt.keeps_admitted = true;
+            // A label of another Configurator comes from a restore, which is no drift.
+            let is_restored = marks::configurator_of(&attempt.live)
+                .is_some_and(|uid| uid != self.actions.run.configurator().uid);
+            attempt.is_repair = has_drifted || is_drift && !is_restored;
+        } else {
+            attempt.is_repair = is_drift;
+        }
         if is_adopted {
-            let options = self.actions.run.configurator().sets.as_ref();
-            let adopted = options.map_or(&[][..], |options| &options.adopted_managers);
-            self.take_over(|manager| {
-                adopted
-                    .iter()
-                    .any(|pattern| glob::matches(pattern, manager))
-            })
+            self.reassign(self.adopted_fields(&attempt.live), &mut attempt)
+                .await?;
+        }
+        if is_secret {
+            self.reassign(
+                managed_fields::claim_leftovers(&attempt.live, &self.manager),
+                &mut attempt,
+            )
             .await?;
         }
-        if self.member.0.group_kind() == ("", "Secret") {
-            self.reassign(managed_fields::claim_leftovers).await?;
-        }
-        // Send a repair without force first, because only a conflict names the other field manager.
-        let mut response = self
-            .apply(self.entry.forces_conflicts() && drift.is_none())
-            .await;
+        // The first apply has no force, because only a conflict shows that another manager is involved.
+        let mut response = self.apply(&attempt).await;
         if let Err(fault) = &response
-            && is_field_conflict(fault)
+            && Refusal::of(fault) == Refusal::FieldConflict
+            && self.take_back(&mut attempt, is_adopted, is_drift).await?
         {
-            // Only the host writes the digest. A client that owns it has put back an older copy, as `kubectl rollout undo` does.
-            let is_reset = fault.message.contains(marks::DIGEST);
-            if is_reset {
-                self.take_over(|manager| {
-                    is_kubectl_edit(manager) && fault.message.contains(&format!("{manager:?}"))
-                })
-                .await?;
-            }
-            if is_reset || drift.is_some() {
-                *drift = Some(Drift {
-                    conflict: Some(fault.message.clone()),
-                });
-                response = self.apply(true).await;
+            attempt.conflict = Some(fault.message.clone());
+            response = self.apply(&attempt).await;
+        }
+        if is_refused(&response, Refusal::Immutable) {
+            attempt.live = self.read().await?;
+            if !attempt.keeps_admitted && !self.entry.receipt.admitted.is_empty() {
+                attempt.keeps_admitted = true;
+                response = self.apply(&attempt).await;
             }
         }
-        // A field that the entry does not mention can exclude one that it sets.
-        let has_claimed = match &response {
-            Err(fault) if fault.status != Some(422) || is_immutable(fault) => false,
-            Err(fault) if fault.message.contains(".rollingUpdate: ") => {
-                self.reassign(managed_fields::claim_leftovers).await?
+        if is_refused(&response, Refusal::Invalid) {
+            response = self.remove_obstacles(&mut attempt, response).await;
+        }
+        match response {
+            Ok(Some(object))
+                if attempt.is_repair
+                    && (attempt.conflict.is_some() || prepared.differs_from(&object)) =>
+            {
+                Ok(ActionOutcome::Repaired(Box::new(object), attempt.conflict))
             }
-            Err(_) if drift.is_some() => self.take_over(is_kubectl_edit).await?,
-            _ => false,
+            Err(fault) if Refusal::of(&fault) == Refusal::Immutable => {
+                if self.is_unchanged(&attempt.live) {
+                    return self.repair_what_is_mutable(&attempt).await;
+                }
+                if self.declared.on_immutable == OnImmutable::Recreate {
+                    self.check_replacement(&attempt.live, &fault).await?;
+                }
+                Err(fault)
+            }
+            response => self.actions.on_written(self.member, response).await,
+        }
+    }
+
+    /// Returns whether the member has received the object of this very entry.
+    fn is_unchanged(&self, live: &Value) -> bool {
+        self.entry.has_completed || marks::digest_of(live) == Some(&self.entry.digest)
+    }
+
+    fn has_marks(&self, live: &Value) -> Result<bool, Fault> {
+        let marks = self.marked(&document(&json!({}))?, Target::Present(self.uid, None))?;
+        Ok(deviations(&marks, live).is_empty())
+    }
+
+    pub(super) fn desired(&self, live: &Value) -> Value {
+        desired_object(self.declared, Some(self.member.1), live)
+    }
+
+    fn is_admitted(&self, deviation: &Deviation<'_>, live: &Value) -> bool {
+        self.entry.receipt.admits(&self.entry.key, deviation)
+            || self.is_unchanged(live) && deviation.is_admitted(live, &self.manager)
+    }
+
+    fn drift<'d>(&self, desired: &'d Value, live: &'d Value) -> Vec<Deviation<'d>> {
+        let mut all = deviations(desired, live);
+        all.retain(|deviation| !self.is_admitted(deviation, live));
+        all
+    }
+
+    /// Returns `managedFields` after the set has taken the fields of the earlier deployers.
+    fn adopted_fields(&self, live: &Value) -> Option<Value> {
+        let named = &self
+            .actions
+            .run
+            .configurator()
+            .sets
+            .as_ref()?
+            .adopted_managers;
+        let mut deployers = earlier_deployers(
+            self.object.to_value(),
+            &super::ignored_paths(self.declared),
+            live,
+            &self.manager,
+        );
+        if **named != *SetsSpec::default().adopted_managers {
+            deployers.clear();
+        }
+        let is_source = |manager: &str| {
+            deployers.contains(manager)
+                || named.iter().any(|pattern| glob::matches(pattern, manager))
         };
-        match has_claimed {
-            true => {
-                self.apply(self.entry.forces_conflicts() || drift.is_some())
+        managed_fields::transfer_ownership(live, is_source, &self.manager)
+    }
+
+    /// Prepares to override a conflict. Returns false if the entry must not.
+    async fn take_back(
+        &self,
+        attempt: &mut Attempt,
+        is_adopted: bool,
+        is_drift: bool,
+    ) -> Result<bool, Fault> {
+        attempt.live = self.read().await?;
+        if self.is_unchanged(&attempt.live) {
+            return Ok(true);
+        }
+        let rollback =
+            ownership::reclaim_from_rollback(&attempt.live, &self.manager).filter(|_| !is_adopted);
+        attempt.is_repair |= self.reassign(rollback, attempt).await?;
+        let owned = match is_adopted && !is_drift {
+            true => &OwnedFields::Listed(Vec::new()),
+            false => &self.entry.receipt.fields,
+        };
+        let desired = self.desired(&attempt.live);
+        if !is_drift
+            && !self.entry.forces_conflicts()
+            && !owned.covers_conflicts(&desired, &attempt.live, &self.manager)
+        {
+            return Ok(false);
+        }
+        self.reassign(
+            owned.reclaim_from_copy(&desired, &attempt.live, &self.manager),
+            attempt,
+        )
+        .await?;
+        Ok(true)
+    }
+
+    /// Removes the fields that the entry does not mention and that exclude one that it sets. Applies the entry again after each removal.
+    async fn remove_obstacles(&self, attempt: &mut Attempt, mut response: Response) -> Response {
+        attempt.live = self.read().await?;
+        let desired = self.desired(&attempt.live);
+        if ownership::leaves_rolling_update(&desired)
+            && self
+                .reassign(
+                    managed_fields::claim_leftovers(&attempt.live, &self.manager),
+                    attempt,
+                )
+                .await?
+        {
+            response = self.apply(attempt).await;
+        }
+        if is_refused(&response, Refusal::Invalid) {
+            let edits = self
+                .find_hand_edits(&self.body(attempt), &attempt.live)
+                .await?;
+            if self.reassign(edits, attempt).await? {
+                response = self.apply(attempt).await;
+            }
+        }
+        // A custom kind may allow either a count or its own settings for autoscaling.
+        if is_refused(&response, Refusal::Invalid)
+            && self.member.1.group.contains('.')
+            && ownership::endangered_replicas(&desired, &attempt.live, &self.manager).is_some()
+        {
+            attempt.drops_replicas = true;
+            response = self.apply(attempt).await;
+        }
+        response
+    }
+
+    /// Applies an unchanged entry as far as the server allows.
+    async fn repair_what_is_mutable(&self, attempt: &Attempt) -> Result<ActionOutcome, Fault> {
+        let (live, wanted) = (&attempt.live, self.body(attempt));
+        let drift = self.drift(&wanted, live);
+        let immutable = self.find_immutable(drift.clone(), &wanted, live).await?;
+        let mut body = match &immutable {
+            Some(_) => wanted.clone(),
+            None => managed_fields::owned_by(&self.manager, live),
+        };
+        immutable
+            .iter()
+            .flatten()
+            .for_each(|deviation| deviation.keep(&mut body, live));
+        let kept = immutable
+            .unwrap_or(drift)
+            .into_iter()
+            .filter(Deviation::matters);
+        let kept = Vec::from_iter(kept.map(|deviation| deviation.pointer()));
+        match self.send(&document(&body)?, Some(live), true).await {
+            Ok(Some(object)) if !kept.is_empty() => {
+                Ok(ActionOutcome::Unrepaired(Box::new(object), kept))
+            }
+            // The plan would replace the member after this refusal.
+            Err(fault) if Refusal::of(&fault) == Refusal::Immutable => Err(invalid(fault.message)),
+            response => self.actions.on_written(self.member, response).await,
+        }
+    }
+
+    /// Returns the object to apply: the entry's, with the values of the member that must stay.
+    fn body(&self, attempt: &Attempt) -> Value {
+        let (live, desired) = (&attempt.live, self.desired(&attempt.live));
+        let mut body = desired.clone();
+        if attempt.keeps_admitted {
+            let admitted = deviations(&desired, live)
+                .into_iter()
+                .filter(|deviation| self.is_admitted(deviation, live));
+            admitted.for_each(|deviation| deviation.keep(&mut body, live));
+        }
+        if let Some(count) = ownership::endangered_replicas(&desired, live, &self.manager)
+            .filter(|_| !attempt.drops_replicas)
+        {
+            json_patch::merge(&mut body, &json!({"spec": {"replicas": count}}));
+        }
+        body
+    }
+
+    async fn apply(&self, attempt: &Attempt) -> Response {
+        if attempt.live.is_null() {
+            return self.send(self.object, None, false).await;
+        }
+        let (body, force) = (self.body(attempt), attempt.conflict.is_some());
+        match body == self.object.to_value() {
+            true => self.send(self.object, None, force).await,
+            // A forced copy of an outdated value would undo the write of an autoscaler.
+            false => {
+                self.send(&document(&body)?, force.then_some(&attempt.live), force)
                     .await
             }
-            false => response,
         }
     }
 
-    async fn apply(self, force: bool) -> Result<Option<Value>, Fault> {
-        let Self {
-            actions,
-            member,
-            entry,
-            uid,
-        } = self;
-        let live = match entry
-            .declared()
-            .is_some_and(|entry| !entry.ignored_paths.is_empty())
-        {
-            true => actions.read(member).await?,
-            false => None,
-        };
-        let operation = actions.apply(member, entry, Target::Present(uid, live.as_ref()), force)?;
-        actions.send(member.0, &operation).await
+    /// Applies an object with the marks, if the member still has the version of `basis`.
+    async fn send(&self, object: &Document, basis: Option<&Value>, force: bool) -> Response {
+        let target = Target::Present(
+            self.uid,
+            basis.map(|live| text(live, "/metadata/resourceVersion")),
+        );
+        let operation = self
+            .actions
+            .apply(self.member, (self.entry, object), target, force)?;
+        self.actions.send(self.member.0, &operation).await
     }
 
-    /// Gives the set the fields of these managers, so that the next apply removes those that the entry omits.
-    async fn take_over(self, is_source: impl Fn(&str) -> bool) -> Result<bool, Fault> {
-        self.reassign(move |live, set| managed_fields::transfer_ownership(live, is_source, set))
-            .await
+    /// Returns what the host would send to apply an object.
+    pub(super) fn marked(&self, object: &Document, target: Target<'_>) -> Result<Value, Fault> {
+        let operation = self
+            .actions
+            .apply(self.member, (self.entry, object), target, false)?;
+        let body = operation.kubernetes().and_then(|call| call.body());
+        serde_json::from_str(body.unwrap_or_default()).map_err(|error| invalid(error.to_string()))
     }
 
-    /// Writes the `managedFields` that `change` derives from the object and the set's manager. Returns whether it derived any.
-    async fn reassign(
-        self,
-        change: impl FnOnce(&Value, &str) -> Option<Value>,
-    ) -> Result<bool, Fault> {
-        let Self {
-            actions,
-            member,
-            uid,
-            ..
-        } = self;
-        let live = actions.read(member).await?;
-        let live = live.filter(|live| crate::objects::text(live, "/metadata/uid") == uid);
-        let live = live.ok_or_else(|| {
-            Fault::new(FaultKind::ResourceConflict, format!("{} is gone", member.0))
-        })?;
-        let Some(fields) = change(
-            &live,
-            &field_manager::of_sets(&actions.run.configurator().key),
-        ) else {
+    async fn read(&self) -> Result<Value, Fault> {
+        let live = self.actions.read(self.member).await?;
+        live.filter(|live| text(live, "/metadata/uid") == self.uid)
+            .ok_or_else(|| {
+                Fault::new(
+                    FaultKind::ResourceConflict,
+                    format!("{} is gone", self.member.0),
+                )
+            })
+    }
+
+    /// Writes these `managedFields`. Returns whether there were any.
+    async fn reassign(&self, fields: Option<Value>, attempt: &mut Attempt) -> Result<bool, Fault> {
+        let Some(fields) = fields else {
             return Ok(false);
         };
-        let operation =
-            MemberRequests { run: actions.run }.transfer_fields(member, &live, &fields)?;
-        actions.send(member.0, &operation).await.map(|_| true)
+        let operation = MemberRequests {
+            run: self.actions.run,
+        }
+        .transfer_fields(self.member, &attempt.live, &fields)?;
+        attempt.live = match self.actions.fetch_object(self.member.0, &operation).await? {
+            Some(written) => written.to_value(),
+            None => self.read().await?,
+        };
+        Ok(true)
     }
-}
-
-/// Returns whether a field manager is a kubectl command that can change more than metadata.
-fn is_kubectl_edit(manager: &str) -> bool {
-    manager.starts_with("kubectl") && !matches!(manager, "kubectl-label" | "kubectl-annotate")
 }

@@ -22,7 +22,7 @@ pub(crate) struct Completions {
 
 impl Completions {
     /// Returns whether a member has completed any entry.
-    pub(super) fn has(&self, nonce: &str) -> bool {
+    pub(crate) fn has(&self, nonce: &str) -> bool {
         self.digests.contains_key(nonce)
     }
 
@@ -45,7 +45,8 @@ impl Completions {
         self.contains(nonce, digest)
     }
 
-    fn contains(&self, nonce: &str, digest: &str) -> bool {
+    /// Returns whether a member has completed the entry with this digest.
+    pub(crate) fn contains(&self, nonce: &str, digest: &str) -> bool {
         self.digests
             .get(nonce)
             .is_some_and(|completed| completed == digest)

@@ -16,6 +16,7 @@ mod member;
 mod page;
 mod pages;
 mod prefetch;
+pub(super) mod receipts;
 mod reseal;
 
 use std::collections::{BTreeSet, HashMap};
@@ -88,6 +89,7 @@ pub(crate) struct StoredInventory {
     /// See [`ObjectSetSpec::has_history`].
     pub(crate) has_history: bool,
     pub(crate) completions: completions::Completions,
+    pub(crate) receipts: receipts::Receipts,
     /// The uid of the Configurator.
     pub(crate) configurator: String,
     /// The pages. An inventory always has at least one page.
@@ -102,6 +104,11 @@ impl StoredInventory {
     pub(crate) fn exists(&self) -> bool {
         let head = self.pages.first();
         head.is_some_and(|head| head.resource_version.is_some())
+    }
+
+    /// Returns the uid of the first page. A restore changes it.
+    pub(crate) fn uid(&self) -> &str {
+        self.pages.first().map_or("", |head| &head.uid)
     }
 
     /// Returns the last written status.
@@ -163,6 +170,7 @@ impl InventoryStore {
             pre_terminate: PreTerminate::default(),
             has_history: false,
             completions: completions::Completions::default(),
+            receipts: receipts::Receipts::default(),
             configurator: self.configurator.uid.clone(),
             distribution: Pages::default(),
             status: None,
@@ -222,6 +230,7 @@ impl InventoryStore {
         stored.pre_terminate = pre_terminate.ok_or_else(|| head.damaged("cannot be read"))?;
         stored.status = found.status;
         stored.completions.read(&found.metadata);
+        stored.receipts.read(&found.metadata);
         stored.pages = vec![head];
         inventory.extend(spec.members.iter().map(read_member));
         if spec.pages > 1 {
@@ -232,6 +241,7 @@ impl InventoryStore {
             let found = self.read_page(&mut page).await?;
             if let Some(found) = &found {
                 stored.completions.read(&found.metadata);
+                stored.receipts.read(&found.metadata);
             }
             stored.pages.push(page);
             let members = found.map(|found| found.spec.members).unwrap_or_default();
@@ -283,6 +293,9 @@ impl InventoryStore {
         if members.len() > PAGE_SIZE && !stored.distribution.is_tracked() {
             self.track_first_page(stored).await?;
         }
+        stored
+            .receipts
+            .retain(members.iter().map(|(_, member)| &*member.nonce));
         let kinds = kinds_of(&members);
         let namespaces = namespaces_of(&members, &stored.object_set.namespace);
         let pages = stored.pages.len();
@@ -327,11 +340,13 @@ impl InventoryStore {
                     .cloned(),
             };
             stored.completions.write(&mut object);
+            stored.receipts.write(&mut object);
             if self.write_page(page, object, fences).await? && status.is_some() {
                 stored.status = status.cloned();
             }
         }
         stored.completions.is_unsaved = false;
+        stored.receipts.is_unsaved = false;
         Ok(())
     }
 

@@ -41,7 +41,7 @@ pub(super) struct Page {
 /// The hashes of a page, without its sequence number and seal.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 struct Content {
-    /// The hash of the members' uids and completions.
+    /// The hash of the members' uids, completions and receipts.
     uids: u64,
     /// The hash of everything else.
     records: u64,
@@ -314,7 +314,11 @@ impl Content {
         let uids: Vec<_> = members.map(|member| member.uid.take()).collect();
         let unhashed = (take(&mut spec.sequence), take(&mut spec.seal));
         let content = Self {
-            uids: hash((&uids, super::completions::text_of(metadata))),
+            uids: hash((
+                &uids,
+                super::completions::text_of(metadata),
+                super::receipts::text_of(metadata),
+            )),
             records: hash(&*spec),
         };
         (spec.sequence, spec.seal) = unhashed;

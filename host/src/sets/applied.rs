@@ -1,0 +1,126 @@
+//! Compares a member with its entry and its [receipt](super::inventory::receipts), and keeps the receipt current.
+
+use configurator_core::desired::admission::{Deviation, deviations};
+use configurator_core::desired::{Content, DesiredEntry, marks, store_mark};
+use configurator_core::graph::member::MemberKey;
+use serde_json::Value;
+
+use super::inventory::receipts::Receipt;
+use super::kinds::ServedKind;
+use super::live::{LiveSet, object_of};
+use super::snapshot::ReadSource;
+use crate::seal::StateKey;
+
+/// The length of a keyed hash in a receipt, in characters of Base64.
+const HASH_LENGTH: usize = 11;
+
+/// Returns the hash of a text that may contain secrets.
+pub(super) fn keyed_hash(key: &StateKey, text: &str) -> String {
+    let mut hash = key.seal(&[b"receipt", text.as_bytes()]);
+    hash.truncate(HASH_LENGTH);
+    hash
+}
+
+/// Returns the object of an entry, with the values of the member `live` at the ignored paths.
+pub(super) fn desired_object(
+    entry: &DesiredEntry,
+    kind: Option<&ServedKind>,
+    live: &Value,
+) -> Value {
+    let mut desired = object_of(entry)
+        .map(|object| object.to_value())
+        .unwrap_or_default();
+    super::ignored_paths(entry).copy(live, &mut desired);
+    // A server ignores the status in an apply if the kind has the subresource.
+    if let Value::Object(fields) = &mut desired
+        && kind.is_some_and(|kind| kind.has_status)
+    {
+        fields.remove("status");
+    }
+    desired
+}
+
+impl Receipt {
+    /// Returns whether the response to the last write had this deviation.
+    pub(super) fn admits(&self, key: &StateKey, deviation: &Deviation<'_>) -> bool {
+        !self.admitted.is_empty()
+            && self
+                .admitted
+                .contains(&keyed_hash(key, &deviation.fingerprint()))
+    }
+}
+
+impl LiveSet {
+    /// Returns whether a member differs from its entry, and updates its receipt. `is_settled` means that this content is known to match.
+    pub(super) fn compare(
+        &mut self,
+        key: &MemberKey,
+        object: &Value,
+        source: ReadSource,
+        is_settled: bool,
+    ) -> bool {
+        let Some((set, (entry, compiled))) = self
+            .desired
+            .as_ref()
+            .and_then(|set| Some((set, set.entry_of(key)?)))
+        else {
+            return false;
+        };
+        if marks::digest_of(object) != Some(&compiled.digest) {
+            return true;
+        }
+        if key.partition().is_some() {
+            // An external change to a generated secret is permanent and does not count as drift.
+            let is_generated =
+                matches!(&entry.content, Content::Secret(secret) if secret.value.is_none());
+            return !is_settled
+                && store_mark::is_changed(object)
+                && !(is_generated && object.get("version").is_some());
+        }
+        if is_settled && source == ReadSource::Read {
+            return false;
+        }
+        let Some(member) = self
+            .members
+            .get(key)
+            .and_then(|known| known.member.as_ref())
+        else {
+            return true;
+        };
+        let desired = desired_object(entry, compiled.kind.as_ref(), object);
+        let found = deviations(&desired, object);
+        let mut has_drifted = false;
+        self.stored.receipts.update(&member.nonce, |receipt| {
+            receipt.fields.add(&desired);
+            receipt.replicas = None;
+            match source {
+                ReadSource::Write => {
+                    receipt.admitted = found
+                        .iter()
+                        .map(|deviation| keyed_hash(&set.key, &deviation.fingerprint()))
+                        .collect()
+                }
+                ReadSource::Read => {
+                    has_drifted = found.iter().any(|deviation| {
+                        deviation.matters() && !receipt.admits(&set.key, deviation)
+                    })
+                }
+            }
+        });
+        has_drifted
+    }
+
+    /// Records the count of replicas of a member that the host is about to replace. Returns whether the inventory must be saved first.
+    pub(super) fn record_replicas(&mut self, key: &MemberKey) -> bool {
+        let count = self.seen.get(key).and_then(|seen| seen.replicas);
+        let member = self
+            .members
+            .get(key)
+            .and_then(|known| known.member.as_ref());
+        member.is_some_and(|member| {
+            self.stored
+                .receipts
+                .update(&member.nonce, |receipt| receipt.replicas = count)
+        })
+    }
+}

@@ -1,0 +1,160 @@
+//! Turns the refusals of an API server into types, and explains them. Kubernetes gives these distinctions only in its messages.
+
+use configurator_core::desired::replacement::Rehearsal;
+use configurator_core::fault::{Fault, FaultKind};
+
+use crate::cluster::faults::is_immutable;
+
+/// The message text with which servers reject an apply that conflicts with another field manager.
+pub(super) const FIELD_CONFLICT_MESSAGE: &str = "Apply failed with";
+/// The length of the longest structured value that an explanation quotes, in bytes.
+const MAX_VALUE: usize = 160;
+/// The number of bytes that an explanation keeps from each end of a message. With the advice, it then fits into a status and an Event.
+const KEPT_END: usize = 330;
+
+/// The reason why a server refused to update a member.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Refusal {
+    /// Other managers own fields of the apply.
+    FieldConflict,
+    Immutable,
+    /// The resulting object would be invalid.
+    Invalid,
+    Other,
+}
+
+impl Refusal {
+    pub(super) fn of(fault: &Fault) -> Self {
+        match (fault.kind, fault.status) {
+            (FaultKind::ResourceConflict, _) if fault.message.contains(FIELD_CONFLICT_MESSAGE) => {
+                Self::FieldConflict
+            }
+            (FaultKind::ResourceConflict, _) => Self::Other,
+            _ if is_immutable(fault) => Self::Immutable,
+            (_, Some(400 | 422)) => Self::Invalid,
+            _ => Self::Other,
+        }
+    }
+
+    /// Returns the server's cause and the option that resolves it. `message` must be redacted. `is_member` is false at an adoption.
+    pub(super) fn explain(self, message: &str, is_member: bool) -> String {
+        let advice = match (self, is_member) {
+            (Self::FieldConflict, true) => {
+                "; to take a field that the set never owned, set `on-conflict` to `force`, or else list it in `ignored-paths`"
+            }
+            (Self::FieldConflict, false) => {
+                "; name that manager in `spec.sets.adoptedManagers`, set `on-conflict` to `force`, or list the field in `ignored-paths`"
+            }
+            (Self::Immutable, true) => {
+                "; a change of an immutable field needs `on-immutable` set to `recreate`"
+            }
+            (Self::Immutable, false) => {
+                "; adopt the object with its immutable fields as they are, because `on-immutable` applies only to members"
+            }
+            (Self::Invalid | Self::Other, _) => "",
+        };
+        let mut text = without_dumps(message);
+        if text.len() > 2 * KEPT_END {
+            text.replace_range(
+                text.floor_char_boundary(KEPT_END)..text.ceil_char_boundary(text.len() - KEPT_END),
+                " … ",
+            );
+        }
+        text + advice
+    }
+}
+
+/// Removes the long values that a server prints between a field and its cause.
+fn without_dumps(message: &str) -> String {
+    let parts = message.split_inclusive("Invalid value: ").enumerate();
+    let parts = parts.map(|(index, part)| {
+        match end_of_value(part).filter(|end| index > 0 && *end > MAX_VALUE) {
+            Some(end) => format!("…{}", part.split_at(end).1),
+            None => part.to_owned(),
+        }
+    });
+    parts.collect()
+}
+
+/// Returns the position of the first colon outside quotes and brackets.
+fn end_of_value(text: &str) -> Option<usize> {
+    let (mut depth, mut is_quoted, mut is_escaped) = (0_i32, false, false);
+    text.bytes().position(|byte| {
+        match byte {
+            _ if is_escaped => is_escaped = false,
+            b'\\' => is_escaped = true,
+            b'"' => is_quoted = !is_quoted,
+            _ if is_quoted => {}
+            b'{' | b'[' => depth += 1,
+            b'}' | b']' => depth -= 1,
+            _ => return byte == b':' && depth == 0,
+        }
+        false
+    })
+}
+
+/// Returns whether a server gave several causes for an invalid object.
+pub(super) fn has_several_causes(fault: &Fault) -> bool {
+    fault.message.contains(" is invalid: [")
+}
+
+/// Reads the refusal of a dry run that creates an object whose name is taken. A server notices that last, after validation and admission.
+pub(super) fn rehearsal(error: &kube::Error) -> Rehearsal {
+    let kube::Error::Api(status) = error else {
+        return Rehearsal::Refused;
+    };
+    if status.reason == "AlreadyExists" || exceeds_only_counts(&status.message) {
+        Rehearsal::Passed
+    } else if ["cannot create resource", "does not support dry run"]
+        .iter()
+        .any(|phrase| status.message.contains(phrase))
+    {
+        Rehearsal::Impossible
+    } else {
+        Rehearsal::Refused
+    }
+}
+
+/// Returns whether a quota refuses an object only for its number, which the deletion frees.
+fn exceeds_only_counts(message: &str) -> bool {
+    let requested = message
+        .split_once("exceeded quota: ")
+        .and_then(|(_, rest)| rest.split_once("requested: ")?.1.split_once(", used: "));
+    let is_count = |item: &str| {
+        item.starts_with("count/")
+            || matches!(item, "pods=1" | "services=1" | "configmaps=1" | "secrets=1")
+    };
+    requested.is_some_and(|(requested, _)| requested.split(',').all(is_count))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_explanation_keeps_the_field_the_cause_and_the_option() {
+        let long = "ä".repeat(2000);
+        for value in [
+            format!(r#"{{"a":["}}: \"{long}"]}}"#),
+            format!("core.PodSpec{{Name:{long:?}}}"),
+            format!("{{{long}"),
+        ] {
+            let text = Refusal::Immutable.explain(
+                &format!("spec.template: Invalid value: {value}: field is immutable"),
+                true,
+            );
+            assert!(
+                text.starts_with("spec.template: ")
+                    && text.contains("field is immutable; ")
+                    && text.contains("`on-immutable`"),
+                "{text}"
+            );
+            assert!(
+                text.len() < if value.ends_with('}') { 140 } else { 800 },
+                "{text}"
+            );
+        }
+        let short = "spec.replicas: Invalid value: -1: must be positive";
+        assert_eq!(Refusal::Invalid.explain(short, true), short);
+    }
+}
