@@ -1,18 +1,21 @@
 //! What people and Kubernetes do every day: the host loses nothing, hangs nowhere, and hides no failure.
 
+mod admission;
 mod finalizers;
 mod generated;
+mod hotfixes;
 mod keeping;
 mod objects;
 mod promises;
 mod recovery;
+mod replacements;
 mod stage;
 mod statuses;
 
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
-use kube::api::PostParams;
+use kube::api::{Patch, PatchParams, PostParams};
 use serde_json::{Value, json};
 
 use crate::sets::scene::Scene;
@@ -40,6 +43,20 @@ impl Scene {
         self.object(api_version, kind, name)
             .await?
             .with_context(|| format!("the {kind} {name} is gone"))
+    }
+
+    /// Sends a strategic merge patch as this field manager.
+    async fn edit(
+        &self,
+        manager: &str,
+        kind: (&str, &str),
+        name: &str,
+        patch: Value,
+    ) -> Result<()> {
+        let api = self.api(kind.0, kind.1).await?;
+        api.patch(name, &PatchParams::apply(manager), &Patch::Strategic(patch))
+            .await?;
+        Ok(())
     }
 
     /// Replaces an object like `kubectl replace`.

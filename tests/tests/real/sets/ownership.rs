@@ -18,7 +18,7 @@ on_both!(
         scene.owner("web", json!([desired])).await?;
         scene.until_state("web", "Failed").await?;
         let failure = scene.failure("web").await?;
-        assert!(failure.contains("meddler") && failure.contains(".data.more"), "{failure}");
+        assert!(failure.contains("meddler") && failure.contains(".data.more") && failure.contains("`on-conflict`"), "{failure}");
         let text = json!({"text": "1", "more": "theirs", "other": "theirs"});
         assert_eq!(scene.config_map("a").await?.unwrap()["data"], text);
         desired["force"] = json!(true);
@@ -26,27 +26,6 @@ on_both!(
         scene.until_state("web", "Ready").await?;
         let text = json!({"text": "1", "more": "ours", "other": "theirs"});
         assert_eq!(scene.config_map("a").await?.unwrap()["data"], text);
-        scene.world.stop().await
-    }
-);
-
-on_both!(
-    /// Only the repair of an unchanged entry takes a field back without `force`.
-    a_changed_entry_needs_force_to_take_back_a_field,
-    async |scene: Scene| {
-        scene.apply_until_ready(json!([entry("a", "1")])).await?;
-        scene.suspend("web", true).await?;
-        scene.patch_externally("v1", "ConfigMap", "a", json!({"data": {"text": "theirs"}})).await?;
-        let mut changed = entry("a", "2");
-        scene.owner("web", json!([changed])).await?;
-        scene.suspend("web", false).await?;
-        scene.until_state("web", "Failed").await?;
-        let failure = scene.failure("web").await?;
-        assert!(failure.contains("meddler") && failure.contains(".data.text"), "{failure}");
-        assert_eq!(scene.config_map("a").await?.unwrap()["data"]["text"], "theirs");
-        changed["force"] = json!(true);
-        scene.apply_until_ready(json!([changed])).await?;
-        assert_eq!(scene.config_map("a").await?.unwrap()["data"]["text"], "2");
         scene.world.stop().await
     }
 );

@@ -31,7 +31,7 @@ pub const CONFIG_MAP: (&str, &str) = ("v1", "ConfigMap");
 /// A host that runs one Configurator. The Configurator watches ConfigMaps, each of which declares its set in `data.set`.
 pub struct Scene {
     pub world: World,
-    servers: Servers,
+    pub servers: Servers,
     /// The clock of the hosts, if the scene runs in virtual time.
     clock: Option<VirtualClock>,
     pub name: String,
