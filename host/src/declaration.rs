@@ -215,13 +215,13 @@ pub fn check(
             "requires spec.chain; in a machine, name the members in the outcome `wait`",
         ));
     }
-    if sets.is_some() && is_shared {
+    if sets.is_some() && is_shared && watch.kind != "Namespace" {
         return Err(invalid_field(
             "spec.sets",
-            "Pods, Nodes and Namespaces cannot own a set, because the host adds no finalizers to them",
+            "Pods and Nodes cannot own a set, because the host adds no finalizers to them",
         ));
     }
-    if deletion.detection == DeletionDetection::Finalizer && is_shared {
+    if spec.deletion.by == DeletionBySpec::Finalizer && is_shared {
         return Err(invalid_field(
             "spec.deletion.by",
             "the host never places a finalizer on Pods, Nodes or Namespaces: use Ledger",

@@ -463,7 +463,9 @@ impl Permissions {
             if (writes_status || configurator.status_conditions) && watched.has_status {
                 self.grant(scope, &watch.group, &status, &[], &["patch"]);
             }
-            if uses_finalizer {
+            if configurator.has_namespace_sets() {
+                self.grant(scope, &watch.group, &watched.plural, &[], &["get"]);
+            } else if uses_finalizer {
                 self.grant(scope, &watch.group, &watched.plural, &[], &["get", "patch"]);
             }
             if let Some(machine) = &configurator.machine {

@@ -224,7 +224,7 @@ impl LazyObject {
         // During the teardown of a Configurator, the host handles each object's desired set as if the object were deleted.
         let deleting_since = deleting_since
             .or(configurator.teardown().map(|teardown| teardown.started_at))
-            .filter(|_| self.has_finalizer(finalizer));
+            .filter(|_| self.has_finalizer(finalizer) || configurator.has_namespace_sets());
         let is_cancelled = configurator.machine.is_some() && self.is_cancelled();
         let mut metadata = self.metadata.take().unwrap_or_default();
         let generation = metadata

@@ -348,6 +348,7 @@ fn drifts(parts: &WorkerParts) -> Option<BoxStream<'static, ObjectRef>> {
 /// Returns whether the Configurator needs a ledger to detect objects that were deleted while no host was watching.
 #[must_use]
 pub fn needs_ledger(configurator: &Configurator) -> bool {
-    configurator.deletion.detection == DeletionDetection::Ledger
+    (configurator.deletion.detection == DeletionDetection::Ledger
+        || configurator.has_namespace_sets())
         && configurator.deletion.is_handled()
 }

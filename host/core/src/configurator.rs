@@ -268,6 +268,12 @@ impl Configurator {
         self.deletion.is_handled() || self.sets.is_some()
     }
 
+    /// Returns whether Namespaces own the sets. Their deletion starts as if they had the finalizer, but they never get it.
+    #[must_use]
+    pub fn has_namespace_sets(&self) -> bool {
+        self.sets.is_some() && self.watch.group.is_empty() && self.watch.kind == "Namespace"
+    }
+
     /// Returns [`SetOptions::rerun_on_member_change`], or `false` without sets.
     #[must_use]
     pub fn reruns_on_member_change(&self) -> bool {

@@ -85,7 +85,11 @@ pub fn check(output: &HandlerOutput, rules: OutputRules<'_>) -> Result<(), Fault
     check_requests(requests, output.requests.execute_strategy, rules)?;
     if let Some(set) = &output.desired {
         let defaults = Defaults {
-            namespace: rules.namespace(),
+            namespace: match rules.members.first() {
+                // Of the cluster-scoped owners, only a Namespace may have entries that omit their namespace.
+                Some(owner) if owner.namespace.is_empty() => &owner.name,
+                _ => rules.namespace(),
+            },
             partition: rules.partition,
         };
         check_writes(set, requests, defaults).map_err(invalid)?;

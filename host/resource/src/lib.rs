@@ -96,8 +96,8 @@ pub use self::watch::{EventSpec, RelatedSpec, RelationSpec, ScheduleSpec, WatchS
     validation = Rule::new("!has(self.sets) || !has(self.chain) || !has(self.chain.batch)")
         .message("sets are not valid with batches: a set belongs to one object")
         .field_path(".sets"),
-    validation = Rule::new("!has(self.sets) || !(self.watch.apiVersion == 'v1' && self.watch.kind in ['Pod', 'Node', 'Namespace'])")
-        .message("Pods, Nodes and Namespaces cannot own a set, because the host adds no finalizers to them")
+    validation = Rule::new("!has(self.sets) || !(self.watch.apiVersion == 'v1' && self.watch.kind in ['Pod', 'Node'])")
+        .message("Pods and Nodes cannot own a set, because the host adds no finalizers to them")
         .field_path(".sets")
 )]
 pub struct ConfiguratorSpec {
@@ -143,8 +143,8 @@ pub struct ConfiguratorSpec {
     /// Settings for handling the deletion of objects.
     #[serde(default)]
     pub deletion: DeletionSpec,
-    /// Lets handlers return a desired set: the objects that should exist for the watched object. You cannot use sets with batches. Pods,
-    /// Nodes and Namespaces cannot own a set, because the host adds no finalizers to them.
+    /// Lets handlers return a desired set: the objects that should exist for the watched object. You cannot use sets with batches. Pods
+    /// and Nodes cannot own a set, because the host adds no finalizers to them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sets: Option<SetsSpec>,
     /// Rules that grant permissions to the requests of handlers, within the limits of the host's policy. The host refuses requests that no

@@ -1,4 +1,6 @@
 //! The finalizer that a Configurator with `deletion.by: Finalizer` places on its objects.
+//!
+//! For a Namespace that owns a set, the host tracks the same states, but writes nothing.
 
 use std::collections::HashSet;
 
@@ -252,6 +254,9 @@ impl Finalizer {
         mut observed: Option<ObservedObject>,
         desired: impl Fn(&ObjectMeta) -> Option<Vec<String>>,
     ) -> Result<ChangeOutcome, Fault> {
+        if self.resource.group.is_empty() && self.resource.kind == "Namespace" {
+            return Ok(ChangeOutcome::default());
+        }
         let api = objects::api_for(self.client.clone(), &self.resource, &key.namespace);
         let mut last_conflict = None;
         for _ in 0..MAX_ATTEMPTS {

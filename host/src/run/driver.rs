@@ -11,7 +11,6 @@ mod publishing;
 use std::pin::pin;
 use std::sync::Arc;
 
-use configurator_core::configurator::DeletionDetection;
 use configurator_core::fault::{Fault, FaultKind, Reaction};
 use configurator_core::plan::{Failure, Plan, PlannedAction, PlannedStep};
 use configurator_core::request::{KubernetesVerb, ObjectRef, Operation, SinkName};
@@ -436,23 +435,20 @@ impl Driver {
         if self.run.chain() == Chain::Deletion || !plan.steps.iter().any(PlannedStep::is_effect) {
             return Ok(());
         }
-        match self.run.configurator().deletion.detection {
-            DeletionDetection::Ledger => {
-                let Some(ledger) = &self.context.ledger else {
-                    return Ok(());
-                };
-                let objects: Vec<(ObjectRef, String)> = self
-                    .run
-                    .members()
-                    .iter()
-                    .map(|member| (member.key.clone(), member.uid.clone()))
-                    .collect();
-                let fences = Permit::fences_of(self.permit.as_deref());
-                ledger.record(&objects, fences).await
-            }
-            DeletionDetection::Finalizer if self.needs_no_finalizer() => Ok(()),
-            DeletionDetection::Finalizer => Box::pin(self.place_finalizer()).await.map(drop),
+        if let Some(ledger) = &self.context.ledger {
+            let objects: Vec<(ObjectRef, String)> = self
+                .run
+                .members()
+                .iter()
+                .map(|member| (member.key.clone(), member.uid.clone()))
+                .collect();
+            let fences = Permit::fences_of(self.permit.as_deref());
+            ledger.record(&objects, fences).await?;
         }
+        if self.context.finalizer.is_some() && !self.needs_no_finalizer() {
+            Box::pin(self.place_finalizer()).await?;
+        }
+        Ok(())
     }
 
     /// Places the finalizer on the objects, and returns whether any object lacked it before.

@@ -118,6 +118,8 @@ pub(super) enum ActionOutcome {
     NoVersion,
     /// The member is a container that must stay. The string gives the reason.
     Kept(String),
+    /// The member is a container whose deletion needs a confirmation.
+    Held(configurator_core::graph::containers::Hold),
     /// The server refused the action.
     Rejected(Fault),
 }
@@ -292,9 +294,9 @@ impl MemberActions<'_> {
         let member = (key, &kind);
         if let (Some(survivors), PreparedStep::Mark(_) | PreparedStep::Delete { .. }) =
             (&prepared.survivors, &prepared.step)
-            && let Some(reason) = self.reason_to_keep(member, survivors).await?
+            && let Some(outcome) = self.check_container(member, survivors).await?
         {
-            return Ok(ActionOutcome::Kept(reason));
+            return Ok(outcome);
         }
         let requests = MemberRequests { run: self.run };
         match &prepared.step {

@@ -1,31 +1,48 @@
-//! Keeps a container whose deletion would take along a member that must stay.
+//! Gathers the facts from which [`decide`] tells whether the host may delete a container, and acts on the verdict.
 //!
 //! A *container* is a Namespace or a CustomResourceDefinition. A retained member leaves the inventory of its set, so the config store
 //! remembers it under `retained/NAMESPACE/GROUP/KIND/NAME`.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::time::Duration;
 
+use configurator_core::desired::marks;
 use configurator_core::fault::Fault;
+use configurator_core::graph::containers::{
+    Contents, Facts, Hold, Occasion, Survivor, Verdict, confirmation, decide,
+};
+use configurator_core::graph::deletion::TerminationPolicy;
 use configurator_core::graph::entry::OnDelete;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::graph::removal::is_retained;
 use configurator_core::layers::Write;
+use configurator_core::run::Run;
 use kube::api::{Api, ListParams};
 use serde_json::Value;
 
-use super::actions::MemberActions;
+use super::actions::{ActionOutcome, MemberActions};
+use super::contents::ContentsReader;
 use super::kinds::ServedKind;
 use super::live::LiveSet;
+use super::policy::policy_of;
 use super::reconcile::{SetRun, invalid};
+use super::requests::MemberRequests;
+use super::status::UNCONFIRMED;
+use super::stores::StoreRequests;
 use super::turn::Goal;
 use crate::cluster::faults::fault_of;
 use crate::events::HostEvent;
 use crate::objects::{self, text};
-use crate::resource::object_set::{ObjectSet, OnDeleteSpec};
+use crate::resource::object_set::{ObjectSet, ObjectSetStatus, OnDeleteSpec};
 use crate::shards::Permit;
 
 const PREFIX: &str = "retained/";
+
+/// The interval at which the host checks a container on hold, because no watch shows its contents.
+const CHECK_INTERVAL: Duration = Duration::from_secs(20);
+/// The number of containers that share one interval. With more, the checks could keep an attempt from ending.
+const CHECKS_PER_INTERVAL: usize = 10;
 
 /// Returns the prefix of the config store keys that remember the retained members in a namespace.
 pub(crate) fn retained_prefix(namespace: &str) -> String {
@@ -41,42 +58,35 @@ fn record_of(key: &MemberKey) -> String {
     )
 }
 
-/// The members of a set that must exist when the set has reached its goal.
+/// The fate of a set's members in the current attempt.
+#[derive(PartialEq)]
 pub(super) struct Survivors {
     desired: BTreeSet<MemberKey>,
     retained: Vec<MemberKey>,
+    /// The members that the attempt deletes.
+    leaving: BTreeSet<MemberKey>,
+    policy: TerminationPolicy,
+    /// The name of the change, or `None` if the set ends.
+    change: Option<String>,
+    /// The confirmations on the owner.
+    confirmed: Option<String>,
 }
 
-impl Survivors {
-    /// Returns `None` if the set has no container.
-    pub(super) fn of(set: &LiveSet, goal: Goal<'_>) -> Option<Arc<Self>> {
-        let (policy, entries) = match goal {
-            Goal::Desired(policy, _, checked, _) => (policy, checked.graph.entries()),
-            Goal::Empty(policy, _) => (policy, &[][..]),
-        };
-        set.members
-            .iter()
-            .any(|(key, _)| key.is_container())
-            .then(|| {
-                let retained = set
-                    .members
-                    .inventory()
-                    .filter(|(key, member)| is_retained(key, member.facts.on_delete, policy));
-                Arc::new(Self {
-                    desired: entries.iter().map(|entry| entry.key.clone()).collect(),
-                    retained: retained.map(|(key, _)| key.clone()).collect(),
-                })
-            })
-    }
+/// The members that other sets have in a container.
+#[derive(Default)]
+struct OtherMembers {
+    staying: Vec<MemberKey>,
+    /// The members that would go with their owners anyway.
+    leaving: BTreeSet<MemberKey>,
 }
 
 /// The objects that a container holds.
-enum Contents<'a> {
+enum Extent<'a> {
     Namespace(&'a str),
     Kind(&'a str, &'a str),
 }
 
-impl Contents<'_> {
+impl Extent<'_> {
     fn include(&self, group_kind: (&str, &str), namespace: &str) -> bool {
         match *self {
             Self::Namespace(name) => namespace == name,
@@ -103,63 +113,123 @@ impl MemberActions<'_> {
             .await
     }
 
-    /// Returns why the host must not delete this container, or `None` if it may.
-    pub(super) async fn reason_to_keep(
+    /// Returns the outcome that takes the place of a container's deletion, or `None` if the host may delete it.
+    pub(super) async fn check_container(
         self,
         (container, kind): (&MemberKey, &ServedKind),
         survivors: &Survivors,
-    ) -> Result<Option<String>, Fault> {
+    ) -> Result<Option<ActionOutcome>, Fault> {
         let live = objects::get_json::<Value>(&kind.api(self.client, ""), container.name()).await;
         let Some(live) = live.map_err(|error| fault_of(&container.to_string(), false, &error))?
         else {
             return Ok(None);
         };
-        let (contents, prefix) = match kind.kind.as_str() {
-            "Namespace" => (
-                Contents::Namespace(container.name()),
-                retained_prefix(container.name()),
-            ),
-            _ => (
-                Contents::Kind(text(&live, "/spec/group"), text(&live, "/spec/names/kind")),
-                PREFIX.to_owned(),
-            ),
+        let extent = match kind.kind.as_str() {
+            "Namespace" => Extent::Namespace(container.name()),
+            _ => Extent::Kind(text(&live, "/spec/group"), text(&live, "/spec/names/kind")),
         };
-        let reason = |key: &MemberKey, state: &str| {
-            Ok(Some(format!(
-                "{container} is kept, because deleting it would delete {key}, which is {state}"
-            )))
+        let (occasion, change) = match survivors.change.as_deref() {
+            None => (Occasion::Termination(survivors.policy), ""),
+            Some(change) if survivors.desired.contains(container) => (Occasion::Recreation, change),
+            Some(change) => (Occasion::Prune, change),
         };
-        let is_recreated = survivors.desired.contains(container);
-        for key in &survivors.desired {
-            if contents.include_member(key) && (!is_recreated || self.may_exist(key).await?) {
-                return reason(key, "still desired");
-            }
-        }
+        let (owner, value) = (
+            owner_in(self.run),
+            confirmation(change, text(&live, "/metadata/uid")),
+        );
         // Read the other sets first, because a set records a retained member before it drops that member.
-        for key in &self.survivors_of_other_sets(&contents).await? {
-            if self.may_exist(key).await? {
-                return reason(key, "a member of another set");
+        let others = self.members_of_other_sets(&extent).await?;
+        let mut facts = Facts {
+            occasion,
+            is_confirmed: marks::confirms(&owner, &value),
+            survivor: self
+                .find_survivor(&extent, occasion, survivors, &others)
+                .await?,
+            contents: Contents::default(),
+        };
+        if facts.needs_contents() {
+            let reader = ContentsReader::new(self, &survivors.leaving | &others.leaving);
+            facts.contents = match extent {
+                Extent::Namespace(name) => Box::pin(reader.of_namespace(name)).await,
+                Extent::Kind(..) => Box::pin(reader.of_definition(&live)).await,
+            };
+        }
+        let reason = |obstacle| format!("{container} is kept, because {obstacle}");
+        Ok(Some(match decide(&facts) {
+            Verdict::Delete => return Ok(None),
+            Verdict::Release(obstacle) => ActionOutcome::Kept(reason(obstacle)),
+            Verdict::Hold(obstacle) => {
+                // The new annotation must not withdraw the confirmation of a large prune.
+                let earlier = marks::confirms(&owner, change).then(|| change.to_owned());
+                ActionOutcome::Held(Hold {
+                    reason: reason(obstacle),
+                    values: earlier.into_iter().chain([value]).collect(),
+                })
+            }
+            Verdict::Fail(obstacle) => {
+                let remedy = match occasion {
+                    Occasion::Recreation => "revert the change of its immutable field",
+                    Occasion::Prune | Occasion::Termination(_) => {
+                        "repair that API, delete the member yourself, or abandon the set"
+                    }
+                };
+                ActionOutcome::Rejected(invalid(format!("{}; {remedy}", reason(obstacle))))
+            }
+        }))
+    }
+
+    /// Returns the first member of any set that is in a container and must stay.
+    async fn find_survivor(
+        self,
+        extent: &Extent<'_>,
+        occasion: Occasion,
+        survivors: &Survivors,
+        others: &OtherMembers,
+    ) -> Result<Option<Survivor>, Fault> {
+        for key in &survivors.desired {
+            if extent.include_member(key)
+                && (occasion != Occasion::Recreation || self.may_exist(key).await?)
+            {
+                return Ok(Some(Survivor::Desired(key.clone())));
             }
         }
+        for key in &others.staying {
+            if self.may_exist(key).await? {
+                return Ok(Some(Survivor::OfOtherSet(self.if_readable(key).await)));
+            }
+        }
+        let prefix = match extent {
+            Extent::Namespace(name) => retained_prefix(name),
+            Extent::Kind(..) => PREFIX.to_owned(),
+        };
         let mut retained = survivors.retained.clone();
         for (_, key) in self.stores.config.scan(&prefix).await? {
             retained.extend(serde_json::from_str::<MemberKey>(&key).ok());
         }
         for key in &retained {
-            if contents.include_member(key) && self.may_exist(key).await? {
-                return reason(key, "retained");
+            if extent.include_member(key) && self.may_exist(key).await? {
+                return Ok(Some(Survivor::Retained(self.if_readable(key).await)));
             }
         }
         Ok(None)
     }
 
-    /// Returns the members that other sets have in a container, except those that would go with their owners anyway.
-    async fn survivors_of_other_sets(
-        self,
-        contents: &Contents<'_>,
-    ) -> Result<Vec<MemberKey>, Fault> {
+    /// Returns the key if the capabilities cover the member, so that a message may name it.
+    async fn if_readable(self, key: &MemberKey) -> Option<MemberKey> {
+        let run = self.run;
+        let is_readable = match self.kinds.preferred(key).await.ok()? {
+            Some(kind) => MemberRequests { run }.get(key, &kind).is_ok(),
+            None => StoreRequests { run }
+                .check_verbs(key)
+                .iter()
+                .any(|(_, checked)| checked.is_ok()),
+        };
+        is_readable.then(|| key.clone())
+    }
+
+    async fn members_of_other_sets(self, extent: &Extent<'_>) -> Result<OtherMembers, Fault> {
         let api: Api<ObjectSet> = Api::all(self.kinds.client.clone());
-        let mut survivors = Vec::new();
+        let mut members = OtherMembers::default();
         let mut next = Some(ListParams::default().limit(100));
         while let Some(params) = next {
             let page = api
@@ -175,24 +245,34 @@ impl MemberActions<'_> {
                     continue;
                 }
                 let (group, _) = owner.api_version.split_once('/').unwrap_or_default();
-                let is_ending = contents.include((group, &owner.kind), &owner.namespace)
+                let namespace = match (group, &*owner.kind) {
+                    ("", "Namespace") => &owner.name,
+                    _ => &owner.namespace,
+                };
+                let is_ending = extent.include((group, &owner.kind), namespace)
                     || status.is_some_and(|status| status.state == "Deleting");
                 // A policy that the owner's field decides may be `KeepVolumes`.
                 let keeps_volumes = !matches!(&*spec.termination_policy, "Delete" | "WipeOut");
-                let keeps_all = !is_ending || spec.termination_policy == "DoNotTerminate";
+                let keeps_all = !is_ending
+                    || policy_of(&spec.termination_policy, &Value::Null)
+                        == TerminationPolicy::DoNotTerminate;
                 for member in &spec.members {
                     let key = member.key();
-                    if contents.include_member(&key)
-                        && (keeps_all
-                            || member.on_delete != OnDeleteSpec::WithOwner
-                            || keeps_volumes && key.is_volume())
+                    if !extent.include_member(&key) {
+                        continue;
+                    }
+                    if keeps_all
+                        || member.on_delete != OnDeleteSpec::WithOwner
+                        || keeps_volumes && key.is_volume()
                     {
-                        survivors.push(key);
+                        members.staying.push(key);
+                    } else {
+                        members.leaving.insert(key);
                     }
                 }
             }
         }
-        Ok(survivors)
+        Ok(members)
     }
 
     /// Returns false only if the API shows that the member is gone or going.
@@ -211,27 +291,90 @@ impl MemberActions<'_> {
 }
 
 impl SetRun<'_> {
-    /// Makes the next plan release a container instead of deleting it. Returns a fault if the set wanted to recreate the container.
-    pub(super) fn keep_container(
-        self,
-        set: &mut LiveSet,
-        key: &MemberKey,
-        reason: String,
-    ) -> Option<Fault> {
-        if set.survivors.as_ref()?.desired.contains(key) {
-            return Some(invalid(format!(
-                "{reason}; revert the change of its immutable field"
-            )));
-        }
-        set.members.get_mut(key).member.as_mut()?.facts.on_delete = OnDelete::Retain;
-        match self.journal {
-            Some(journal) => journal.note(reason),
-            None => {
-                let subject = self.subject(self.run.members().first()?);
-                self.publisher
-                    .publish(HostEvent::warning(subject, "ContainerKept", reason).distinct());
+    /// Notes what an attempt keeps and deletes, if the set has a container. Any difference from the last attempt ends the holds.
+    pub(super) fn prepare_containers(self, set: &mut LiveSet, goal: Goal<'_>) {
+        let (policy, entries, change) = match goal {
+            Goal::Desired(policy, _, checked, change) => {
+                (policy, checked.graph.entries(), Some(change))
             }
+            Goal::Empty(policy, _) => (policy, &[][..], None),
+        };
+        let has_container = set.members.iter().any(|(key, _)| key.is_container());
+        let survivors = has_container.then(|| {
+            let desired = BTreeSet::from_iter(entries.iter().map(|entry| entry.key.clone()));
+            let (mut retained, mut leaving) = (Vec::new(), BTreeSet::new());
+            for (key, member) in set.members.inventory() {
+                if is_retained(key, member.facts.on_delete, policy) {
+                    retained.push(key.clone());
+                } else if !desired.contains(key) {
+                    leaving.insert(key.clone());
+                }
+            }
+            Arc::new(Survivors {
+                desired,
+                retained,
+                leaving,
+                policy,
+                change: change.map(str::to_owned),
+                confirmed: marks::annotation(&owner_in(self.run), marks::CONFIRM_PRUNE)
+                    .map(str::to_owned),
+            })
+        });
+        if set.survivors != survivors {
+            set.members.clear_holds();
+            set.survivors = survivors;
         }
-        None
     }
+
+    /// Makes the next plan release a container instead of deleting it.
+    pub(super) fn keep_container(self, set: &mut LiveSet, key: &MemberKey, reason: String) {
+        set.attempts.remove(key);
+        set.end_action(key, None);
+        if let Some(member) = &mut set.members.get_mut(key).member {
+            member.facts.on_delete = OnDelete::Retain;
+        }
+        self.warn("ContainerKept", reason);
+    }
+
+    /// Leaves a container alone until its next check.
+    pub(super) fn hold_container(self, set: &mut LiveSet, key: &MemberKey, hold: Hold) {
+        set.attempts.remove(key);
+        set.end_action(key, None);
+        let containers = set
+            .members
+            .iter()
+            .filter(|(key, _)| key.is_container())
+            .count();
+        let intervals = u32::try_from(containers.div_ceil(CHECKS_PER_INTERVAL)).unwrap_or(1);
+        set.members.set_hold(
+            key,
+            hold,
+            self.clock.now().after(CHECK_INTERVAL * intervals),
+        );
+    }
+
+    /// Publishes an Event if the status asks for a new confirmation.
+    pub(super) fn report_unconfirmed(self, set: &LiveSet, status: &ObjectSetStatus) {
+        if status.state == UNCONFIRMED && status.waiting_for != set.waiting_for() {
+            self.warn("PruneUnconfirmed", status.waiting_for.clone());
+        }
+    }
+
+    /// Publishes a warning about the owner, or notes it in a preview.
+    pub(super) fn warn(self, reason: &'static str, message: String) {
+        let message = self.redactor.redact(&message);
+        if let Some(journal) = self.journal {
+            journal.note(message);
+        } else if let Some(owner) = self.run.members().first() {
+            self.publisher
+                .publish(HostEvent::warning(self.subject(owner), reason, message).distinct());
+        }
+    }
+}
+
+fn owner_in(run: &Run) -> Value {
+    run.members()
+        .first()
+        .map(|owner| owner.object.to_value())
+        .unwrap_or_default()
 }

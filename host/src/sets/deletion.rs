@@ -2,21 +2,29 @@
 //!
 //! A *set* consists of the objects, keys and secrets (its *members*) that should exist for one watched object (its *owner*).
 
+use std::time::Duration;
+
 use configurator_core::fault::{Fault, Reaction};
 use configurator_core::graph::deletion::TerminationPolicy;
 use configurator_core::run::{RunMember, SetOutcome};
+use serde_json::Value;
 
 use super::abandonment;
+use super::live::LiveSet;
 use super::outcome::AttemptEnd;
 use super::policy::policy_of;
 use super::pre_terminate::{POLL_INTERVAL, Preparation};
 use super::reconcile::{SetRun, failed};
-use super::registry::TakenSet;
+use super::registry::{Inbox, TakenSet};
+use super::status::SUSPENDED;
 use super::turn::{Goal, HoldReason};
 use crate::cluster::faults::fault_of;
 use crate::events::HostEvent;
 use crate::objects;
 use crate::shards::Permit;
+
+/// The interval at which the host retries the cleanup after a Namespace that is gone.
+const CLEANUP_INTERVAL: Duration = Duration::from_secs(20);
 
 impl SetRun<'_> {
     /// Deletes the members of a deleted owner until no more progress is possible for now. Keeps the members of an owner that still exists,
@@ -68,10 +76,19 @@ impl SetRun<'_> {
             self.sets.forget(&member.uid);
             return Ok(SetOutcome::Ready(Vec::new()));
         }
+        let is_namespace = self.run.configurator().has_namespace_sets();
+        let stand_in = match is_namespace && live.is_none() {
+            true => Some(self.stand_in(member).await?),
+            false => None,
+        };
         // If the owner no longer exists, use its last observed state.
         let object = live.and_then(|live| serde_json::to_value(live).ok());
         let object = object.unwrap_or_else(|| member.object.to_value());
-        if let Some(reason) = abandonment::reason_of(&object) {
+        if let Some(reason) = stand_in
+            .iter()
+            .chain([&object])
+            .find_map(abandonment::reason_of)
+        {
             self.abandon(member, &reason).await?;
             return Ok(SetOutcome::Ready(Vec::new()));
         }
@@ -94,24 +111,75 @@ impl SetRun<'_> {
             self.save(&mut set).await?;
         }
         let policy = policy_of(&set.stored.termination_policy, &object);
-        let hold = HoldReason::of(&object);
+        let Some(stand_in) = stand_in else {
+            return self.terminate(member, (set, &inbox), &object, policy).await;
+        };
+        self.outlive_namespace(&mut set, &stand_in).await?;
+        let was_suspended = HoldReason::of(&object).is_some()
+            || set
+                .stored
+                .status()
+                .is_some_and(|status| status.state == SUSPENDED);
+        if was_suspended || policy == TerminationPolicy::DoNotTerminate {
+            // Nobody can lift these protections any more.
+            self.abandon(
+                member,
+                "its Namespace is gone, and the set was suspended or had the policy DoNotTerminate",
+            )
+            .await?;
+            return Ok(SetOutcome::Ready(Vec::new()));
+        }
+        // Wait instead of failing. The queue gives up a failed cleanup when a new Namespace takes the name.
+        let retry_at = self.clock.now().after(CLEANUP_INTERVAL);
+        Ok(
+            match self
+                .terminate(member, (set, &inbox), &object, policy)
+                .await?
+            {
+                SetOutcome::Failed(failure) => {
+                    let name = self.sets.inventories.name_of(&owner);
+                    self.warn("CleanupFailed", format!("the Namespace is gone, so annotate the ObjectSet {name} to skip `pre-terminate` or to abandon the set; the host retries: {}", failure.fault));
+                    SetOutcome::Waiting {
+                        wake_at: Some(retry_at),
+                    }
+                }
+                SetOutcome::Waiting { wake_at } => SetOutcome::Waiting {
+                    wake_at: wake_at.or(Some(retry_at)),
+                },
+                outcome => outcome,
+            },
+        )
+    }
+
+    /// Sends the requests of `pre-terminate`, and deletes the members and then the inventory.
+    async fn terminate(
+        self,
+        member: &RunMember,
+        (mut set, inbox): (Box<LiveSet>, &Inbox),
+        object: &Value,
+        policy: TerminationPolicy,
+    ) -> Result<SetOutcome, Fault> {
+        let hold = HoldReason::of(object);
         let preparation = match hold.is_some() || policy == TerminationPolicy::DoNotTerminate {
             true => Preparation::Done,
-            false => self.pre_terminate(&mut set, &object).await?,
+            false => self.pre_terminate(&mut set, object).await?,
         };
         let goal = Goal::Empty(policy, preparation.reason());
-        let mut outcome = self.execute_actions(&mut set, &inbox, goal, hold).await?;
+        let mut outcome = self.execute_actions(&mut set, inbox, goal, hold).await?;
         match preparation {
             Preparation::Done => {}
             Preparation::Waiting(_) => {
                 outcome = AttemptEnd::Waiting(Some(self.clock.now().after(POLL_INTERVAL)))
             }
             Preparation::Failed(failure, _) => {
-                self.put(set, &inbox, outcome);
+                self.put(set, inbox, outcome);
                 return Ok(SetOutcome::Failed(failure));
             }
         }
-        if policy == TerminationPolicy::DoNotTerminate && !set.members.is_empty() {
+        if policy == TerminationPolicy::DoNotTerminate
+            && !set.members.is_empty()
+            && !self.run.configurator().has_namespace_sets()
+        {
             self.publisher.publish(HostEvent::warning(
                 self.subject(member),
                 "SetKept",
@@ -132,7 +200,7 @@ impl SetRun<'_> {
             self.sets.forget(&member.uid);
             return Ok(SetOutcome::Ready(Vec::new()));
         }
-        Ok(match self.put(set, &inbox, outcome) {
+        Ok(match self.put(set, inbox, outcome) {
             AttemptEnd::Complete => SetOutcome::Ready(Vec::new()),
             AttemptEnd::Waiting(wake_at) => SetOutcome::Waiting { wake_at },
             AttemptEnd::Failed(fault) => failed(fault, Reaction::Restart),

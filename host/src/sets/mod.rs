@@ -11,6 +11,7 @@
 mod abandonment;
 mod actions;
 mod containers;
+mod contents;
 mod corrections;
 mod deletion;
 mod digests;
@@ -22,6 +23,7 @@ mod kinds;
 mod live;
 mod member_cache;
 mod member_reads;
+mod namespaces;
 mod outcome;
 mod permissions;
 mod policy;

@@ -21,6 +21,14 @@ pub(super) fn policy_text(termination: Option<&Termination>) -> String {
     }
 }
 
+/// Puts the current policy in front of a path, as in `WipeOut at .spec.policy`, for an owner that can go before its members.
+pub(super) fn with_last_value(text: String, owner: &Value) -> String {
+    match text.starts_with(['$', '.', '[']) {
+        true => format!("{} at {text}", policy_name(policy_of(&text, owner))),
+        false => text,
+    }
+}
+
 const POLICIES: [TerminationPolicy; 4] = [
     TerminationPolicy::DoNotTerminate,
     TerminationPolicy::KeepVolumes,
@@ -45,12 +53,16 @@ pub(super) fn policy_of(text: &str, owner: &Value) -> TerminationPolicy {
             .into_iter()
             .find(|policy| policy_name(*policy) == name)
     };
+    let (default, text) = text
+        .split_once(" at ")
+        .and_then(|(last, path)| Some((by_name(last)?, path)))
+        .unwrap_or((TerminationPolicy::default(), text));
     if !text.starts_with(['$', '.', '[']) {
         return by_name(text).unwrap_or_default();
     }
     let path = Projection::parse(&[text]).ok();
     match path.and_then(|path| path.first(owner)) {
-        None | Some(Value::Null) => TerminationPolicy::default(),
+        None | Some(Value::Null) => default,
         Some(value) => value
             .as_str()
             .and_then(by_name)

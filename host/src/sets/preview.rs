@@ -95,7 +95,8 @@ impl SetRun<'_> {
         }
         self.on_action_outcome(set, &key, outcome);
         // A preview reports the first refusal instead of retrying.
-        if let Some(rejection) = &mut set.members.get_mut(&key).observation.rejection
+        if set.members.hold(&key).is_none()
+            && let Some(rejection) = &mut set.members.get_mut(&key).observation.rejection
             && let RejectionKind::RetryAt(_) = rejection.kind
         {
             rejection.kind = RejectionKind::Permanent;

@@ -171,7 +171,10 @@ impl<'a> SetRun<'a> {
         let key = self.sets.key.get().await?;
         let digests =
             (checked.as_ref()).map_or_else(|| Digests::of(key, request), CompiledSet::digests);
-        let termination = policy_text(request.set.termination_policy.as_ref());
+        let mut termination = policy_text(request.set.termination_policy.as_ref());
+        if self.run.configurator().has_namespace_sets() {
+            termination = super::policy::with_last_value(termination, &object);
+        }
         let policy = policy_of(&termination, &object);
         let hold = HoldReason::of(&object);
         let completed = CompletedInputs {
@@ -187,6 +190,9 @@ impl<'a> SetRun<'a> {
             && self.sets.is_complete(&member.uid, &completed)
         {
             return Ok(SetOutcome::Ready(Vec::new()));
+        }
+        if self.is_namespace_ending(member).await? {
+            return Ok(SetOutcome::Waiting { wake_at: None });
         }
         let TakenSet { live, idle, inbox } = self.sets.take(&member.key, &member.uid);
         let mut set = match live {
@@ -496,9 +502,9 @@ pub(super) fn change_of(desired: &CompiledSet) -> String {
 
 /// Returns how many members the change with this name may delete.
 fn pruning_of(owner: &Value, change: &str, options: &SetOptions) -> Pruning {
-    match marks::annotation(owner, marks::CONFIRM_PRUNE) {
-        Some(confirmed) if confirmed == change => Pruning::Confirmed,
-        _ => Pruning::UpTo {
+    match marks::confirms(owner, change) {
+        true => Pruning::Confirmed,
+        false => Pruning::UpTo {
             percent: options.max_prune_percent,
             threshold: options.prune_limit_threshold,
         },

@@ -3,6 +3,8 @@
 //! A *set* consists of the objects, keys and secrets (its *members*) that should exist for one watched object (its *owner*). An *entry*
 //! describes one member.
 
+use std::collections::BTreeSet;
+
 use configurator_core::desired::marks;
 use configurator_core::graph::Graph;
 use configurator_core::graph::deletion::{Deletion, DeletionState};
@@ -16,10 +18,10 @@ use crate::resource::object_set::{
     MAX_LISTED_MEMBERS, MemberStatus, ObjectSetStatus, SetCondition, SetOwner,
 };
 
-/// The state of a set whose change would delete too many members.
+/// The state of a set whose change would delete too many members, or other people's objects.
 pub(super) const UNCONFIRMED: &str = "Unconfirmed";
 /// The state of a set whose owner suspends it.
-const SUSPENDED: &str = "Suspended";
+pub(super) const SUSPENDED: &str = "Suspended";
 /// The state of a set that another client changed and that no handler currently maintains.
 const DRIFTED: &str = "Drifted";
 /// The maximum length of a reason, in characters.
@@ -62,7 +64,9 @@ pub(super) fn of_plan(
         .entries
         .iter()
         .filter(|state| **state == EntryState::Ready);
+    let held = held(plan, graph, members);
     let state = match plan.state {
+        SetState::Progressing if held.is_some() => UNCONFIRMED,
         SetState::Progressing => "Progressing",
         SetState::Ready => "Ready",
         SetState::Failed => "Failed",
@@ -70,7 +74,7 @@ pub(super) fn of_plan(
     };
     let unconfirmed = match plan.state {
         SetState::Unconfirmed { pruned, members } => Some(unconfirmed(pruned, members, change)),
-        _ => None,
+        _ => held,
     };
     let removals = of_removals(&plan.removals, members);
     status(
@@ -121,6 +125,32 @@ pub(super) fn unconfirmed(pruned: usize, members: usize, change: &str) -> String
         "the change would delete {pruned} of {members} members, which is more than spec.sets.maxPrunePercent allows; to allow it, annotate the owner with {}: \"{change}\"",
         marks::CONFIRM_PRUNE
     )
+}
+
+/// Returns the message for the containers whose deletion awaits a confirmation, if there are any.
+fn held(plan: &Plan, graph: &Graph, members: &Members) -> Option<String> {
+    let due = plan
+        .removals
+        .iter()
+        .filter(|(_, state)| *state != RemovalState::Deferred);
+    let keys = graph
+        .entries()
+        .iter()
+        .map(|entry| &entry.key)
+        .chain(due.map(|(key, _)| key));
+    let holds = Vec::from_iter(keys.filter_map(|key| members.hold(key)));
+    let (first, others) = holds.split_first()?;
+    let others = match others.len() {
+        0 => String::new(),
+        number => format!("; the status of the ObjectSet lists {number} more such members"),
+    };
+    let values = BTreeSet::from_iter(holds.iter().flat_map(|hold| hold.values.clone()));
+    Some(format!(
+        "{}{others}; to allow the deletion, annotate the owner with {}: \"{}\"",
+        first.reason,
+        marks::CONFIRM_PRUNE,
+        Vec::from_iter(values).join(",")
+    ))
 }
 
 fn of_removals<'a>(

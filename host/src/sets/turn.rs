@@ -84,7 +84,7 @@ impl SetRun<'_> {
         goal: Goal<'_>,
         hold: Option<HoldReason>,
     ) -> Result<AttemptEnd, Fault> {
-        set.survivors = super::containers::Survivors::of(set, goal);
+        self.prepare_containers(set, goal);
         if let Some(journal) = self.journal {
             return Box::pin(self.preview_actions(set, goal, hold, journal)).await;
         }
@@ -282,7 +282,8 @@ impl SetRun<'_> {
                 set.invalidate(key);
                 None
             }
-            ActionOutcome::Kept(reason) => self.keep_container(set, key, reason),
+            ActionOutcome::Kept(reason) => return self.keep_container(set, key, reason),
+            ActionOutcome::Held(hold) => return self.hold_container(set, key, hold),
             ActionOutcome::Rejected(fault) => Some(fault),
         };
         let is_rejected = rejection.is_some();
@@ -405,6 +406,7 @@ impl SetRun<'_> {
         members: MemberCounts,
     ) -> Result<(), Fault> {
         self.wait_for_permit().await;
+        self.report_unconfirmed(set, &status);
         let counts = SetCounts {
             state: status.state.clone(),
             members,

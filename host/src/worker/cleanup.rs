@@ -219,11 +219,11 @@ async fn remove_record(
     recorded: Option<EndedRecord>,
     permit: Option<&Permit>,
 ) -> Result<(), Fault> {
-    match (&context.ledger, recorded, &context.finalizer) {
-        (Some(ledger), Some(recorded), _) => {
-            ledger.remove(recorded, Permit::fences_of(permit)).await
-        }
-        (None, _, Some(finalizer)) => {
+    if let Some((ledger, recorded)) = context.ledger.as_ref().zip(recorded) {
+        ledger.remove(recorded, Permit::fences_of(permit)).await?;
+    }
+    match &context.finalizer {
+        Some(finalizer) => {
             // The owner keeps its finalizer while its set still has members or the host is inspecting the set.
             if let Some(sets) = &context.sets
                 && sets.has_inventory(key, uid).await?
@@ -238,6 +238,6 @@ async fn remove_record(
             }
             finalizer.release(key, uid).await
         }
-        _ => Ok(()),
+        None => Ok(()),
     }
 }

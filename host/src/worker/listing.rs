@@ -292,6 +292,7 @@ impl Worker {
     fn read_recorded(&mut self, scope: Option<String>, failures: u64) {
         let name = format!("the worker of {}", self.parts.configurator.key);
         let heartbeat = self.parts.tasks.liveness().heartbeat(name);
+        let configurator = self.parts.configurator.clone();
         let (context, seed) = (self.parts.context.clone(), self.parts.seed);
         self.listing.read = Some(Box::pin(async move {
             if failures > 0 {
@@ -305,6 +306,15 @@ impl Worker {
                     .filter(|ticks| ticks.is_enabled() && scope.is_none())
                 {
                     ticks.load(context.clock.now()).await?;
+                }
+                if let Some(sets) = &context.sets
+                    && configurator.has_namespace_sets()
+                {
+                    let mut owners = sets.namespace_owners(&configurator.uid).await?;
+                    if let Some(ledger) = &context.ledger {
+                        owners.extend(ledger.read().await?);
+                    }
+                    return Ok(Vec::from_iter(owners));
                 }
                 match (&context.ledger, &context.finalizer) {
                     (Some(ledger), _) => ledger.read().await,

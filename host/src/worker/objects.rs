@@ -95,6 +95,7 @@ impl Worker {
     fn is_torn_down(&self, object: &LazyObject) -> bool {
         let configurator = &self.parts.configurator;
         configurator.teardown().is_some()
+            && !configurator.has_namespace_sets()
             && !object.has_finalizer(&finalizer_name(&configurator.key))
     }
 

@@ -148,11 +148,19 @@ impl Owner {
             Some((namespace, name)) => (namespace, name),
         };
         let mut sets = all_sets(client, namespace).await?;
-        sets.retain(|set| {
+        let is_named = |set: &ObjectSet| {
             let owner = &set.spec.owner;
             let is_kind = self.kind.as_ref().is_none_or(|kind| *kind == owner.kind);
             is_kind && (owner.name == name || set.name_any() == name)
-        });
+        };
+        sets.retain(is_named);
+        if sets.is_empty() && !self.owner.contains('/') {
+            // The owner may be cluster-scoped. The user need not have access to those sets.
+            sets = all_sets(client, configurator_core::companion::CLUSTER_NAMESPACE)
+                .await
+                .unwrap_or_default();
+            sets.retain(|set| set.spec.owner.namespace.is_empty() && is_named(set));
+        }
         if sets.is_empty() {
             let kind = self.kind.as_deref().unwrap_or("object");
             bail!(

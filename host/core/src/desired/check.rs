@@ -21,6 +21,7 @@ use crate::layers;
 use crate::output::{MAX_NAME, check_operation};
 use crate::partition;
 use crate::projection::Projection;
+use crate::request::Operation;
 use crate::text::quoted;
 
 /// The object that a set belongs to.
@@ -69,7 +70,7 @@ pub struct CheckedSet {
 }
 
 /// The kinds that cannot own a set, because the host may not put finalizers on their objects.
-const FORBIDDEN_OWNER_KINDS: [&str; 3] = ["Pod", "Node", "Namespace"];
+const FORBIDDEN_OWNER_KINDS: [&str; 2] = ["Pod", "Node"];
 
 /// The group and kind of inventories, which list the members of sets.
 const INVENTORY_KIND: (&str, &str) = ("configurator.dev", "ObjectSet");
@@ -163,6 +164,16 @@ impl DesiredSet {
                 message: format!("request {:?}: {}", request.name, fault.message),
                 ..fault
             })?;
+            let target = match &request.operation {
+                Operation::Kubernetes(request) => Some(&*request.namespace),
+                operation => operation.partition(),
+            };
+            if owner.is_namespace() && target == Some(owner.name) {
+                return Err(invalid(format!(
+                    "the request {:?} of `pre-terminate` needs the Namespace that owns the set, which may be gone by then; use another namespace",
+                    request.name
+                )));
+            }
             let has_output_options = request.group_by.is_some() || request.of.is_some();
             let has_leaf_options = request.once || request.bootstrap_dep;
             if request.is_declarative || has_output_options || has_leaf_options {
@@ -212,12 +223,12 @@ impl DesiredSet {
                 .or_insert_with(|| (rules.is_namespaced)(group, kind));
             let reject = |fault: Fault| Err(in_entry(&entry.name, fault));
             match (is_namespaced, namespace.is_empty()) {
-                (Some(true), true) if rules.owner.namespace.is_empty() => {
+                (Some(true), true) if rules.owner.default_namespace().is_empty() => {
                     return reject(invalid(format!(
                         "{kind} is namespaced, and the owner has no namespace: set `metadata.namespace`"
                     )));
                 }
-                (Some(true), true) => rules.owner.namespace.clone_into(namespace),
+                (Some(true), true) => rules.owner.default_namespace().clone_into(namespace),
                 (Some(false), false) => {
                     namespace.clear();
                     if let Content::Kubernetes(document) = &mut entry.content {
@@ -359,6 +370,19 @@ fn check_path(field: &str, path: &str) -> Result<(), Fault> {
 }
 
 impl Owner<'_> {
+    fn is_namespace(&self) -> bool {
+        (self.group, self.kind) == ("", "Namespace")
+    }
+
+    /// Returns the namespace of the members that name none.
+    fn default_namespace(&self) -> &str {
+        if self.is_namespace() {
+            self.name
+        } else {
+            self.namespace
+        }
+    }
+
     /// Rejects a member that the owner or the inventory needs in order to exist. Deleting such a set would deadlock.
     fn check_member(&self, key: &MemberKey, provides: Option<&Provides>) -> Result<(), Fault> {
         let MemberKey::Kubernetes {

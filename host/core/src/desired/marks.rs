@@ -32,8 +32,8 @@ pub const SUSPEND: &str = "configurator.dev/suspend-set";
 /// The owner annotation that skips `pre-terminate`. With the value `true`, the host deletes the members without sending those requests.
 pub const SKIP_PRE_TERMINATE: &str = "configurator.dev/skip-pre-terminate";
 
-/// The owner annotation that allows one change to delete more members than `maxPrunePercent` permits. Its value identifies the change, as
-/// shown in the set's status.
+/// The owner annotation that allows one change to delete more members than `maxPrunePercent` permits, or a container with other
+/// people's objects. It lists the values that the set's status shows, separated by commas.
 pub const CONFIRM_PRUNE: &str = "configurator.dev/confirm-prune";
 
 /// The owner annotation that abandons the set. The host deletes the inventory and does not touch the members. The value is the reason.
@@ -192,6 +192,13 @@ pub fn reserved_in(object: &Value) -> Option<&'static str> {
     let is_present =
         |name: &&str| label(object, name).is_some() || annotation(object, name).is_some();
     RESERVED.into_iter().find(is_present)
+}
+
+/// Returns whether the annotation [`CONFIRM_PRUNE`] of an owner lists this value.
+#[must_use]
+pub fn confirms(owner: &Value, value: &str) -> bool {
+    annotation(owner, CONFIRM_PRUNE)
+        .is_some_and(|values| values.split(',').any(|listed| listed.trim() == value))
 }
 
 /// Returns whether an object is marked as about to be pruned.

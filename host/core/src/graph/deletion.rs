@@ -91,7 +91,7 @@ pub fn delete(input: &DeletionInput<'_>) -> Deletion {
     }
     let (mut actions, mut wake) = (Vec::new(), Wake::default());
     let mut budget = Budget::new(input.parallel, input.members);
-    let members = removal.run(&mut actions, &mut budget, &mut wake);
+    let members = removal.run(input.members, &mut actions, &mut budget, &mut wake);
     let is_progressing = members
         .iter()
         .any(|(_, state)| matches!(state, RemovalState::Busy | RemovalState::Waiting(_)));

@@ -1,5 +1,6 @@
 //! The host's view of the members of a [desired set](crate::desired).
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use indexmap::IndexMap;
@@ -7,10 +8,12 @@ use indexmap::map::Entry as MapEntry;
 use indexmap::map::raw_entry_v1::{RawEntryApiV1 as _, RawEntryMut};
 
 use super::Graph;
+use super::containers::Hold;
 use super::entry::OnDelete;
 use super::member::{Inventory, Member, MemberKey};
-use super::observation::{Observation, Observations};
+use super::observation::{Observation, Observations, Rejection, RejectionKind};
 use super::plan::Action;
+use crate::time::Timestamp;
 
 /// The inventory of a set, and the observations of its members.
 ///
@@ -22,6 +25,8 @@ pub struct Members {
     entries: usize,
     /// The identity of the graph at the last call of [`arrange`](Self::arrange). `None` if the members are not arranged.
     arranged_for: Option<Arc<()>>,
+    /// The containers whose last action ended in a hold.
+    holds: BTreeMap<MemberKey, Hold>,
 }
 
 /// The host's view of one member.
@@ -85,6 +90,32 @@ impl Members {
     /// Returns all known members, with or without a record in the inventory.
     pub fn iter(&self) -> impl Iterator<Item = (&MemberKey, &KnownMember)> {
         self.known.iter()
+    }
+
+    /// Returns the hold of a container. A hold lasts as long as the rejection that came with it.
+    #[must_use]
+    pub fn hold(&self, key: &MemberKey) -> Option<&Hold> {
+        let hold = self.holds.get(key)?;
+        let rejection = self.get(key)?.observation.rejection.as_ref()?;
+        (rejection.message == hold.reason).then_some(hold)
+    }
+
+    /// Records that the deletion of a container awaits its confirmation. The host checks the container again at `until`.
+    pub fn set_hold(&mut self, key: &MemberKey, hold: Hold, until: Timestamp) {
+        self.get_mut(key).observation.rejection = Some(Rejection {
+            kind: RejectionKind::RetryAt(until),
+            message: hold.reason.clone(),
+        });
+        self.holds.insert(key.clone(), hold);
+    }
+
+    /// Ends all holds, so that the host checks their containers again.
+    pub fn clear_holds(&mut self) {
+        for key in std::mem::take(&mut self.holds).keys() {
+            if let Some(known) = self.known.get_mut(key) {
+                known.observation.rejection = None;
+            }
+        }
     }
 
     /// Sets every member of the inventory to `OnDelete::Retain`, so that it outlives its owner.

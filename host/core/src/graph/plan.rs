@@ -226,21 +226,21 @@ pub fn plan(input: &PlanInput<'_>, members: &mut Members) -> Plan {
     }
     actions.extend(removal.records(input.version));
     // Only a prune needs the count.
-    let members = match removal.len() {
+    let count = match removal.len() {
         0 => 0,
         _ => members.inventory().count(),
     };
-    let is_allowed = input.pruning.allows(removal.len(), members);
+    let is_allowed = input.pruning.allows(removal.len(), count);
     let is_due = is_ready || graph.prunes_early;
     let removals = if is_due && is_allowed {
-        removal.run(&mut actions, &mut budget, &mut wake)
+        removal.run(members, &mut actions, &mut budget, &mut wake)
     } else {
         removal.hold()
     };
     let state = if is_due && !is_allowed && input.pruning != Pruning::Suspended {
         SetState::Unconfirmed {
             pruned: removals.len(),
-            members,
+            members: count,
         }
     } else {
         set_state(&entries, &removals, &actions, input.pruning)

@@ -3,7 +3,7 @@
 use super::deletion::TerminationPolicy;
 use super::entry::OnDelete;
 use super::member::{Member, MemberKey};
-use super::members::KnownMember;
+use super::members::{KnownMember, Members};
 use super::observation::{Observation, Presence, RetryStatus};
 use super::plan::{Action, Budget, Wake};
 use crate::time::Timestamp;
@@ -81,18 +81,18 @@ impl<'a> Removal<'a> {
             .collect()
     }
 
-    /// Adds the next actions, which release retained members and delete the first wave of the others.
+    /// Adds the next actions, which release retained members and delete the first wave of the others. A container on hold delays no wave.
     pub(super) fn run(
         mut self,
+        all: &Members,
         actions: &mut Vec<Action>,
         budget: &mut Budget,
         wake: &mut Wake,
     ) -> Vec<(MemberKey, RemovalState)> {
         self.sort();
-        let mut deleted = self
-            .members
-            .iter()
-            .filter(|(key, member, _)| !is_retained(key, member.facts.on_delete, self.policy));
+        let mut deleted = self.members.iter().filter(|(key, member, _)| {
+            !is_retained(key, member.facts.on_delete, self.policy) && all.hold(key).is_none()
+        });
         let first = deleted.next().map(|(key, member, _)| (*key, member.rank()));
         let mut states = Vec::with_capacity(self.members.len());
         for (key, member, observation) in &self.members {

@@ -1,8 +1,10 @@
 //! What people and Kubernetes do every day: the host loses nothing, hangs nowhere, and hides no failure.
 
+mod containers;
 mod finalizers;
 mod generated;
 mod keeping;
+mod namespaces;
 mod objects;
 mod promises;
 mod recovery;
