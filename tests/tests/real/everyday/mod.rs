@@ -1,10 +1,12 @@
 //! What people and Kubernetes do every day: the host loses nothing, hangs nowhere, and hides no failure.
 
 mod admission;
+mod containers;
 mod finalizers;
 mod generated;
 mod hotfixes;
 mod keeping;
+mod namespaces;
 mod objects;
 mod promises;
 mod recovery;
