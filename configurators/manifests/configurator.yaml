@@ -16,7 +16,7 @@ spec:
   capabilities:
     kubernetes:
       - apiGroups: [""]
-        resources: [configmaps, namespaces, persistentvolumeclaims, secrets, serviceaccounts, services]
+        resources: [configmaps, namespaces, persistentvolumeclaims, pods, secrets, serviceaccounts, services]
         namespaces: &all ["*"]
         verbs: &verbs [get, apply, delete, watch]
       # The manifests themselves.

@@ -64,10 +64,9 @@ spec:
                       match:
                         type: object
                         description: Selects the objects for the rule. At least one object must match.
-                        required: [kind]
                         properties:
                           group: {type: string, maxLength: 253, description: "The API group; empty for the core group. Default: any."}
-                          kind: {type: string, minLength: 1, maxLength: 63, description: The kind.}
+                          kind: {type: string, minLength: 1, maxLength: 63, description: "The kind. Default: any."}
                           namespace: {type: string, maxLength: 63, description: "The namespace. Default: any."}
                           name: {type: string, maxLength: 253, description: "The name. Default: any."}
                       readyWhen:

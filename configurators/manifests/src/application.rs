@@ -91,7 +91,8 @@ pub struct Rule {
 pub struct Selector {
     /// The API group.
     pub group: Option<String>,
-    /// The kind.
+    /// The kind. Empty for any kind.
+    #[serde(default)]
     pub kind: String,
     /// The namespace.
     pub namespace: Option<String>,
@@ -105,7 +106,7 @@ impl Selector {
         let field_matches = |expected: &Option<String>, text: &str| {
             expected.as_deref().is_none_or(|expected| expected == text)
         };
-        self.kind == object.kind
+        (self.kind.is_empty() || self.kind == object.kind)
             && field_matches(&self.group, &object.group)
             && field_matches(&self.namespace, &object.namespace)
             && field_matches(&self.name, &object.name)

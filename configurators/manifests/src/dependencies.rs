@@ -13,7 +13,8 @@
 
 mod address;
 pub(crate) mod deletion;
-mod pod_spec;
+pub(crate) mod needs;
+pub(crate) mod pod_spec;
 mod workload;
 
 use std::collections::{BTreeSet, HashMap};
@@ -30,6 +31,8 @@ use crate::object::Object;
 #[derive(Debug, Default)]
 pub struct Dependencies {
     needed: HashMap<usize, BTreeSet<usize>>,
+    /// The dependencies that come only from addresses.
+    called: BTreeSet<(usize, usize)>,
 }
 
 impl Dependencies {
@@ -45,7 +48,10 @@ impl Dependencies {
             dependencies.add(from, index.services_called_by_api_server(object));
             if let Some(addresses) = addresses {
                 let called = index.services_called_by(object, addresses)?;
-                dependencies.add(from, called);
+                dependencies.add(from, called.iter().copied());
+                dependencies
+                    .called
+                    .extend(called.into_iter().map(|needed| (from, needed)));
             }
         }
         Ok(dependencies)
@@ -53,14 +59,28 @@ impl Dependencies {
 
     /// Makes an object depend on others. Ignores a dependency of the object on itself.
     pub fn add(&mut self, from: usize, needed: impl IntoIterator<Item = usize>) {
-        let needed = needed.into_iter().filter(|needed| *needed != from);
-        self.needed.entry(from).or_default().extend(needed);
+        for needed in needed.into_iter().filter(|needed| *needed != from) {
+            self.called.remove(&(from, needed));
+            self.needed.entry(from).or_default().insert(needed);
+        }
+    }
+
+    /// Removes a dependency, unless a rule asks for it.
+    pub(crate) fn remove_inferred(&mut self, from: usize, needed: usize) {
+        if self.called.remove(&(from, needed)) {
+            self.needed.entry(from).or_default().remove(&needed);
+        }
     }
 
     /// Returns the objects that must be ready before this one.
     pub fn of_object(&self, from: usize) -> BTreeSet<usize> {
         self.needed.get(&from).cloned().unwrap_or_default()
     }
+}
+
+/// Returns whether an object has Pods.
+pub(crate) fn is_workload(object: &Object) -> bool {
+    Workload::of(object).is_some()
 }
 
 /// The objects by name, and the workloads by namespace.
@@ -186,6 +206,8 @@ impl<'a> Index<'a> {
         let mut found: Vec<usize> = workloads
             .filter(|(_, workload)| selector.is_some_and(|selector| workload.has_labels(selector)))
             .map(|(index, _)| *index)
+            // Charts often give their hooks the labels of the application.
+            .filter(|index| !self.objects.get(*index).is_some_and(crate::helm::is_task))
             .collect();
         let kind = object.content.pointer("/spec/type");
         if kind.and_then(Value::as_str) != Some("LoadBalancer") {

@@ -1,4 +1,12 @@
-//! The annotations of Helm that a rendered chart still contains, and that protect data.
+//! The annotations of Helm that a rendered chart still contains. `tests/hooks.yaml` is the table of cases for hooks.
+//!
+//! A *task* is a hook that runs to completion: a Job or a Pod.
+
+pub(crate) mod facts;
+mod hook;
+mod order;
+pub(crate) mod plan;
+mod stamp;
 
 use crate::object::Object;
 
@@ -11,6 +19,12 @@ pub(crate) fn is_installed(object: &Object) -> bool {
 /// Returns whether the object must outlive its release.
 pub(crate) fn is_kept(object: &Object) -> bool {
     annotation(object, "helm.sh/resource-policy") == Some("keep")
+}
+
+/// Returns whether the object is a task of an installation or an upgrade.
+pub(crate) fn is_task(object: &Object) -> bool {
+    matches!(object.group_kind(), ("batch", "Job") | ("", "Pod"))
+        && hook::Hook::of(object).is_some()
 }
 
 fn annotation<'a>(object: &'a Object, name: &str) -> Option<&'a str> {

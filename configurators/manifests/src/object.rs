@@ -45,6 +45,10 @@ impl Object {
         Ok(objects)
     }
 
+    pub(crate) fn group_kind(&self) -> (&str, &str) {
+        (&self.group, &self.kind)
+    }
+
     /// Returns the name of the object's entry in the set, such as `Deployment.apps shop/web`. Shortens a name that is too long.
     pub fn entry_name(&self) -> String {
         let Object {

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use configurator_sdk::kubernetes::CONFIG_MAP;
-use configurator_sdk::{HandlerError, Input, Output, Request};
+use configurator_sdk::{Cluster, HandlerError, Input, Output, Request};
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -45,8 +45,11 @@ pub fn root(input: &Input) -> Result<Output, HandlerError> {
 /// Fails while a ConfigMap is missing, and the host retries after ten seconds. Fails fatally if the manifests are malformed or contradict
 /// the spec.
 pub fn apply(input: &Input) -> Result<Output, HandlerError> {
-    let application: Application = input.object()?;
-    let mut found: Vec<ConfigMap> = input.result(MANIFESTS)?.objects()?;
+    Cluster::run(input, |application, cluster| release(&application, cluster))
+}
+
+fn release(application: &Application, cluster: &Cluster) -> Result<Output, HandlerError> {
+    let mut found: Vec<ConfigMap> = cluster.input().result(MANIFESTS)?.objects()?;
     let expected = application.spec.config_maps;
     if found.len() < expected {
         let label = shorten(&application.metadata.name, MAX_LABEL_VALUE);
@@ -73,8 +76,13 @@ pub fn apply(input: &Input) -> Result<Output, HandlerError> {
     for config_map in found {
         objects.extend(config_map.objects()?);
     }
-    let set = set::of(objects, &application.spec.options)?;
-    Ok(Output::new().desired(set.termination_policy_at(".spec.terminationPolicy")))
+    let (set, output) = set::build(
+        objects,
+        &application.spec.options,
+        Some(application),
+        Some(cluster),
+    )?;
+    Ok(output.desired(set.termination_policy_at(".spec.terminationPolicy")))
 }
 
 /// The parameters of the handler [`parameters`].
@@ -120,5 +128,8 @@ pub fn parameters(input: &Input) -> Result<Output, HandlerError> {
             &location,
         )?);
     }
-    Ok(Output::new().desired(set::of(objects, &options)?))
+    Cluster::run(input, |_: Owner, cluster| {
+        let (set, output) = set::build(objects, &options, None, Some(cluster))?;
+        Ok(output.desired(set))
+    })
 }

@@ -3,27 +3,39 @@
 use std::collections::{BTreeSet, HashMap};
 use std::time::Duration;
 
-use configurator_sdk::{DesiredEntry, DesiredSet, HandlerError, Readiness};
+use configurator_sdk::{
+    Cluster, DesiredEntry, DesiredSet, EventType, HandlerError, Output, Readiness,
+};
 
 use crate::application::{
-    ObjectOptions, OnConflict, OnDelete, OnExisting, OnImmutable, Rule, Selector,
+    Application, ObjectOptions, OnConflict, OnDelete, OnExisting, OnImmutable, Rule, Selector,
 };
 use crate::dependencies::{Dependencies, deletion};
 use crate::helm;
+use crate::helm::facts::Facts;
+use crate::helm::plan::Plan;
 use crate::object::Object;
 
-/// Returns the set of these objects.
+/// Returns the set of these objects, for a cluster that has none of them.
 ///
 /// # Errors
 /// Fails fatally if the list of objects is empty, two objects have the same name, a rule matches no object, or an address names a Service
 /// that is neither among the objects nor in `addresses.external`.
-pub fn of(mut objects: Vec<Object>, options: &ObjectOptions) -> Result<DesiredSet, HandlerError> {
+pub fn of(objects: Vec<Object>, options: &ObjectOptions) -> Result<DesiredSet, HandlerError> {
+    build(objects, options, None, None).map(|(set, _)| set)
+}
+
+/// Returns the set, and an output with its warnings.
+pub(crate) fn build(
+    mut objects: Vec<Object>,
+    options: &ObjectOptions,
+    application: Option<&Application>,
+    cluster: Option<&Cluster>,
+) -> Result<(DesiredSet, Output), HandlerError> {
     let hooks = Vec::from_iter(objects.extract_if(.., |object| !helm::is_installed(object)));
     if objects.is_empty() {
         return Err(HandlerError::fatal("the manifests have no objects"));
     }
-    let names: Vec<String> = objects.iter().map(Object::entry_name).collect();
-    check_names(&names, &objects)?;
     let mut dependencies = Dependencies::of(&objects, options.addresses.as_ref())?;
     let mut rules: Vec<Vec<&Rule>> = vec![Vec::new(); objects.len()];
     for (number, rule) in options.rules.iter().enumerate() {
@@ -46,29 +58,80 @@ pub fn of(mut objects: Vec<Object>, options: &ObjectOptions) -> Result<DesiredSe
             }
         }
     }
+    let plan = Plan::of(
+        &mut objects,
+        &mut dependencies,
+        application,
+        |objects, wanted| match cluster {
+            Some(cluster) => Facts::read(cluster, application, objects, wanted),
+            None => Ok(Facts::default()),
+        },
+    )?;
+    let set = assemble(objects, &dependencies, &rules, &plan)?;
+    let mut warnings = plan.warnings;
+    if !hooks.is_empty() {
+        let names = Vec::from_iter(hooks.iter().map(Object::entry_name)).join(", ");
+        warnings.push((
+            "HookSkipped",
+            format!("only hooks of installations and upgrades run; skipped {names}"),
+        ));
+    }
+    let warn =
+        |output: Output, (reason, message)| output.event(EventType::Warning, reason, message);
+    Ok((set, warnings.into_iter().fold(Output::new(), warn)))
+}
+
+fn assemble(
+    objects: Vec<Object>,
+    dependencies: &Dependencies,
+    rules: &[Vec<&Rule>],
+    plan: &Plan,
+) -> Result<DesiredSet, HandlerError> {
+    let names: Vec<String> = objects.iter().map(Object::entry_name).collect();
+    check_names(&names, &objects)?;
+    let is_entry = |index: &usize| !plan.omitted.contains(index);
+    let name_of = |index: usize| {
+        names
+            .get(index)
+            .filter(|_| is_entry(&index))
+            .map(String::as_str)
+    };
     let mut set = DesiredSet::new();
-    if let Some(order) = deletion::order(&objects, &dependencies) {
-        let name_of = |index: usize| names.get(index).map(String::as_str);
-        let groups: Vec<Vec<&str>> = order
+    if let Some(order) = deletion::order(&objects, dependencies) {
+        let mut groups: Vec<Vec<&str>> = order
             .into_iter()
             .map(|group| group.into_iter().filter_map(name_of).collect())
             .collect();
+        groups.retain(|group| !group.is_empty());
         let slices: Vec<&[&str]> = groups.iter().map(Vec::as_slice).collect();
         set = set.terminate(&slices);
     }
-    let described = names.iter().zip(objects).zip(rules).enumerate();
-    for (index, ((name, object), rules)) in described {
-        let is_kept = helm::is_kept(&object);
-        let mut entry = DesiredEntry::new(name, object.content);
-        if is_kept {
-            entry = entry.on_delete(configurator_sdk::OnDelete::Retain);
+    for (index, object) in objects
+        .into_iter()
+        .enumerate()
+        .filter(|(index, _)| is_entry(index))
+    {
+        let mut entry = plan.entry(index, object);
+        let needed = dependencies.of_object(index);
+        // The waits come last, because the host recognizes the completed Job of an older entry only if dependencies were appended.
+        let waits = plan.waits.get(index).into_iter().flatten();
+        let all = needed
+            .iter()
+            .chain(waits.filter(|wait| !needed.contains(wait)));
+        entry = all
+            .copied()
+            .filter_map(name_of)
+            .fold(entry, DesiredEntry::depends_on);
+        entry = rules
+            .get(index)
+            .into_iter()
+            .flatten()
+            .copied()
+            .fold(entry, apply_rule);
+        if plan.frozen.contains(&index) {
+            entry = entry.on_existing(configurator_sdk::OnExisting::CreateOnly);
         }
-        for needed in dependencies.of_object(index) {
-            if let Some(name) = names.get(needed) {
-                entry = entry.depends_on(name);
-            }
-        }
-        set.push(rules.into_iter().fold(entry, apply_rule));
+        set.push(entry);
     }
     Ok(set)
 }

@@ -40,12 +40,12 @@ impl Stage {
 }
 
 /// An object's place in the deletion.
-struct Node {
+pub(super) struct Node {
     stage: Stage,
     /// The earliest stage of this object and of the objects that it needs, directly or indirectly.
     due: Stage,
     /// The objects that must outlive this one.
-    needed: BTreeSet<usize>,
+    pub(super) needed: BTreeSet<usize>,
 }
 
 /// Returns the indexes of all objects, in groups that the host deletes one after another. Dependencies take precedence over stages.
@@ -72,7 +72,7 @@ pub(crate) fn order(objects: &[Object], dependencies: &Dependencies) -> Option<V
 
 /// Returns a node for each object. An order also replaces the host's own dependencies on definitions and Namespaces, so the nodes repeat
 /// them.
-fn nodes_of(objects: &[Object], dependencies: &Dependencies) -> Vec<Node> {
+pub(super) fn nodes_of(objects: &[Object], dependencies: &Dependencies) -> Vec<Node> {
     let mut definitions: HashMap<(&str, &str), usize> = HashMap::new();
     let mut namespaces: HashMap<&str, usize> = HashMap::new();
     for (position, object) in objects.iter().enumerate() {

@@ -37,13 +37,13 @@ pub(super) fn claims(pod_spec: &Value) -> impl Iterator<Item = &str> {
 }
 
 /// Returns the init containers and containers of a Pod.
-pub(super) fn containers(pod_spec: &Value) -> impl Iterator<Item = &Value> {
+pub(crate) fn containers(pod_spec: &Value) -> impl Iterator<Item = &Value> {
     let lists = ["/initContainers", "/containers"];
     lists.into_iter().flat_map(|list| items(pod_spec, list))
 }
 
 /// Returns the items of a list, or nothing if the list is absent.
-pub(super) fn items<'a>(value: &'a Value, pointer: &str) -> impl Iterator<Item = &'a Value> {
+pub(crate) fn items<'a>(value: &'a Value, pointer: &str) -> impl Iterator<Item = &'a Value> {
     let list = value.pointer(pointer).and_then(Value::as_array);
     list.into_iter().flatten()
 }
