@@ -4,6 +4,9 @@
 package metrics
 
 import (
+	"math"
+	"strings"
+
 	configurator "configurator.dev/sdk"
 	"configurator.dev/sdk/extension"
 )
@@ -38,5 +41,12 @@ func sample(verb, name string, value float64, buckets []float64, labels Labels) 
 		copied[label] = text
 	}
 	body := map[string]any{"buckets": append([]float64{}, buckets...), "labels": copied, "value": value}
+	for _, number := range append([]float64{value}, buckets...) {
+		// JSON has no such numbers. The host drops and reports a sample without a value.
+		if math.IsNaN(number) || math.IsInf(number, 0) {
+			clear(body)
+		}
+	}
+	name = strings.ToValidUTF8(name, "?")
 	return configurator.Request{Name: "metric", Operation: extension.Extension("configurator.dev/metrics").RequestWith(verb, name, body)}
 }

@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"math"
 	"testing"
 
 	configurator "configurator.dev/sdk"
@@ -13,6 +14,9 @@ func TestSamplesAreRequestsToTheReservedExtension(t *testing.T) {
 		`set a {"buckets":[],"labels":{},"value":1}`:        Gauge("a", 1, nil),
 		`observe a {"buckets":[2.5],"labels":{},"value":1}`: Histogram("a", 1, []float64{2.5}, nil),
 		`remove a {"buckets":[],"labels":{},"value":0}`:     Remove("a", nil),
+
+		`set ? {}`:     Gauge("\xff", math.NaN(), nil),
+		`observe a {}`: Histogram("a", 1, []float64{math.Inf(1)}, nil),
 	}
 	labels["k"] = "reused"
 	for want, request := range samples {

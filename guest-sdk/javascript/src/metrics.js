@@ -25,5 +25,11 @@ export const remove = (name, labels) => sample('remove', name, 0, [], labels);
  * @param {import('./metrics.js').Labels} labels
  */
 function sample(verb, name, value, buckets, labels = {}) {
-  return request('metric', new Extension('configurator.dev/metrics').requestWith(verb, name, { buckets, labels, value }));
+  const extension = new Extension('configurator.dev/metrics');
+  try {
+    return request('metric', extension.requestWith(verb, String(name), { buckets, labels, value }));
+  } catch {
+    // JSON cannot hold the sample. The host drops and reports one without a body.
+    return request('metric', extension.requestWith(verb, String(name), null));
+  }
 }

@@ -35,5 +35,10 @@ def remove(name: str, /, **labels: str) -> wire.ResourceRequest:
 
 
 def _sample(verb: str, name: str, value: float, buckets: Sequence[float], labels: dict[str, str]) -> wire.ResourceRequest:
-    body = {"buckets": list(buckets), "labels": labels, "value": value}
-    return request("metric", Extension("configurator.dev/metrics").request_with(verb, name, body))
+    extension = Extension("configurator.dev/metrics")
+    name = str(name).encode(errors="replace").decode()
+    try:
+        return request("metric", extension.request_with(verb, name, {"buckets": list(buckets), "labels": labels, "value": value}))
+    except (TypeError, ValueError, RecursionError):
+        # JSON cannot hold the sample. The host drops and reports one without a body.
+        return request("metric", extension.request_with(verb, name, None))

@@ -10,5 +10,7 @@ class TestMetrics(unittest.TestCase):
             (metrics.gauge("a", 1), "set", '{"buckets":[],"labels":{},"value":1}'),
             (metrics.histogram("a", 1, [2.5]), "observe", '{"buckets":[2.5],"labels":{},"value":1}'),
             (metrics.remove("a"), "remove", '{"buckets":[],"labels":{},"value":0}'),
+            (metrics.gauge("a", float("nan")), "set", "null"),
+            (metrics.remove("a", key=b"bytes"), "remove", "null"),
         ]:
             self.assertEqual(sample.operation.value, wire.ExtensionRequest("configurator.dev/metrics", verb, "a", body))

@@ -3,10 +3,9 @@
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
+use serde_json::Value;
 
-use crate::fault::Fault;
 use crate::handler::HandlerOutput;
-use crate::output::invalid;
 use crate::request::{ExtensionRequest, ObjectRef, Operation, Request};
 
 const EXTENSION: &str = "configurator.dev/metrics";
@@ -25,6 +24,9 @@ pub struct Sample {
     pub labels: BTreeMap<String, String>,
     /// The change.
     pub update: Update,
+    /// The rule that the sample breaks. The host drops such a sample, whose other fields are empty. The text quotes nothing, because
+    /// any part of a sample may be a secret.
+    pub violation: Option<String>,
     pub(crate) of: Option<ObjectRef>,
 }
 
@@ -45,36 +47,31 @@ pub enum Update {
 #[serde(deny_unknown_fields)]
 struct Body {
     value: Option<f64>,
-    labels: Option<BTreeMap<String, String>>,
+    labels: Option<BTreeMap<String, Value>>,
     buckets: Option<Vec<f64>>,
 }
 
-/// Moves the samples among the requests of an output to `samples`, which may hold at most `limit`.
-pub(crate) fn extract(
-    output: &mut HandlerOutput,
-    samples: &mut Vec<Sample>,
-    limit: usize,
-) -> Result<(), Fault> {
-    let requests = &mut output.requests.resource_requests;
-    for (number, request) in (1_usize..).zip(requests.iter()) {
+/// Moves the samples among the requests of an output to `samples`, of which at most `limit` count. No sample fails the output.
+pub(crate) fn extract(output: &mut HandlerOutput, samples: &mut Vec<Sample>, limit: usize) {
+    output.requests.resource_requests.retain(|request| {
         let Some(report) = report_of(request) else {
-            continue;
+            return true;
         };
-        if samples.len() >= limit {
-            return Err(invalid(format!(
-                "the output has more than {limit} samples of metrics; raise limits.requests"
-            )));
-        }
-        // The message quotes nothing, because any text of a sample may be a secret.
-        let sample = parse(report, request.of.clone());
-        samples.push(
-            sample.map_err(|rule| {
-                invalid(format!("request {number} is an invalid metric: {rule}"))
-            })?,
-        );
-    }
-    requests.retain(|request| report_of(request).is_none());
-    Ok(())
+        let sample = match samples.len() < limit {
+            true => parse(report, request.of.clone()),
+            false => Err(format!(
+                "an output has more than {limit} samples; raise limits.requests"
+            )),
+        };
+        samples.push(sample.unwrap_or_else(|rule| Sample {
+            name: String::new(),
+            labels: BTreeMap::new(),
+            update: Update::Remove,
+            violation: Some(rule),
+            of: request.of.clone(),
+        }));
+        false
+    });
 }
 
 fn report_of(request: &Request) -> Option<&ExtensionRequest> {
@@ -88,7 +85,18 @@ fn parse(report: &ExtensionRequest, of: Option<ObjectRef>) -> Result<Sample, Str
     let text = report.body.as_ref().map_or("{}", |body| body.as_str());
     let body: Body = serde_json::from_str(text)
         .map_err(|_| "the body may have only a number in `value`, strings in `labels` and numbers in `buckets`")?;
-    let labels = body.labels.unwrap_or_default();
+    let mut labels = BTreeMap::new();
+    for (label, value) in body.labels.unwrap_or_default() {
+        let text = match value {
+            Value::String(text) => text,
+            Value::Null => String::new(),
+            Value::Bool(_) | Value::Number(_) => value.to_string(),
+            Value::Array(_) | Value::Object(_) => {
+                return Err("the value of a label must be a string, a number or a boolean".into());
+            }
+        };
+        labels.insert(label, text);
+    }
     if !labels
         .keys()
         .chain([&report.target])
@@ -117,6 +125,12 @@ fn parse(report: &ExtensionRequest, of: Option<ObjectRef>) -> Result<Sample, Str
         ("set", Some(value)) => (Update::Set(value), &[]),
         ("observe", Some(value)) => {
             let bounds = check_buckets(body.buckets.unwrap_or_default())?;
+            // OpenMetrics treats the sum as a counter, and a strict parser refuses the whole scrape.
+            if bounds.iter().chain([&value]).any(|number| *number < 0.0) {
+                return Err(
+                    "a histogram cannot have negative values or buckets; use a gauge".into(),
+                );
+            }
             (
                 Update::Observe(value, bounds),
                 &["_bucket", "_count", "_sum", "_created"],
@@ -125,20 +139,28 @@ fn parse(report: &ExtensionRequest, of: Option<ObjectRef>) -> Result<Sample, Str
         ("remove", _) => (Update::Remove, &[]),
         _ => return Err("use `add`, `set` or `observe` with a finite value, or `remove`".into()),
     };
-    if let Some(suffix) = suffixes
-        .iter()
-        .find(|suffix| report.target.ends_with(**suffix))
-    {
+    let name = match update {
+        Update::Add(_) => counter_name(&report.target),
+        _ => &report.target,
+    };
+    if let Some(suffix) = suffixes.iter().find(|suffix| name.ends_with(**suffix)) {
         return Err(format!(
             "OpenMetrics reserves the suffix `{suffix}`; remove it from the name"
         ));
     }
     Ok(Sample {
-        name: report.target.clone(),
+        name: name.to_owned(),
         labels,
         update,
+        violation: None,
         of,
     })
+}
+
+/// Returns the name of a counter without the suffix that the host appends.
+#[must_use]
+pub fn counter_name(name: &str) -> &str {
+    name.strip_suffix("_total").unwrap_or(name)
 }
 
 fn check_buckets(bounds: Vec<f64>) -> Result<Vec<f64>, String> {
@@ -201,7 +223,14 @@ mod tests {
                 "a number in `value`",
             ),
             ("add", "a", json!({"value": -1}), "cannot decrease"),
-            ("add", "a_total", json!({"value": 1}), "`_total`"),
+            ("observe", "a_sum", json!({"value": 1}), "`_sum`"),
+            ("observe", "a", json!({"value": -1}), "negative"),
+            (
+                "observe",
+                "a",
+                json!({"value": 1, "buckets": [-1]}),
+                "negative",
+            ),
             ("set", "a", json!({"value": null}), "finite"),
             (
                 "observe",

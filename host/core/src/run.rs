@@ -438,12 +438,8 @@ impl Run {
             // A failed step discards the plan of its pipeline.
             self.samples.clear();
         }
-        if !is_suspended
-            && let Ok(output) = &mut result
-            && let Err(fault) =
-                metric::extract(output, &mut self.samples, self.configurator.max_requests)
-        {
-            return self.refuse_output(fault);
+        if !is_suspended && let Ok(output) = &mut result {
+            metric::extract(output, &mut self.samples, self.configurator.max_requests);
         }
         match result {
             Err(fault) => self.on_call_fault(&fault),

@@ -1,10 +1,10 @@
 //! The metrics that handlers report.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::{Arc, Weak};
 
-use configurator_core::metric::{Sample, Update};
+use configurator_core::metric::{Sample, Update, counter_name};
 use configurator_core::request::ObjectRef;
 use parking_lot::Mutex;
 use prometheus_client::collector::Collector;
@@ -21,6 +21,8 @@ const MAX_SERIES: usize = 2000;
 const MAX_VALUE: usize = 256;
 
 type Labels = Vec<(String, String)>;
+/// The name and the labels of a series, and whether it is a counter. The counter `a_total` is named `a`, as a gauge may be.
+type Key = (String, Arc<Labels>, bool);
 
 /// The series of one Configurator. Dropping this value removes them from scrapes.
 pub(crate) struct HandlerMetrics {
@@ -49,16 +51,15 @@ impl HandlerMetrics {
             labels.push((name, start.replace(char::is_control, " ")));
         }
         let mut table = self.table.lock();
-        if is_safe && table.apply((sample.name, Arc::new(labels)), sample.update) {
-            return;
-        }
-        if table.dropped == 0 {
-            let reason = match is_safe {
-                true => {
-                    "the Configurator has too many series; use fewer label values, or remove old series"
-                }
-                false => "the name of a metric or a label contains a secret; rename it",
-            };
+        let reason = match sample.violation.as_deref() {
+            Some(rule) => rule,
+            None if !is_safe => "the name of a metric or a label contains a secret; rename it",
+            None if table.record(&sample.name, Arc::new(labels), sample.update) => return,
+            None => {
+                "the Configurator has too many series; use fewer label values, or remove old series"
+            }
+        };
+        if table.reasons.insert(reason.to_owned()) {
             tracing::warn!(configurator = %self.configurator, "the host drops samples of metrics: {reason}");
         }
         table.dropped += 1;
@@ -77,15 +78,26 @@ fn own_labels(configurator: &ObjectRef) -> Labels {
 
 #[derive(Debug, Default)]
 struct Table {
-    series: BTreeMap<(String, Arc<Labels>), Value>,
+    series: BTreeMap<Key, Value>,
     /// The sum of the sizes of the values.
     size: usize,
     dropped: u64,
+    /// The reasons that the host has logged. They quote no sample, so they are few.
+    reasons: BTreeSet<String>,
 }
 
 impl Table {
+    /// Applies an update to the series that a handler means by this name, and returns whether it fits the limit.
+    fn record(&mut self, name: &str, labels: Arc<Labels>, update: Update) -> bool {
+        let key = (name.to_owned(), labels, matches!(update, Update::Add(_)));
+        match update == Update::Remove && !self.series.contains_key(&key) {
+            true => self.apply((counter_name(name).to_owned(), key.1, true), update),
+            false => self.apply(key, update),
+        }
+    }
+
     /// Applies an update, unless it exceeds the limit. Another type or other buckets restart the series.
-    fn apply(&mut self, key: (String, Arc<Labels>), update: Update) -> bool {
+    fn apply(&mut self, key: Key, update: Update) -> bool {
         let old = self.series.get(&key);
         let new = match (update, old) {
             (Update::Add(value), Some(Value::Counter(total))) => {
@@ -177,7 +189,7 @@ impl Collector for HandlerCollector {
                 continue;
             };
             let table = table.lock();
-            for ((name, labels), value) in &table.series {
+            for ((name, labels, _), value) in &table.series {
                 // The type is part of the name, so that two tenants cannot disagree about the type of a family.
                 let name = format!("handler_{}_{name}", value.metric_type().as_str());
                 add(
@@ -190,7 +202,7 @@ impl Collector for HandlerCollector {
             if table.dropped > 0 {
                 add(
                     "handler_samples_dropped".into(),
-                    "Samples that exceeded the limit of series, or had a secret in a name.",
+                    "Samples that were invalid, exceeded a limit, or had a secret in a name.",
                     Arc::new(own_labels(&configurator)),
                     Value::Counter(table.dropped as f64),
                 );

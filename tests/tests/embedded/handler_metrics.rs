@@ -82,6 +82,36 @@ async fn series_accumulate_and_vanish_with_their_configurator() -> Result<()> {
 }
 
 #[tokio::test]
+async fn an_invalid_or_surplus_sample_is_dropped_alone() -> Result<()> {
+    let requests = [
+        sample(
+            "add",
+            "orders_total",
+            json!({"value": 1, "labels": {"code": 200}}),
+        ),
+        sample(
+            "set",
+            "orders",
+            json!({"value": 7, "labels": {"code": 200}}),
+        ),
+        sample("add", "old_total", json!({"value": 1})),
+        sample("remove", "old_total", json!({})),
+        sample("set", "with.dot", json!({"value": 1})),
+        sample("set", "surplus", json!({"value": 1})),
+    ];
+    let world = run(&requests, |spec| spec["limits"]["requests"] = json!(5)).await?;
+    assert_eq!(
+        series(&world),
+        [
+            r#"counter_orders_total{…,code="200"} 2.0"#,
+            r#"gauge_orders{…,code="200"} 7.0"#,
+            "samples_dropped_total{…} 4.0"
+        ]
+    );
+    world.stop().await
+}
+
+#[tokio::test]
 async fn the_limit_drops_only_new_series() -> Result<()> {
     let mut flood = sample(
         "set",
