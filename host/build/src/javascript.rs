@@ -41,9 +41,9 @@ struct Manifest {
 pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, BuildError> {
     let folder = context.folder.to_owned();
     let path = folder.join("package.json");
-    let text = fs::read_to_string(&path).map_err(BuildError::file("read", &path))?;
-    let manifest: Manifest = serde_json::from_str(text.trim_start_matches('\u{feff}'))
-        .map_err(|error| BuildError::manifest(&path, error))?;
+    let text = configurator_files::read_text(&path).map_err(BuildError::file("read", &path))?;
+    let manifest: Manifest =
+        serde_json::from_str(&text).map_err(|error| BuildError::manifest(&path, error))?;
     let is_named = manifest.main.is_some();
     let main = main_of(&folder, manifest.main)?;
     let ignored = main.with_extension("js");

@@ -176,7 +176,7 @@ impl BuildContext<'_> {
     /// Reads a TOML manifest.
     pub(crate) fn manifest<T: DeserializeOwned>(&self, name: &str) -> Result<T, BuildError> {
         let path = self.folder.join(name);
-        let text = fs::read_to_string(&path).map_err(BuildError::file("read", &path))?;
+        let text = configurator_files::read_text(&path).map_err(BuildError::file("read", &path))?;
         toml::from_str(&text).map_err(|error| BuildError::manifest(&path, error))
     }
 

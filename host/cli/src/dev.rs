@@ -1,6 +1,5 @@
 //! `configurator dev`: rebuilds, tests and runs a module while you edit it.
 
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::mpsc;
@@ -191,7 +190,11 @@ impl DevSession {
 
     /// Returns whether the Configurator has changed since the last call.
     fn has_declaration_changed(&mut self) -> bool {
-        let now = fs::read(self.build.folder.join(DECLARATION)).unwrap_or_default();
+        let now = configurator_files::read(
+            self.build.folder.join(DECLARATION),
+            configurator_files::MAX_TEXT,
+        )
+        .unwrap_or_default();
         let has_changed = now != self.declaration;
         self.declaration = now;
         has_changed

@@ -16,7 +16,8 @@ use crate::style::{FAINT, NAME};
 /// # Errors
 /// Fails if the file is unreadable or is not a valid module.
 pub fn inspect(file: &Path) -> anyhow::Result<ExitCode> {
-    let bytes = std::fs::read(file).with_context(|| format!("cannot read {}", file.display()))?;
+    let bytes = configurator_files::read(file, configurator_host::modules::MAX_MODULE_SIZE)
+        .with_context(|| format!("cannot read {}", file.display()))?;
     let module = guest::load(&guest::runtime()?, &bytes, file)?;
     let Metadata {
         name,

@@ -140,7 +140,8 @@ pub fn plan(args: PlanArgs) -> Result<ExitCode> {
         (false, false) => bail!("specify watched objects either by name or in files, but not both"),
     };
     let module = args.module.map(|file| {
-        std::fs::read(&file).with_context(|| format!("cannot read the module {}", file.display()))
+        configurator_files::read(&file, configurator_host::modules::MAX_MODULE_SIZE)
+            .with_context(|| format!("cannot read the module {}", file.display()))
     });
     let request = PreviewRequest {
         declaration: declaration.map(|manifest| manifest.object),

@@ -2,8 +2,6 @@
 
 mod stored_login;
 
-use std::fs;
-use std::io::Read as _;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
@@ -70,13 +68,14 @@ pub struct PullArgs {
 /// Fails if the file is not a valid module or the registry rejects it.
 pub fn push(args: &PushArgs) -> anyhow::Result<ExitCode> {
     let module = &args.module;
-    let bytes = fs::read(module).with_context(|| {
-        let hint = match module.is_dir() {
-            true => "; to build a module from a folder, run `configurator build`",
-            false => "",
-        };
-        format!("cannot read {}{hint}", module.display())
-    })?;
+    let bytes = configurator_files::read(module, configurator_host::modules::MAX_MODULE_SIZE)
+        .with_context(|| {
+            let hint = match module.is_dir() {
+                true => "; to build a module from a folder, run `configurator build`",
+                false => "",
+            };
+            format!("cannot read {}{hint}", module.display())
+        })?;
     if let Some(digest) = args.reference.digest() {
         bail!(
             "cannot push to a digest, because the content determines it; specify a tag instead of {digest}"
@@ -207,8 +206,11 @@ fn registry(reference: &Reference, access: &Access) -> anyhow::Result<Registry> 
     };
     let login = match &access.username {
         Some(name) => {
-            let mut password = String::new();
-            std::io::stdin().read_to_string(&mut password)?;
+            let password =
+                configurator_files::read_from(std::io::stdin(), configurator_files::MAX_TEXT)?;
+            let password = String::from_utf8(configurator_files::to_utf8(&password))
+                .ok()
+                .context("the password is not UTF-8 text")?;
             Login::basic(name, password.trim_end_matches(['\r', '\n']))
         }
         None => stored_login::find(reference)?.unwrap_or_else(Login::anonymous),
@@ -223,7 +225,7 @@ fn signing_key(file: &Path) -> anyhow::Result<SigningKey> {
 }
 
 fn read(file: &Path) -> anyhow::Result<String> {
-    fs::read_to_string(file).with_context(|| format!("cannot read {}", file.display()))
+    configurator_files::read_text(file).with_context(|| format!("cannot read {}", file.display()))
 }
 
 fn write_error(output: &Path, error: std::io::Error) -> anyhow::Error {

@@ -1,7 +1,6 @@
 //! `configurator replay`: repeats the handler calls of recorded runs.
 
 use std::collections::HashMap;
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
@@ -196,8 +195,8 @@ pub(super) fn folder_of(path: &Path, recording: &Recording) -> PathBuf {
 }
 
 pub(super) fn load(guest: &GuestRuntime, file: &Path) -> anyhow::Result<Arc<Module>> {
-    let bytes =
-        fs::read(file).with_context(|| format!("cannot read the module {}", file.display()))?;
+    let bytes = configurator_files::read(file, configurator_host::modules::MAX_MODULE_SIZE)
+        .with_context(|| format!("cannot read the module {}", file.display()))?;
     guest::load(guest, &bytes, file)
 }
 

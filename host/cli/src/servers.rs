@@ -263,7 +263,7 @@ fn secret(text: Option<&str>, file: Option<&Path>) -> anyhow::Result<Option<Stri
     match (text, file) {
         (Some(text), _) => Ok(Some(text.to_owned())),
         (None, Some(file)) => {
-            let text = std::fs::read_to_string(file)
+            let text = configurator_files::read_text(file)
                 .with_context(|| format!("cannot read {}", file.display()))?;
             Ok(Some(text.trim_end().to_owned()))
         }

@@ -1,7 +1,7 @@
 //! `configurator validate`.
 
 mod api;
-mod rules;
+pub(crate) mod rules;
 mod settings;
 pub(crate) mod test;
 

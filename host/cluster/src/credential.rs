@@ -87,7 +87,7 @@ pub(crate) fn data_or_file(
 }
 
 pub(crate) fn read_file(file: &Path) -> Result<Vec<u8>, AccessError> {
-    std::fs::read(file)
+    configurator_files::read_utf8(file)
         .map_err(|error| AccessError::caused(format!("cannot read {}", file.display()), &error))
 }
 
@@ -97,7 +97,7 @@ fn read_token(file: &str) -> Result<HeaderValue, AccessError> {
 
 /// Returns the header value for a token. `origin` names the token's source in an error.
 pub(crate) fn bearer(token: &str, origin: &str) -> Result<HeaderValue, AccessError> {
-    match token.trim() {
+    match token.trim_start_matches('\u{feff}').trim() {
         "" => Err(AccessError::new(format!(
             "the token from {origin} is empty"
         ))),

@@ -127,7 +127,8 @@ impl Route {
 
 /// Returns the certificates of a PEM file, in DER.
 pub(crate) fn parse_authorities(pem: &[u8]) -> Vec<Vec<u8>> {
-    let certificates = CertificateDer::pem_slice_iter(pem).map_while(Result::ok);
+    let pem = configurator_files::to_utf8(pem);
+    let certificates = CertificateDer::pem_slice_iter(&pem).map_while(Result::ok);
     certificates
         .map(|certificate| certificate.to_vec())
         .collect()

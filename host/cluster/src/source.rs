@@ -2,11 +2,14 @@
 
 use std::path::{Path, PathBuf};
 
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
 use configurator_network::proxy_rules;
 use http::Uri;
 use kube::Config;
 use kube::config::{Kubeconfig, KubeconfigError};
 
+use crate::credential::data_or_file;
 use crate::error::AccessError;
 
 /// A cluster's configuration, and the kubeconfig files from which the client reads it again.
@@ -29,6 +32,12 @@ impl ConfigSource {
     pub fn kubeconfig(files: Vec<PathBuf>, context: Option<&str>) -> Result<Self, AccessError> {
         let mut merged = Kubeconfig::default();
         for file in &files {
+            // kube reads without a limit. A pipe must be opened only once.
+            if file.is_file() {
+                configurator_files::open(file, configurator_files::MAX_TEXT).map_err(|error| {
+                    AccessError::caused(format!("cannot read {}", file.display()), &error)
+                })?;
+            }
             merged = Kubeconfig::read_from(file)
                 .and_then(|next| merged.merge(next))
                 .map_err(|error| unreadable(file, &error))?;
@@ -58,11 +67,18 @@ impl ConfigSource {
                 .proxy_url
                 .replace("unused".to_owned())
                 .filter(|url| !url.is_empty());
-            let data = cluster
-                .certificate_authority_data
-                .take()
-                .filter(|data| !data.is_empty());
-            cluster.certificate_authority_data = data.map(|data| data.replace(['\r', '\n'], ""));
+            // kube would skip a certificate after a byte order mark.
+            let pem = data_or_file("certificate-authority", |field| {
+                match field.ends_with("-data") {
+                    true => cluster
+                        .certificate_authority_data
+                        .clone()
+                        .unwrap_or_default(),
+                    false => cluster.certificate_authority.clone().unwrap_or_default(),
+                }
+            })?;
+            cluster.certificate_authority_data =
+                pem.map(|pem| BASE64_STANDARD.encode(configurator_files::to_utf8(&pem)));
         }
         merged.current_context = Some(context.clone());
         let mut config = Config::try_from(merged).map_err(|error| {

@@ -37,7 +37,9 @@ impl Credentials {
 }
 
 async fn read(path: &Path) -> Result<Vec<u8>, RequestError> {
-    let content = tokio::fs::read(path).await;
+    let file = path.to_owned();
+    let content = tokio::task::spawn_blocking(|| configurator_files::read_utf8(file)).await;
+    let content = content.unwrap_or_else(|error| Err(error.into()));
     content.map_err(|error| {
         RequestError::misconfigured(format!("cannot read {}: {error}", path.display()))
     })

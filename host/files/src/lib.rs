@@ -1,9 +1,13 @@
-//! Writes a file completely or not at all.
+//! Reads a file within a limit, and writes it completely or not at all.
+
+mod reading;
 
 use std::fs::{self, File, Permissions};
 use std::io::{self, ErrorKind, Write as _};
 use std::os::unix::fs::{FileExt as _, MetadataExt as _, PermissionsExt as _, fchown};
 use std::path::{Path, PathBuf};
+
+pub use self::reading::{MAX_TEXT, open, read, read_from, read_text, read_utf8, to_utf8};
 
 /// The longest chain of symbolic links that Linux follows.
 const MAX_LINKS: usize = 40;

@@ -30,7 +30,9 @@ impl CustomTls<'_> {
     /// Applies the settings to a copy of the shared configuration.
     pub(crate) fn apply(self, mut config: ClientConfig) -> Result<ClientConfig, Error> {
         if let Some(pem) = self.ca {
-            let found: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem.as_bytes()).collect();
+            let found: Result<Vec<_>, _> =
+                CertificateDer::pem_slice_iter(&configurator_files::to_utf8(pem.as_bytes()))
+                    .collect();
             let trust = Trust::only(
                 found
                     .unwrap_or_default()

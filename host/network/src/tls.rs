@@ -29,12 +29,13 @@ pub fn identity(
     certificate: &[u8],
     key: &[u8],
 ) -> Result<Arc<dyn ResolvesClientCert>, Box<dyn std::error::Error + Send + Sync>> {
-    let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(certificate).collect();
+    let chain: Result<Vec<_>, _> =
+        CertificateDer::pem_slice_iter(&configurator_files::to_utf8(certificate)).collect();
     let chain = chain.unwrap_or_default();
     let leaf = chain
         .first()
         .ok_or("the certificate must be in PEM format")?;
-    let key = PrivateKeyDer::from_pem_slice(key)
+    let key = PrivateKeyDer::from_pem_slice(&configurator_files::to_utf8(key))
         .map_err(|_| "the key must be in PEM format, without a passphrase")?;
     let keys = match CryptoProvider::get_default() {
         Some(provider) => provider.key_provider,

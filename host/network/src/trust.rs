@@ -93,7 +93,7 @@ fn read_certificates(file: &Path) -> Result<Vec<CertificateDer<'static>>, Error>
             file.display()
         ))
     };
-    let pem = std::fs::read(file).map_err(|error| unusable(&error.to_string()))?;
+    let pem = configurator_files::read_utf8(file).map_err(|error| unusable(&error.to_string()))?;
     let found: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&pem).collect();
     let found = found.ok().filter(|found| !found.is_empty());
     found.ok_or_else(|| unusable("it must contain certificates in PEM format"))

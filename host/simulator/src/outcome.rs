@@ -13,6 +13,9 @@ use crate::SimulatorError;
 use crate::compat::{Converter, golden::is_equivalent};
 use crate::scenario::Scenario;
 
+/// The maximum size of a golden file, in bytes.
+const MAX_GOLDEN: u64 = 1 << 30;
+
 /// The outcome of a scenario.
 #[derive(Debug, Clone)]
 pub struct Outcome {
@@ -77,7 +80,7 @@ impl Outcome {
         let mut problems = self.unmet(scenario);
         let file = scenario.golden_file();
         let path = file.display().to_string();
-        match std::fs::read(&file) {
+        match configurator_files::read(&file, MAX_GOLDEN) {
             Ok(accepted) => {
                 let actual = self.golden()?;
                 let is_reworded =
@@ -99,7 +102,9 @@ impl Outcome {
     pub fn accept(&self, scenario: &Scenario) -> Result<bool, SimulatorError> {
         let file = scenario.golden_file();
         let golden = self.golden()?;
-        if std::fs::read(&file).is_ok_and(|accepted| is_same(&accepted, &golden)) {
+        if configurator_files::read(&file, MAX_GOLDEN)
+            .is_ok_and(|accepted| is_same(&accepted, &golden))
+        {
             return Ok(false);
         }
         write(&file, &golden)?;

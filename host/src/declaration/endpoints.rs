@@ -49,6 +49,11 @@ fn endpoint(spec: &EndpointSpec, owner: &ObjectRef) -> Result<Endpoint, Declarat
         .url
         .parse::<Uri>()
         .map_err(|error| invalid_field("url", &error.to_string()))?;
+    let authority = url.authority().map_or("", |authority| authority.as_str());
+    let has_port = Some(authority.trim_end_matches(':')) != url.host();
+    if has_port && matches!(url.port_u16(), None | Some(0)) {
+        return Err(invalid_field("url", "must have a port from 1 to 65535"));
+    }
     if url.scheme_str() != Some("https") && (spec.ca.is_some() || spec.client_certificate.is_some())
     {
         return Err(invalid_field(
@@ -100,7 +105,12 @@ fn header(spec: &EndpointHeaderSpec, owner: &ObjectRef) -> Result<Login, Declara
             ),
         ));
     }
-    let prefix = spec.prefix.clone().unwrap_or_default();
+    let mut prefix = spec.prefix.clone().unwrap_or_default();
+    // YAML drops the space after a scheme without quotes.
+    match (&*prefix.to_ascii_lowercase(), &*name) {
+        ("bearer", _) | ("basic" | "token" | "apikey", "authorization") => prefix.push(' '),
+        _ => {}
+    }
     if prefix.contains(char::is_control) {
         return Err(invalid_field(
             "header.prefix",
@@ -181,6 +191,25 @@ mod tests {
     use super::*;
 
     #[test]
+    fn only_a_scheme_gets_a_space() {
+        let owner = ObjectRef {
+            namespace: "shop".into(),
+            name: "a".into(),
+        };
+        for (written, sent) in [
+            ("Bearer", "Bearer "),
+            ("Bearer ", "Bearer "),
+            ("key=", "key="),
+        ] {
+            let spec = serde_json::from_value(json!({"prefix": written, "secret": {"name": "s"}}))
+                .unwrap();
+            assert!(
+                matches!(header(&spec, &owner), Ok(Login::Header { prefix, .. }) if prefix == sent)
+            );
+        }
+    }
+
+    #[test]
     fn an_invalid_endpoint_is_refused_with_its_field() {
         let owner = ObjectRef {
             namespace: "shop".into(),
@@ -193,6 +222,8 @@ mod tests {
             ("url", json!({"url": "https://user:password@a.example"})),
             ("url", json!({"url": "https://a.example?a"})),
             ("url", json!({"url": "http://a.example"})),
+            ("url", json!({"url": "https://a.example:251100"})),
+            ("url", json!({"url": "https://[::1]:0"})),
             ("basicAuth", json!({"basicAuth": {"secret": {"name": "s"}}})),
             ("header.name", json!({"header": {"name": "Host"}})),
             ("header.prefix", json!({"header": {"prefix": "a\n"}})),

@@ -84,13 +84,16 @@ impl Secrets {
         let keys: BTreeSet<ObjectRef> = endpoint.secrets().cloned().collect();
         for key in keys {
             let api: Api<Secret> = Api::namespaced(client.clone(), &key.namespace);
-            let found = tokio::time::timeout(READ_TIMEOUT, api.get_opt(&key.name))
+            let mut found = tokio::time::timeout(READ_TIMEOUT, api.get_opt(&key.name))
                 .await
                 .map_err(|_| format!("cannot read the Secret {key} within {READ_TIMEOUT:?}"))?
                 .map_err(|error| {
                     format!("cannot read the Secret {key}: {}", describe_error(&error))
                 })?
                 .ok_or_else(|| format!("the Secret {key} does not exist; create it"))?;
+            for value in found.data.iter_mut().flat_map(BTreeMap::values_mut) {
+                value.0 = configurator_files::to_utf8(&value.0);
+            }
             secrets.insert(key, found);
         }
         Ok(Self(secrets))

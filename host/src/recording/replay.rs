@@ -14,6 +14,9 @@ use serde_json::Value;
 use super::{MODULES, RecordedCall, Recording, VERSION, recorded_form};
 use crate::compat;
 
+/// The maximum size of a recording that the program reads.
+const MAX_BYTES: u64 = 2 << 30;
+
 /// The precision with which a replayed call must match the recording.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum MatchMode {
@@ -100,7 +103,8 @@ impl Recording {
             path: path.to_owned(),
             reason,
         };
-        let text = fs::read(path).map_err(|error| failed(error.to_string()))?;
+        let text =
+            configurator_files::read(path, MAX_BYTES).map_err(|error| failed(error.to_string()))?;
         // Another version may have other fields, so read the version first.
         if let Ok(Versioned { version }) = serde_json::from_slice(&text)
             && version != VERSION

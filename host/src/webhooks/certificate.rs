@@ -41,7 +41,7 @@ impl Certificate {
         certificates(data, "ca.crt")?;
         self.0.send_replace(Some(Loaded {
             config,
-            bundle: STANDARD.encode(text(data, "ca.crt")),
+            bundle: STANDARD.encode(pem(data, "ca.crt")),
         }));
         Ok(())
     }
@@ -73,9 +73,14 @@ fn text<'a>(data: &'a Data, key: &str) -> &'a str {
         .unwrap_or_default()
 }
 
+fn pem(data: &Data, key: &str) -> Vec<u8> {
+    data.get(key)
+        .map(|value| configurator_files::to_utf8(&value.0))
+        .unwrap_or_default()
+}
+
 fn certificates(data: &Data, key: &str) -> Result<Vec<CertificateDer<'static>>, String> {
-    let parsed: Result<Vec<_>, _> =
-        CertificateDer::pem_slice_iter(text(data, key).as_bytes()).collect();
+    let parsed: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&pem(data, key)).collect();
     parsed
         .ok()
         .filter(|chain| !chain.is_empty())
@@ -84,7 +89,7 @@ fn certificates(data: &Data, key: &str) -> Result<Vec<CertificateDer<'static>>, 
 
 fn server_config(data: &Data, stem: &str) -> Result<ServerConfig, BoxError> {
     let chain = certificates(data, &format!("{stem}.crt"))?;
-    let key = PrivateKeyDer::from_pem_slice(text(data, &format!("{stem}.key")).as_bytes());
+    let key = PrivateKeyDer::from_pem_slice(&pem(data, &format!("{stem}.key")));
     let key = key.map_err(|_| format!("{stem}.key must hold a private key in PEM"))?;
     let builder =
         ServerConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));

@@ -104,7 +104,7 @@ impl Client {
             .connect_timeout(CONNECT_TIMEOUT.min(options.timeout()))
             .timeout(options.timeout());
         if let Some(path) = &options.ca {
-            let pem = std::fs::read(path).map_err(|source| VaultError::ReadCa {
+            let pem = configurator_files::read_utf8(path).map_err(|source| VaultError::ReadCa {
                 path: path.clone(),
                 source,
             })?;

@@ -454,7 +454,7 @@ fn credential(text: Option<&SecretText>, file: Option<&Path>) -> Result<SecretTe
     let credential = match (text, file) {
         (Some(text), _) => text.clone(),
         (None, Some(file)) => {
-            let text = std::fs::read_to_string(file).map_err(|error| {
+            let text = configurator_files::read_text(file).map_err(|error| {
                 let file = file.display();
                 unavailable(format!(
                     "cannot read the credential for Vault in {file}: {error}; check the file's path and permissions"

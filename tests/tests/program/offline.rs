@@ -97,7 +97,6 @@ fn validate_reports_every_error_with_its_location() -> Result<()> {
                   spec.chain.pases: unknown field
                   spec.deletion.pases: unknown field
                   spec.chain.phases: Required value
-                  <nil>: Invalid value: null: some validation rules were not checked because the object was invalid; correct the existing errors to complete validation
             "#]],
         ),
         (
@@ -106,7 +105,6 @@ fn validate_reports_every_error_with_its_location() -> Result<()> {
             expect![[r#"
                 ✗ wrong.yaml pod-config
                   spec.capabilities.kubernetes[3].verbs[0]: Unsupported value: "aply": supported values: "get", "list", "patch", "delete", "create", "replace", "apply", "watch"
-                  <nil>: Invalid value: null: some validation rules were not checked because the object was invalid; correct the existing errors to complete validation
             "#]],
         ),
         (

@@ -436,7 +436,7 @@ fn depends_indirectly(edges: &[(&str, &str)], from: &str, to: &str) -> bool {
     direct.any(|&(_, next)| edges.contains(&(next, to)) || depends_indirectly(edges, next, to))
 }
 
-/// Checks the arrows of the diagram against lines such as `host/cluster: core tasks`.
+/// Checks the arrows of the diagram against lines such as `host/cluster: core files tasks`.
 fn check_diagram(graph: &str) {
     let mut edges = Vec::new();
     for line in graph.lines().filter(|line| line.starts_with("host")) {
@@ -482,26 +482,26 @@ fn crates_depend_on_each_other_as_the_diagram_shows() {
         configurators/shared-storage-cluster: sdk
         configurators/workload-config: sdk
         configurators/workloads: sdk
-        host: apiserver background cluster core guest modules network resource schema sinks store tasks yaml
+        host: apiserver background cluster core files guest modules network resource schema sinks store tasks yaml
         host/apiserver: background schema store yaml
         host/background:
         host/build: files wasmtime
         host/cli: apiserver background build console core etcd files guest host schema simulator store vault yaml
         host/cluster: core network tasks yaml
-        host/console: core guest host yaml
+        host/console: core files guest host yaml
         host/core:
-        host/etcd: core network sinks store
+        host/etcd: core files network sinks store
         host/files:
         host/guest: background core wasmtime
-        host/modules: cluster core guest network resource
-        host/network: core
+        host/modules: cluster core files guest network resource
+        host/network: core files
         host/resource: core
         host/schema:
         host/simulator: apiserver core files guest host store yaml
-        host/sinks: background cluster core network store
+        host/sinks: background cluster core files network store
         host/store:
         host/tasks: core
-        host/vault: core network sinks store tasks
+        host/vault: core files network sinks store tasks
         host/yaml:
     "#]]
     .assert_eq(&graph);

@@ -13,6 +13,7 @@ use serde_json::Value;
 
 use crate::input;
 use crate::manifests::Manifest;
+use crate::validate::rules::{Rules, is_own};
 
 /// Converts the old resources among the manifests of a command.
 pub(crate) fn upgrade(manifests: &mut [Manifest]) -> Result<()> {
@@ -59,7 +60,18 @@ pub(crate) fn print(paths: &[PathBuf]) -> Result<()> {
     );
     convert(&mut documents)?;
     let mut texts = Vec::new();
-    for document in &documents {
+    let rules = Rules::new(&documents)?;
+    for document in &mut documents {
+        if is_own(document) {
+            remove_server_fields(&mut document.object);
+        }
+        for unknown in rules.unknown_names(document) {
+            input::warn(format_args!(
+                "{} {}: {unknown}; check its spelling",
+                document.file.display(),
+                document.name()
+            ));
+        }
         if document.kind() == "Flow" && document.object.pointer("/metadata/namespace").is_none() {
             input::warn(format_args!(
                 "the Flow {:?} is unchanged, because no old Configurator in these files uses it; if 18dd30a ran it, change its kind to ClusterFlow",
@@ -70,6 +82,24 @@ pub(crate) fn print(paths: &[PathBuf]) -> Result<()> {
     }
     crate::output::data(&texts.join("---\n"));
     Ok(())
+}
+
+/// Removes the fields of an exported object that would keep a server from creating it.
+fn remove_server_fields(object: &mut Value) {
+    const METADATA: [&str; 6] = [
+        "creationTimestamp",
+        "generation",
+        "managedFields",
+        "resourceVersion",
+        "selfLink",
+        "uid",
+    ];
+    if let Some(Value::Object(metadata)) = object.get_mut("metadata") {
+        metadata.retain(|name, _| !METADATA.contains(&name.as_str()));
+    }
+    if let Value::Object(fields) = object {
+        fields.retain(|name, _| name != "status");
+    }
 }
 
 /// Returns the documents of a file, and converts those that are policies or scenarios.

@@ -29,7 +29,7 @@ pub fn find(reference: &Reference) -> anyhow::Result<Option<Login>> {
         folder("XDG_CONFIG_HOME", ".config").map(|folder| folder.join("containers/auth.json")),
     ];
     for file in files.into_iter().flatten() {
-        let text = std::fs::read(&file).unwrap_or_default();
+        let text = configurator_files::read_utf8(&file).unwrap_or_default();
         if !text.trim_ascii().is_empty()
             && let Some(login) =
                 from_config(&text, reference).with_context(|| file.display().to_string())?

@@ -144,7 +144,7 @@ pub(super) fn module_sources(
     // The source reads the files whenever it connects. Report a mistake at startup.
     for file in ca {
         let describe = || format!("cannot use registries.ca {}", file.display());
-        let pem = std::fs::read(file).with_context(describe)?;
+        let pem = configurator_files::read_utf8(file).with_context(describe)?;
         CaCertificates::from_pem(&pem).with_context(describe)?;
     }
     let options = RegistryOptions {

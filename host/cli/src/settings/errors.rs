@@ -15,7 +15,8 @@ impl Format for Toml {
     const NAME: &'static str = "TOML";
 
     fn from_path<T: serde::de::DeserializeOwned>(path: &std::path::Path) -> Result<T, Self::Error> {
-        let bytes = std::fs::read(path).map_err(Self::Error::custom)?;
+        let bytes = configurator_files::read(path, configurator_files::MAX_TEXT)
+            .map_err(Self::Error::custom)?;
         Self::from_str(&configurator_yaml::decode(&bytes).map_err(Self::Error::custom)?)
     }
 

@@ -1,7 +1,6 @@
 //! The file that an export writes. `docs/reference/store-archive.md` describes its format.
 
 use std::collections::BTreeMap;
-use std::fs::File;
 use std::io::Read as _;
 use std::path::Path;
 
@@ -20,6 +19,8 @@ const VERSION: u32 = 1;
 /// The binary logarithm of scrypt's cost. It takes 128 MiB.
 const COST: u8 = 17;
 const MAX_BYTES: u64 = 16 << 30;
+/// The number of bytes at the start of a file within which the header must end.
+const HEADER_BYTES: u64 = 64 << 10;
 const MAX_PASSPHRASE_BYTES: u64 = 4096;
 
 /// The contents of the stores at one time.
@@ -102,33 +103,39 @@ impl Archive {
 
     /// Reads and decrypts a file.
     pub fn read(file: &Path, passphrase: &str) -> Result<Self> {
-        read_text(file, MAX_BYTES)
+        read_archive(file)
             .and_then(|text| Self::decode(&text, passphrase))
             .with_context(|| format!("cannot read the archive {}", file.display()))
     }
 
     /// Decrypts a text. Fails unless it has every item, unchanged and in order.
     pub fn decode(text: &str, passphrase: &str) -> Result<Self> {
-        ensure!(!text.is_empty(), "it is empty");
-        let mut lines = text
-            .lines()
-            .flat_map(|line| line.split('\r'))
-            .map(str::trim)
-            .zip(1_u64..)
-            .filter(|(line, _)| !line.is_empty());
-        let header = lines
-            .next()
-            .and_then(|(line, _)| serde_json::from_str::<Header>(line).ok());
-        let header = header
-            .filter(|header| header.format == FORMAT)
-            .context("its first line is not the header that `configurator store export` writes")?;
-        ensure!(
-            header.version == VERSION,
-            "it has format version {}, and this program reads version {VERSION}; use the release that wrote it",
-            header.version
-        );
+        let (header, lines) = split_header(text)?;
         decode_items(lines, &cipher(passphrase, &header.salt)?)
     }
+}
+
+/// Returns the checked header, and the other lines with their numbers.
+fn split_header(text: &str) -> Result<(Header, impl Iterator<Item = (&str, u64)>)> {
+    ensure!(!text.is_empty(), "it is empty");
+    let mut lines = text
+        .lines()
+        .flat_map(|line| line.split('\r'))
+        .map(str::trim)
+        .zip(1_u64..)
+        .filter(|(line, _)| !line.is_empty());
+    let header = lines
+        .next()
+        .and_then(|(line, _)| serde_json::from_str::<Header>(line).ok());
+    let header = header
+        .filter(|header| header.format == FORMAT)
+        .context("its first line is not the header that `configurator store export` writes")?;
+    ensure!(
+        header.version == VERSION,
+        "it has format version {}, and this program reads version {VERSION}; use the release that wrote it",
+        header.version
+    );
+    Ok((header, lines))
 }
 
 fn decode_items<'a>(
@@ -179,23 +186,37 @@ fn cipher(passphrase: &str, salt: &str) -> Result<Cipher> {
 
 /// Returns the only line of a file, without the white space around it.
 pub fn read_passphrase(file: &Path) -> Result<String> {
-    let passphrase = read_text(file, MAX_PASSPHRASE_BYTES).and_then(|text| {
-        ensure!(
-            text.trim().lines().count() == 1,
-            "the file must have exactly one line of text"
-        );
-        Ok(text.trim().to_owned())
-    });
+    let passphrase = configurator_files::read(file, MAX_PASSPHRASE_BYTES)
+        .map_err(Into::into)
+        .and_then(text_of)
+        .and_then(|text| {
+            ensure!(
+                text.trim().lines().count() == 1,
+                "the file must have exactly one line of text"
+            );
+            Ok(text.trim().to_owned())
+        });
     passphrase.with_context(|| format!("cannot read the passphrase in {}", file.display()))
 }
 
-fn read_text(file: &Path, limit: u64) -> Result<String> {
-    let mut bytes = Vec::new();
-    let size = File::open(file)?.take(limit + 1).read_to_end(&mut bytes)?;
-    ensure!(size as u64 <= limit, "the file has more than {limit} bytes");
-    // A redirection in PowerShell adds a byte order mark, and may write UTF-16.
+/// Checks the size and the header of a file before it reads the rest.
+fn read_archive(file: &Path) -> Result<String> {
+    let file = configurator_files::open(file, MAX_BYTES)?;
+    let start = configurator_files::read_from((&file).take(HEADER_BYTES), HEADER_BYTES)?;
+    split_header(&String::from_utf8_lossy(&configurator_files::to_utf8(
+        &start,
+    )))
+    .map(drop)?;
+    text_of(configurator_files::read_from(
+        start.as_slice().chain(file),
+        MAX_BYTES,
+    )?)
+}
+
+fn text_of(mut bytes: Vec<u8>) -> Result<String> {
+    // A redirection in PowerShell adds a byte order mark, and may write UTF-16. Other files need no copy.
     if let [0xef | 0xfe | 0xff, ..] = bytes.as_slice() {
-        return Ok(configurator_yaml::decode(&bytes)?.into_owned());
+        bytes = configurator_files::to_utf8(&bytes);
     }
     String::from_utf8(bytes)
         .ok()
@@ -237,6 +258,16 @@ mod tests {
         }
         let newer = Archive::decode(r#"{"format":"configurator-store","version":2}"#, "");
         assert!(newer.unwrap_err().to_string().contains("format version 2"));
+    }
+
+    #[test]
+    fn a_large_file_is_refused_by_its_size_or_its_header() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        for (size, cause) in [(MAX_BYTES + 1, "more than"), (MAX_BYTES, "first line")] {
+            file.as_file().set_len(size).unwrap();
+            let error = read_archive(file.path()).unwrap_err().to_string();
+            assert!(error.contains(cause), "{error}");
+        }
     }
 
     #[test]

@@ -148,9 +148,12 @@ impl Sandbox {
             ..GuestOptions::default()
         })?;
         let secrets = options.secret.iter().map(|(name, file)| {
-            let text =
-                std::fs::read_to_string(file).with_context(|| format!("cannot read {file}"))?;
-            Ok((name.clone(), Document::of(&text.trim_end_matches('\n'))?))
+            let text = configurator_files::read_text(file)
+                .with_context(|| format!("cannot read {file}"))?;
+            Ok((
+                name.clone(),
+                Document::of(&text.trim_end_matches(['\r', '\n']))?,
+            ))
         });
         let http = HttpOptions {
             internal_hosts: options.internal_host.clone(),

@@ -86,6 +86,20 @@ impl Rules {
         errors
     }
 
+    /// Returns the unknown kind or fields of a manifest that seems to be one of the host's resources.
+    pub fn unknown_names(&self, manifest: &Manifest) -> Vec<String> {
+        let (kind, version) = (manifest.kind(), text(&manifest.object, "/apiVersion"));
+        match self.kinds.get(kind).filter(|_| is_own(manifest)) {
+            Some((_, schema)) => unknown_fields(schema, &mut manifest.object.clone()),
+            None if version.starts_with("configurator.dev/")
+                || matches!(kind, "Configurator" | "ClusterConfigurator") =>
+            {
+                vec![format!("unknown kind {kind:?} in {version:?}")]
+            }
+            None => Vec::new(),
+        }
+    }
+
     fn check_spec(&self, manifest: &Manifest, object: Value) -> Result<()> {
         // People create Commands with `generateName`.
         ensure!(
@@ -118,25 +132,33 @@ impl Rules {
     }
 }
 
-fn is_own(manifest: &Manifest) -> bool {
+/// Returns whether a manifest has the API version of the host's resources.
+pub fn is_own(manifest: &Manifest) -> bool {
     text(&manifest.object, "/apiVersion") == API_VERSION
 }
 
 /// Removes unknown fields, fills in the defaults, and returns the unknown and invalid fields.
 pub fn schema_errors(schema: &Schema, object: &mut Value) -> Vec<String> {
-    let mut errors: Vec<String> = schema
-        .prune(object)
-        .into_iter()
-        .map(|path| format!("{path}: unknown field"))
-        .collect();
+    let mut errors: Vec<String> = unknown_fields(schema, object);
     schema.default(object);
     errors.extend(
         schema
             .validate(object, None)
             .iter()
+            // A server adds this note about its skipped rules to other errors.
+            .filter(|error| {
+                !error
+                    .to_string()
+                    .contains("some validation rules were not checked")
+            })
             .map(|error| in_words(&error.path, error.to_string())),
     );
     errors
+}
+
+fn unknown_fields(schema: &Schema, object: &mut Value) -> Vec<String> {
+    let paths = schema.prune(object).into_iter();
+    paths.map(|path| format!("{path}: unknown field")).collect()
 }
 
 /// Replaces the pattern of a duration or a size with its description.

@@ -1,6 +1,5 @@
 //! Replays a run with another module, and shows the difference. A replay sends no request.
 
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -71,7 +70,7 @@ pub(super) fn chosen_module(
 }
 
 pub(super) fn read_module(file: &Path) -> Result<Vec<u8>, Error> {
-    fs::read(file).map_err(|error| {
+    configurator_files::read(file, configurator_host::modules::MAX_MODULE_SIZE).map_err(|error| {
         Error::unavailable(format!(
             "Cannot read the module {}: {error}",
             file.display()

@@ -30,7 +30,9 @@ impl CaCertificates {
     /// Fails if the text contains no certificate, or one of them is invalid.
     pub fn from_pem(pem: &[u8]) -> Result<Self, CaCertificatesError> {
         let mut found = Vec::new();
-        for (index, certificate) in CertificateDer::pem_slice_iter(pem).enumerate() {
+        for (index, certificate) in
+            CertificateDer::pem_slice_iter(&configurator_files::to_utf8(pem)).enumerate()
+        {
             let invalid = |reason: String| CaCertificatesError::Invalid {
                 number: index + 1,
                 reason,

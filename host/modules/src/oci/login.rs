@@ -97,11 +97,13 @@ impl Login {
         repository: &str,
     ) -> Result<Option<Self>, LoginError> {
         // The parser's own message quotes the input, which may contain a password.
-        let configuration: Configuration =
-            serde_json::from_slice(configuration).map_err(|error| {
-                let (line, column) = (error.line(), error.column());
-                LoginError::Malformed(format!("unexpected input at line {line}, column {column}"))
-            })?;
+        let configuration: Configuration = serde_json::from_slice(&configurator_files::to_utf8(
+            configuration,
+        ))
+        .map_err(|error| {
+            let (line, column) = (error.line(), error.column());
+            LoginError::Malformed(format!("unexpected input at line {line}, column {column}"))
+        })?;
         let mut best: Option<(usize, &Entry)> = None;
         for (key, entry) in &configuration.auths {
             let scope = normalize_key(key);

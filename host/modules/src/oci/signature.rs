@@ -216,7 +216,7 @@ impl Signer {
     /// # Errors
     /// Fails if the text is not a valid public key.
     pub fn from_pem(pem: &str) -> Result<Self, KeyError> {
-        let key = SubjectPublicKeyInfoDer::from_pem_slice(pem.as_bytes()).map_err(|_| {
+        let key = SubjectPublicKeyInfoDer::from_pem_slice(&configurator_files::to_utf8(pem.as_bytes())).map_err(|_| {
             KeyError::new(
                 "a signer must be a public key in PEM, which begins with -----BEGIN PUBLIC KEY-----",
             )
@@ -290,7 +290,7 @@ impl SigningKey {
     pub fn from_pem(pem: &str, password: &str) -> Result<Self, KeyError> {
         let pkcs8 = match encrypted_body(pem)? {
             Some(text) => decrypt(&text, password)?,
-            None => PrivatePkcs8KeyDer::from_pem_slice(pem.as_bytes())
+            None => PrivatePkcs8KeyDer::from_pem_slice(&configurator_files::to_utf8(pem.as_bytes()))
                 .map_err(|_| {
                     KeyError::new("a signing key must be PEM that begins with -----BEGIN PRIVATE KEY----- or -----BEGIN ENCRYPTED SIGSTORE PRIVATE KEY-----")
                 })?

@@ -60,7 +60,7 @@ impl SealingKey {
     /// Fails if the text is not 32 bytes in Base64.
     pub fn from_text(text: &str, origin: &str) -> Result<Self, KeyError> {
         STANDARD
-            .decode(text.trim())
+            .decode(text.trim_start_matches('\u{feff}').trim())
             .ok()
             .and_then(|bytes| <[u8; 32]>::try_from(bytes).ok())
             .map(|bytes| Self(bytes.into()))
@@ -94,7 +94,7 @@ impl SealingKey {
                 path: path.to_owned(),
             });
         }
-        let text = fs::read_to_string(path).map_err(io)?;
+        let text = configurator_files::read_text(path).map_err(io)?;
         Self::from_text(&text, &path.display().to_string())
     }
 

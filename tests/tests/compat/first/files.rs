@@ -103,3 +103,16 @@ fn an_old_policy_allows_only_its_rules() -> Result<()> {
     }
     Ok(())
 }
+
+#[test]
+fn migrate_drops_the_fields_of_an_export_and_names_misspellings() -> Result<()> {
+    let fixture = sources()?;
+    let rest = "apiVersion: configurator.dev/v1alpha1, metadata: {name: a, uid: exported}, status: {phase: exported}";
+    let text = format!("---\n{{kind: Configurator, spek: 1, {rest}}}\n---\n{{kind: Flwo, {rest}}}");
+    fs::write(fixture.path("a.yaml"), text)?;
+    let printed = fixture.program("migrate").args("-f a.yaml").succeeds()?;
+    assert!(!printed.contains("exported"), "{printed}");
+    assert!(printed.contains("spek: unknown field"), "{printed}");
+    assert!(printed.contains("unknown kind \"Flwo\""), "{printed}");
+    Ok(())
+}
