@@ -104,10 +104,19 @@ impl Server {
     }
 
     fn secret(&self, user: usize) -> Value {
-        let data = json!({
+        let mut data = json!({
             "token": format!("hunter22-{user}\n"), "username": "ada", "password": "hunter22", "ca.crt": self.ca,
             "tls.crt": self.users[user].cert.pem(), "tls.key": self.users[user].signing_key.serialize_pem(),
         });
+        // The first user's editor writes a byte order mark.
+        for value in data
+            .as_object_mut()
+            .unwrap()
+            .values_mut()
+            .filter(|_| user == 0)
+        {
+            *value = json!(format!("\u{feff}{}", value.as_str().unwrap()));
+        }
         json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"namespace": "default", "name": "login"}, "stringData": data})
     }
 
