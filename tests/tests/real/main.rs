@@ -12,6 +12,7 @@
 mod fixture;
 
 mod api_conformance;
+mod backup;
 mod bad_servers;
 mod cluster_store;
 mod console;

@@ -1,12 +1,14 @@
 //! The reads and writes for one Site.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use configurator_sdk::http::Http;
 use configurator_sdk::kubernetes::{CONFIG_MAP, Resource};
+use configurator_sdk::secretstore::Secret;
 use configurator_sdk::{
-    DesiredEntry, DesiredSet, HandlerError, Input, ObjectRef, OnConflict, Operation, Output,
-    Request, RequestResult, Trigger,
+    DesiredEntry, DesiredSet, HandlerError, Input, ObjectRef, OnConflict, OnImmutable, Operation,
+    Output, Readiness, Request, RequestResult, Trigger,
 };
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -34,6 +36,16 @@ struct Spec {
     pool: usize,
     /// The place to which each run writes the time. This mistake makes a loop.
     stamp: Option<Place>,
+    /// Further members of the set. They bring a generated password along.
+    #[serde(default)]
+    workloads: BTreeMap<String, Workload>,
+}
+
+#[derive(Deserialize)]
+struct Workload {
+    object: Value,
+    recreates: bool,
+    ignored: Vec<String>,
 }
 
 #[derive(Clone, Copy, PartialEq, Deserialize)]
@@ -128,7 +140,11 @@ impl Site {
         if parameters.set {
             let member = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": self.child("member").1}, "data": data(Place::Member)});
             let entry = DesiredEntry::new("member", member).on_conflict(OnConflict::Force);
-            output = output.desired(DesiredSet::new().entry(entry));
+            output = output.desired(
+                DesiredSet::new()
+                    .entry(entry)
+                    .with_entries(self.workloads()),
+            );
         }
         let id = self.status.get("id").unwrap_or(&number);
         if parameters.status {
@@ -142,6 +158,30 @@ impl Site {
         }
         let report = json!({"number": number, "tick": tick, "id": id, "read": copy.unwrap_or_default().data, "written": data(Place::Copy)});
         output.pass(name, &report)
+    }
+
+    fn workloads(&self) -> Vec<DesiredEntry> {
+        let mut entries = Vec::new();
+        for (name, workload) in &self.spec.workloads {
+            let mut entry =
+                DesiredEntry::new(name, workload.object.clone()).ready_when(Readiness::Exists);
+            if workload.recreates {
+                entry = entry.on_immutable(OnImmutable::Recreate);
+            }
+            entries.push(
+                workload
+                    .ignored
+                    .iter()
+                    .fold(entry, DesiredEntry::ignore_path),
+            );
+        }
+        if !entries.is_empty() {
+            entries.push(DesiredEntry::new(
+                "password",
+                Secret::new(self.child("password").1).content(),
+            ));
+        }
+        entries
     }
 
     pub fn request(&self, purpose: &str, operation: impl Into<Operation>) -> Request {

@@ -37,6 +37,8 @@ exec "$node/$pod/$program" "$@"
 
 /// The processes of the Pods of one namespace.
 pub struct Node<'a> {
+    /// The program that new Pods run.
+    pub program: PathBuf,
     cluster: &'a Cluster,
     namespace: &'a str,
     processes: BTreeMap<String, Running>,
@@ -48,6 +50,7 @@ impl<'a> Node<'a> {
         let folder = tempfile::tempdir()?;
         write_script(&folder.path().join("kubectl"), KUBECTL)?;
         Ok(Self {
+            program: target_path("configurator"),
             cluster,
             namespace,
             processes: BTreeMap::new(),
@@ -141,10 +144,7 @@ impl<'a> Node<'a> {
             ))
         });
         let variables = Vec::from_iter(variables).join(" ");
-        let (cache, program) = (
-            guests::cache()?.join("modules"),
-            target_path("configurator"),
-        );
+        let (cache, program) = (guests::cache()?.join("modules"), &self.program);
         let script = format!(
             r#"#!/bin/sh
             exec env -i {variables} HOSTNAME={name} CONFIGURATOR_METRICS_LISTEN=127.0.0.1:0 CONFIGURATOR_MODULE_CACHE={cache:?} \

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 
 use anyhow::Result;
-use configurator_apiserver::ApiServerOptions;
+use configurator_apiserver::{ApiServer, ApiServerOptions};
 use configurator_core::backoff::mix;
 use configurator_core::time::Timestamp;
 use configurator_host::call_mode::CallMode;
@@ -14,6 +14,8 @@ use configurator_host::clock::{Clock as _, SystemClock, VirtualClock};
 use configurator_host::host::HostBuilder;
 use configurator_host::objects;
 use configurator_host::resource::definitions;
+use configurator_host::sinks::configstore::EmbeddedConfigStore;
+use configurator_store::Store;
 use configurator_tests::world::{Servers, StoreLocation, World, apply};
 use http::{Request, Response};
 use kube::Client;
@@ -37,8 +39,10 @@ pub struct Stage {
     pub role: Value,
     /// The writes that the host has sent.
     pub writes: Arc<Mutex<Vec<String>>>,
+    /// The embedded API, which is idle on a real cluster.
+    pub server: ApiServer,
+    pub servers: Servers,
     world: Option<World>,
-    servers: Servers,
     clock: Option<VirtualClock>,
 }
 
@@ -100,21 +104,14 @@ impl Stage {
     pub async fn open(cluster: Option<&Cluster>, namespace: &str) -> Result<Self> {
         let mut servers = StoreLocation::default().open().await?;
         let clock = VirtualClock::starting_at("2026-01-01T00:00:00Z".parse()?);
-        let options = ApiServerOptions::new(move || {
-            jiff::Timestamp::from_millisecond(clock.now().as_millis()).unwrap()
-        });
-        // Uids decide the shards and the generated names, so a seed must repeat them.
-        let state = AtomicU64::new(
-            namespace
-                .bytes()
-                .fold(0, |state, byte| mix(state ^ u64::from(byte))),
-        );
-        let options = options.with_random(move |bytes| {
-            bytes.fill_with(|| mix(state.fetch_add(1, Ordering::Relaxed)).to_le_bytes()[0])
-        });
-        let server = servers.server.take().unwrap().fork(options).await?;
+        let server = servers
+            .server
+            .take()
+            .unwrap()
+            .fork(api_options(clock, namespace))
+            .await?;
         let client = cluster.map_or_else(
-            || Client::new(server, "default"),
+            || Client::new(server.clone(), "default"),
             |cluster| cluster.client.clone(),
         );
         Ok(Self {
@@ -123,9 +120,26 @@ impl Stage {
             role: Value::Null,
             writes: Arc::default(),
             world: None,
+            server,
             servers,
             clock: cluster.is_none().then_some(clock),
         })
+    }
+
+    /// Replaces the embedded API with an empty one.
+    pub async fn replace_api(&mut self) -> Result<()> {
+        let options = api_options(self.clock.unwrap(), &format!("{}-new", self.namespace));
+        self.server = ApiServer::open(Store::memory(), options).await?;
+        self.client = Client::new(self.server.clone(), "default");
+        self.servers.cluster = self.client.clone().into();
+        Ok(())
+    }
+
+    /// Replaces the stores with those in the current API.
+    pub fn use_cluster_store(&mut self) {
+        self.servers.cluster = self.client.clone().into();
+        self.servers.config = Arc::new(EmbeddedConfigStore::memory());
+        self.servers = self.servers.clone().with_cluster_store("default");
     }
 
     /// Applies a definition, a Configurator and all that it needs. Returns the printed roles, and a client for this account of the host.
@@ -227,6 +241,20 @@ impl Stage {
         object["metadata"]["namespace"] = json!(self.namespace);
         apply(&self.client, &object).await
     }
+}
+
+fn api_options(clock: VirtualClock, seed: &str) -> ApiServerOptions {
+    let options = ApiServerOptions::new(move || {
+        jiff::Timestamp::from_millisecond(clock.now().as_millis()).unwrap()
+    });
+    // Uids decide the shards and the generated names, so a seed must repeat them.
+    let state = AtomicU64::new(
+        seed.bytes()
+            .fold(0, |state, byte| mix(state ^ u64::from(byte))),
+    );
+    options.with_random(move |bytes| {
+        bytes.fill_with(|| mix(state.fetch_add(1, Ordering::Relaxed)).to_le_bytes()[0])
+    })
 }
 
 pub fn object(kind: (&str, &str), name: &str, fields: Value) -> Value {

@@ -9,6 +9,7 @@ use tokio::net::TcpListener;
 use tokio::sync::watch;
 
 /// The endpoint. It never responds to the first request for a path that contains `held`.
+#[derive(Clone)]
 pub struct Endpoint {
     pub authority: String,
     keys: watch::Sender<BTreeMap<String, Vec<String>>>,

@@ -2,6 +2,7 @@
 
 mod endpoint;
 mod laptop;
+mod restore;
 mod scene;
 
 use configurator_tests::controlplane::ControlPlaneOptions;

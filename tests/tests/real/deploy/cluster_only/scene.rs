@@ -18,27 +18,36 @@ pub const THINGS: &str = "/apis/example.org/v1/things";
 pub const SETS: &str = "/apis/configurator.dev/v1alpha1/objectsets";
 /// Fewer shards than the chart's default, because short Leases multiply the renewals.
 const SHARDS: usize = 4;
-const NAMESPACE: &str = "configurator";
+pub const NAMESPACE: &str = "configurator";
 
 pub struct Scene<'a> {
     pub cluster: &'a Cluster,
     pub endpoint: Endpoint,
     pub hosts: Vec<Running>,
     stopped: Vec<Running>,
-    node: Node<'a>,
+    pub node: Node<'a>,
 }
 
 impl<'a> Scene<'a> {
     pub async fn new(cluster: &'a Cluster) -> Self {
+        Self::with_workloads(cluster, Endpoint::start().await, &["workload.yaml"])
+    }
+
+    /// Prepares the Configurators of these files.
+    pub fn with_workloads(cluster: &'a Cluster, endpoint: Endpoint, files: &[&str]) -> Self {
         let scene = Self {
             cluster,
-            endpoint: Endpoint::start().await,
+            endpoint,
             hosts: Vec::new(),
             stopped: Vec::new(),
             node: Node::new(cluster, NAMESPACE).unwrap(),
         };
-        let workload =
-            fs::read_to_string(file("tests/tests/real/deploy/cluster_only/workload.yaml")).unwrap();
+        let folder = file("tests/tests/real/deploy/cluster_only");
+        let workload = String::from_iter(
+            files
+                .iter()
+                .map(|name| fs::read_to_string(folder.join(name)).unwrap()),
+        );
         fs::write(
             scene.path("workload.yaml"),
             workload.replace("ENDPOINT", &scene.endpoint.authority),
@@ -82,16 +91,21 @@ impl<'a> Scene<'a> {
         )
     }
 
-    /// Installs the chart with the workload's permissions and a short Lease, applies the workload, and starts the Pods.
+    /// Installs the chart, applies the workload, and starts the Pods.
     pub async fn install(&mut self, values: &str) {
+        self.install_chart(values);
+        self.shell("kubectl apply --server-side -f workload.yaml; kubectl wait --for condition=Established crd/things.example.org");
+        self.start().await;
+    }
+
+    /// Installs the chart with the workload's permissions and a short Lease.
+    pub fn install_chart(&self, values: &str) {
         let permissions = rbac(&[&self.path("workload.yaml")], "--output values");
         let settings = json!({"sharding": {"lease_seconds": 6}, "http_internal_hosts": [self.endpoint.authority]});
         self.cluster.helm(
             &Self::helm_arguments(),
             &format!("{permissions}settings: {settings}\nshards: {SHARDS}\n{values}"),
         );
-        self.shell("kubectl apply --server-side -f workload.yaml; kubectl wait --for condition=Established crd/things.example.org");
-        self.start().await;
     }
 
     /// Starts the replicas of the installed Deployment as new Pods. Only a claimed volume keeps its files.
@@ -231,8 +245,13 @@ impl<'a> Scene<'a> {
         self.until_members("first", version, sets).await;
         self.cluster.kubectl(&format!("label configmaps --namespace default --selector part=first --overwrite ready={version}"), "");
         self.until_members("second", version, sets).await;
-        self.until_fields(SETS, "/status/state", "Ready", sets)
-            .await;
+        self.until_fields(
+            &format!("{SETS}?fieldSelector=metadata.namespace=default"),
+            "/status/state",
+            "Ready",
+            sets,
+        )
+        .await;
     }
 
     pub async fn state_key(&self) -> Value {

@@ -2,7 +2,9 @@
 
 use serde_json::{Value, json};
 
+use super::admission::Policy;
 use super::dice::Dice;
+use super::restore::Restore;
 use crate::everyday::stage::object;
 
 pub const SITE: (&str, &str) = ("everyday.example/v1", "Site");
@@ -28,6 +30,8 @@ pub struct Combination {
     pub catch_up: bool,
     /// True for `secureRandom: Stable`. Otherwise, the default of the SDK applies.
     pub stable_numbers: bool,
+    pub admission: Option<Policy>,
+    pub restore: Option<Restore>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -45,7 +49,8 @@ pub enum Schedule {
 }
 
 impl Combination {
-    pub fn draw(dice: &Dice) -> Self {
+    /// Draws admission and restores only for the embedded API, because the seeds share a real server.
+    pub fn draw(dice: &Dice, is_embedded: bool) -> Self {
         let form = dice.pick(&[Form::StraightLine, Form::Phases, Form::Batch]);
         Self {
             form,
@@ -68,6 +73,8 @@ impl Combination {
             sites: dice.pick(&[1, 2, 2, 4]),
             catch_up: dice.one_in(2),
             stable_numbers: dice.one_in(6),
+            admission: (is_embedded && !dice.one_in(4)).then(|| Policy::draw(dice)),
+            restore: (is_embedded && dice.one_in(3)).then(|| Restore::draw(dice)),
         }
     }
 
@@ -90,6 +97,17 @@ impl Combination {
         let rule = |group: &str, plural: &str, verbs: &[&str]| json!({"apiGroups": [group], "resources": [plural], "namespaces": [namespace], "verbs": verbs});
         let mut verbs = vec!["get", "list", "create", "apply", "delete"];
         verbs.extend(self.set.then_some("watch"));
+        let mut rules = vec![
+            rule("", "configmaps", &verbs),
+            rule("everyday.example", "sites", &["list"]),
+        ];
+        if self.set {
+            let verbs = ["get", "apply", "delete", "watch"];
+            rules.extend([
+                rule("apps", "deployments", &verbs),
+                rule("batch", "jobs", &verbs),
+            ]);
+        }
         let mut spec = json!({
             "watch": {"apiVersion": SITE.0, "kind": SITE.1, "namespaces": [namespace]},
             "module": {"file": "everyday.wasm"},
@@ -97,7 +115,7 @@ impl Combination {
             "statusConditions": self.conditions,
             "deletion": {"phases": [{"name": "clean"}]},
             "parameters": {"status": self.status, "set": self.set, "endpoint": self.endpoint, "requeue": self.requeue},
-            "capabilities": {"kubernetes": [rule("", "configmaps", &verbs), rule("everyday.example", "sites", &["list"])]},
+            "capabilities": {"kubernetes": rules},
         });
         let endpoint = json!({
             "endpoints": [{"name": "billing", "url": "https://billing.example", "header": {"secret": {"name": "billing", "namespace": namespace}}}],
@@ -119,7 +137,10 @@ impl Combination {
                 self.schedule == Schedule::Only,
                 json!({"watch": {"events": []}}),
             ),
-            (self.set, json!({"sets": {}})),
+            (
+                self.set,
+                json!({"sets": {}, "capabilities": {"secretstore": [{"names": ["*-password"], "verbs": ["get", "create", "update", "delete"]}]}}),
+            ),
             (
                 self.finalizer || self.set,
                 json!({"deletion": {"by": "Finalizer"}}),

@@ -37,6 +37,10 @@ pub struct Records {
     /// The host of each Site that is in a run.
     pub running: BTreeMap<String, usize>,
     pub writes: usize,
+    /// The name and the status code of each write to a Deployment or a Job, except dry runs.
+    pub workload_writes: Vec<(String, u16)>,
+    /// The number of calls of the deletion phase.
+    pub cleanups: usize,
 }
 
 /// An attempt whose handler has returned its writes.
@@ -124,6 +128,7 @@ impl Witness {
 impl RunObserver for Witness {
     fn after_call(&self, run: &Run, call: &Call, result: &Result<HandlerOutput, CallFault>) {
         let Self { journal, host } = self;
+        journal.lock().cleanups += usize::from(call.handler == "clean");
         let is_first = call.handler != "write" && call.input.last.is_none();
         for member in run.members() {
             let name = member.key.name.to_string();

@@ -1,17 +1,22 @@
 //! Checks the promises of `docs/explanation/guarantees.md` on drawn combinations of features.
 //!
-//! A seed draws a `Combination`, a series of [`Disturbance`]s and one lasting [`Trouble`]. The oracles then name each broken promise.
+//! A seed draws a `Combination`, a series of [`Disturbance`]s and one lasting [`Trouble`]. A set then meets `interventions`, and
+//! some clusters are lost and restored. The oracles name each broken promise.
 //! To add a feature, give `Combination` a field, use it in `tests/modules/everyday`, and state its result in `oracles`.
 
+mod admission;
 mod combination;
 mod dice;
 mod disturbances;
+mod interventions;
 mod journal;
 mod oracles;
+mod restore;
 mod roles;
 mod scene;
 mod troubles;
 mod wire;
+mod workloads;
 
 use anyhow::{Result, ensure};
 use configurator_tests::controlplane::ControlPlaneOptions;
@@ -92,6 +97,13 @@ async fn play(scene: &mut Scene) -> Result<()> {
     oracles::check_quiet(scene).await?;
     oracles::check_missed_tick(scene).await?;
     oracles::check_history(scene).await?;
+
+    if scene.combination.set {
+        interventions::play(scene).await?;
+    }
+    if let Some(restore) = scene.combination.restore {
+        restore.perform(scene).await?;
+    }
 
     Disturbance::draw(&scene.dice).perform(scene).await?;
     scene.delete_while_down().await?;

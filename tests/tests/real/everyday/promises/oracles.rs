@@ -10,7 +10,8 @@ use serde_json::{Value, json};
 use super::combination::Schedule;
 use super::journal::Attempt;
 use super::scene::{POOL, Place, Scene};
-use crate::everyday::pass;
+use super::workloads::{JOB, OBJECT_SET};
+use crate::everyday::{DEPLOYMENT, pass};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Promise {
@@ -42,6 +43,20 @@ pub enum Promise {
     ConditionsAreTrue,
     /// A deletion gets its cleanup, even if the host was down.
     DeletionCleansUp,
+    /// The fields of an entry get its values and the set becomes Ready, whoever has changed them.
+    EntryWins,
+    /// A suspended set says so, and leaves its members alone.
+    SuspensionKeepsHotfix,
+    /// A field that the entry omits or ignores keeps its value. So does `replicas` when the entry drops it.
+    OthersKeepTheirFields,
+    /// A host creates a member again only for a changed entry.
+    UnchangedEntryKeepsItsMember,
+    /// What admission made of a write causes no repair and no Event, also after a restart.
+    AdmissionIsNotDrift,
+    /// A condition reports restored objects until an administrator carries them over.
+    RestoreIsHeld,
+    /// A restore repeats no effect, writes no workload, generates no secret and runs no cleanup.
+    RestoreLosesNothing,
     /// The server forbids no request that the host needs.
     PrintedRolesSuffice,
 }
@@ -412,13 +427,16 @@ pub async fn check_cleanup(scene: &Scene) {
                 );
             }
         }
+        for kind in [DEPLOYMENT, JOB, OBJECT_SET] {
+            ensure!(scene.list(kind).await?.is_empty(), "a {} remains", kind.1);
+        }
         Ok(())
     };
     eventually(scene, Promise::DeletionCleansUp, is_clean).await;
 }
 
 /// Waits until `check` passes, for longer than the longest backoff of five minutes.
-async fn eventually(scene: &Scene, promise: Promise, check: impl AsyncFn() -> Result<()>) {
+pub async fn eventually(scene: &Scene, promise: Promise, check: impl AsyncFn() -> Result<()>) {
     for seconds in 1..28 {
         if check().await.is_ok() {
             return;

@@ -9,17 +9,21 @@ use configurator_host::scope::HostScope;
 use configurator_host::shards::Sharding;
 use configurator_tests::world::World;
 use kube::Client;
-use kube::api::{Api, DeleteParams, DynamicObject, ListParams, Patch, PatchParams};
+use kube::api::{
+    Api, ApiResource, DeleteParams, DynamicObject, GroupVersionKind, ListParams, Patch, PatchParams,
+};
 use kube::core::Expression;
 use serde::Serialize;
 use serde_json::{Value, json};
 use tokio::task::JoinSet;
 
+use super::admission::Webhook;
 use super::combination::{Combination, SITE, TICK, definition};
 use super::dice::Dice;
 use super::journal::{Journal, Witness};
 use super::roles::Roles;
 use super::wire::Wire;
+use super::workloads::Workloads;
 use crate::deploy::cluster::Cluster;
 use crate::everyday::pass;
 use crate::everyday::stage::{Stage, object};
@@ -44,6 +48,7 @@ pub struct Scene {
     pub revisions: Vec<(&'static str, u32)>,
     /// The value in the ConfigMap `settings`, which every Site copies.
     pub level: u32,
+    pub workloads: Workloads,
     pub sites: Api<DynamicObject>,
     pub maps: Api<DynamicObject>,
     client: Client,
@@ -71,7 +76,7 @@ impl Place {
 impl Scene {
     pub async fn open(cluster: Option<&Cluster>, seed: u64) -> Result<Self> {
         let (dice, journal, tap) = (Dice::new(seed), Journal::start(), Tap::default());
-        let combination = Combination::draw(&dice);
+        let combination = Combination::draw(&dice, cluster.is_none());
         let name = format!("seed-{seed}");
         let stage = Stage::open(cluster, &name).await?;
         let manifests = [definition(), combination.configurator(&name)];
@@ -80,7 +85,7 @@ impl Scene {
             .await?;
         let host = format!("system:serviceaccount:default:{name}");
         let wire = Arc::new(Wire {
-            server,
+            server: server.into(),
             roles: cluster.is_none().then_some(Roles { printed, host }),
             combination,
             dice: Dice::new(!seed),
@@ -94,6 +99,7 @@ impl Scene {
             client: tap.in_front_of(wire.clone().client()),
             revisions: ["a", "b", "c", "d"].map(|name| (name, 0))[..combination.sites].into(),
             level: 0,
+            workloads: Workloads::draw(&dice),
             lags: JoinSet::new(),
             hosts: Vec::new(),
             started_hosts: 0,
@@ -107,6 +113,7 @@ impl Scene {
     }
 
     pub async fn start(&mut self) -> Result<()> {
+        self.configure_cluster();
         let token = json!({"data": {"token": "bm90LWEtcmVhbC10b2tlbg=="}});
         self.stage
             .apply(object(("v1", "Secret"), "billing", token))
@@ -114,6 +121,38 @@ impl Scene {
         self.change_settings().await?;
         self.edit_all().await?;
         self.start_hosts().await
+    }
+
+    fn configure_cluster(&mut self) {
+        if let Some(policy) = self.combination.admission {
+            let journal = self.journal.clone();
+            self.stage
+                .server
+                .set_webhooks(Arc::new(Webhook { policy, journal }));
+        }
+        if self
+            .combination
+            .restore
+            .is_some_and(|restore| restore.has_cluster_store)
+        {
+            self.stage.use_cluster_store();
+        }
+    }
+
+    /// Kills the hosts, and continues on an empty API.
+    pub async fn replace_cluster(&mut self) -> Result<()> {
+        self.kill_hosts().await?;
+        self.journal.note("the cluster is lost".into());
+        self.stage.replace_api().await?;
+        self.configure_cluster();
+        let Stage {
+            client, namespace, ..
+        } = &self.stage;
+        *self.wire.server.lock().unwrap() = client.clone();
+        let sites = ApiResource::from_gvk(&GroupVersionKind::gvk("everyday.example", "v1", SITE.1));
+        self.sites = Api::namespaced_with(client.clone(), namespace, &sites);
+        self.maps = self.stage.api(CONFIG_MAP).await?;
+        Ok(())
     }
 
     /// Starts the hosts that are missing.
@@ -178,13 +217,16 @@ impl Scene {
     pub async fn edit(&mut self, index: usize, stamp: Option<Place>) -> Result<()> {
         self.revisions[index].1 += 1;
         let (name, revision) = self.revisions[index];
-        let spec = json!({"revision": revision.to_string(), "pool": POOL, "stamp": stamp});
+        let mut spec = json!({"revision": revision.to_string(), "pool": POOL, "stamp": stamp});
+        if index == 0 && self.combination.set {
+            spec["workloads"] = self.workloads.entries();
+        }
         self.stage
             .apply(object(SITE, name, json!({"spec": spec})))
             .await
     }
 
-    async fn edit_all(&mut self) -> Result<()> {
+    pub async fn edit_all(&mut self) -> Result<()> {
         for index in 0..self.revisions.len() {
             self.edit(index, None).await?;
         }
@@ -272,6 +314,16 @@ impl Scene {
     pub async fn generated(&self, site: &str, label: &str) -> Result<Vec<DynamicObject>> {
         let params = ListParams::default().labels(&format!("{label}={site}"));
         Ok(self.maps.list(&params).await?.items)
+    }
+
+    pub async fn list(&self, kind: (&str, &str)) -> Result<Vec<Value>> {
+        let objects = self
+            .stage
+            .api(kind)
+            .await?
+            .list(&ListParams::default())
+            .await?;
+        Ok(objects.iter().map(|object| json!(object)).collect())
     }
 
     pub async fn configurator(&self) -> Result<Value> {

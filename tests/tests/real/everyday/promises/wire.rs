@@ -1,7 +1,7 @@
 //! A layer between the hosts and their API. It delays requests, responses and events so that they interleave, and fails writes on command.
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering::Relaxed};
+use std::sync::{Arc, Mutex};
 
 use anyhow::Result;
 use futures::StreamExt as _;
@@ -22,7 +22,8 @@ use super::roles::{Access, Roles};
 const DELAYS: &[u64] = &[1, 1, 2, 3, 10, 40];
 
 pub struct Wire {
-    pub server: Client,
+    /// The API, which a restore replaces.
+    pub server: Mutex<Client>,
     /// `None` if the server enforces the roles.
     pub roles: Option<Roles>,
     pub combination: Combination,
@@ -54,10 +55,14 @@ impl Wire {
         Client::new(service, "default")
     }
 
+    fn server(&self) -> Client {
+        self.server.lock().unwrap().clone()
+    }
+
     async fn send(&self, request: Request<Body>) -> Result<Response<Body>> {
         let (parts, body) = request.into_parts();
         let Some(access) = Access::of(&parts) else {
-            return Ok(self.server.send(Request::from_parts(parts, body)).await?);
+            return Ok(self.server().send(Request::from_parts(parts, body)).await?);
         };
         let Access {
             verb,
@@ -68,12 +73,16 @@ impl Wire {
         } = &access;
         let is_write =
             !parts.method.is_safe() && resource != "leases" && !resource.ends_with("reviews");
+        let is_dry_run = parts
+            .uri
+            .query()
+            .is_some_and(|query| query.contains("dryRun"));
         if is_write && resource == "configmaps" && self.refuses.load(Relaxed) {
             return failure(403, "Forbidden", "exceeded quota: full");
         }
         let response = match &self.roles {
             Some(roles) => self.send_under(roles, &access, parts, body).await?,
-            None => self.server.send(Request::from_parts(parts, body)).await?,
+            None => self.server().send(Request::from_parts(parts, body)).await?,
         };
         let code = response.status();
         self.journal.check(
@@ -82,8 +91,16 @@ impl Wire {
             || format!("{access:?}"),
         );
         if is_write {
-            self.journal
-                .note(format!("  {verb} {resource} {name} {subresource}: {code}"));
+            let mode = if is_dry_run { " (dry run)" } else { "" };
+            self.journal.note(format!(
+                "  {verb} {resource} {name} {subresource}: {code}{mode}"
+            ));
+            if !is_dry_run && ["deployments", "jobs"].contains(&&**resource) {
+                self.journal
+                    .lock()
+                    .workload_writes
+                    .push((name.clone(), code.as_u16()));
+            }
             self.journal.lock().writes += 1;
             let losses = self
                 .losses
@@ -131,7 +148,7 @@ impl Wire {
             }
             _ if !roles.allow(user, access) => forbidden(),
             _ => {
-                let response = self.server.send(Request::from_parts(parts, body)).await?;
+                let response = self.server().send(Request::from_parts(parts, body)).await?;
                 // An apply that creates its object needs both verbs.
                 let create = Access {
                     verb: "create".into(),
