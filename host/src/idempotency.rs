@@ -11,6 +11,7 @@
 //! effects/{uid of the configurator}/{uid of the object}/{scope}/random     the key of an unfinished run's fresh numbers
 //! ```
 
+mod restore;
 mod run_keys;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
@@ -22,6 +23,7 @@ use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::layers::Write;
 use configurator_core::plan::{Plan, PlannedAction, PlannedStep};
 use configurator_core::request::{HttpRequest, ObjectRef, Operation};
+use configurator_core::restore::Identity;
 use configurator_core::result::RequestResult;
 use configurator_core::run::{Run, RunMember};
 use configurator_core::time::Timestamp;
@@ -34,6 +36,7 @@ use serde::{Deserialize, Serialize};
 use self::run_keys::{ChosenKey, StoredKey};
 use crate::clock::SharedClock;
 use crate::executor::IdempotencyKeys;
+use crate::identity::Origins;
 use crate::seal::{HostKey, StateKey};
 use crate::sinks::cipher::Cipher;
 use crate::sinks::configstore::{ConfigStore, Fence, segments_below};
@@ -54,6 +57,7 @@ const CONCURRENT_READS: usize = 16;
 pub(crate) struct Effects {
     store: Arc<dyn ConfigStore>,
     key: Arc<HostKey>,
+    origins: Arc<Origins>,
     prefix: String,
     /// True if the Configurator may send HTTP requests, or records its ticks under the same prefix.
     is_enabled: bool,
@@ -108,6 +112,9 @@ struct CauseRecord {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     scheduled_at: Option<Timestamp>,
     cause: String,
+    /// The digest of the object's content after a restore. It stands for `trigger` until the next request.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    restored: Option<[u8; 16]>,
 }
 
 /// The part that causes and ticks have in common.
@@ -122,8 +129,10 @@ impl Effects {
         key: Arc<HostKey>,
         configurator: &Configurator,
         clock: SharedClock,
+        origins: Arc<Origins>,
     ) -> Self {
         Self {
+            origins,
             store,
             key,
             prefix: format!("{EFFECTS}{}/", configurator.uid),
@@ -169,7 +178,7 @@ impl Effects {
         writes.extend(self.store_run_key(run, &cipher, known)?);
         for (index, step, request) in requests {
             let members = members_of(step, run);
-            let cause = known.cause_of(members);
+            let cause = known.cause_of(members, &self.origins);
             let owner = members.first().map(|owner| owner.uid.as_str());
             let Some((uid, object)) =
                 owner.and_then(|uid| Some((uid, known.objects.get_mut(uid)?)))
@@ -178,7 +187,9 @@ impl Effects {
             };
             let name = &step.request.name;
             let key = format!("{}{}", object.prefix, entry_of(run, name));
-            let purpose = format!("{key} {cause}");
+            let (current, origin) = (self.origins.current(uid), self.origins.of(uid));
+            let first_key = key.replacen(&prefix_of(&current), &prefix_of(&origin), 1);
+            let purpose = format!("{first_key} {cause}");
             let pending = object.pending.get(&key);
             let earlier = pending.and_then(|sealed| open(&cipher, &purpose, sealed));
             let is_resent = earlier.is_some();
@@ -351,8 +362,16 @@ impl Effects {
         pending.retain(|key, _| !self.completed().contains(key));
         let cause_key = format!("{prefix}{CAUSE}");
         let record = pending.remove(&cause_key);
-        let record: Option<CauseRecord> =
+        let mut record: Option<CauseRecord> =
             record.and_then(|record| serde_json::from_str(&record).ok());
+        let mut writes = Vec::new();
+        if let Some(record) = &mut record
+            && record.restored.take() == Some(member.content.bytes())
+        {
+            record.trigger.clone_from(&trigger.digest);
+            let text = serde_json::to_string(record).map_err(|error| store_fault(&error))?;
+            writes.push(Write::Put(cause_key.clone(), text));
+        }
         if let Some(record) = &record
             && trigger.is_same(&record.trigger, record.scheduled_at)
         {
@@ -361,7 +380,7 @@ impl Effects {
                 cause: record.cause.clone(),
                 pending,
             };
-            return Ok((uid, effects, Vec::new()));
+            return Ok((uid, effects, writes));
         }
         // The timestamp makes each cause unique, even if the same trigger recurs or the object's record was removed in the meantime.
         let now = self.clock.now().to_string();
@@ -372,6 +391,7 @@ impl Effects {
             trigger: trigger.digest.clone(),
             scheduled_at: trigger.scheduled_at,
             cause: cause.clone(),
+            restored: None,
         };
         let text = serde_json::to_string(&record).map_err(|error| store_fault(&error))?;
         let writes = vec![
@@ -426,18 +446,22 @@ impl RunEffects {
     }
 
     /// Returns the combined cause of a request for these objects. It changes when the cause of any object changes.
-    fn cause_of(&self, members: &[RunMember]) -> String {
+    fn cause_of(&self, members: &[RunMember], origins: &Origins) -> String {
         let causes = members.iter().filter_map(|member| {
             let effects = self.objects.get(&member.uid)?;
-            Some((member.uid.as_str(), effects.cause.as_str()))
+            Some((origins.of(&member.uid).uid, effects.cause.as_str()))
         });
-        let causes: BTreeMap<&str, &str> = causes.collect();
+        let causes: BTreeMap<String, &str> = causes.collect();
         digest_of(
             causes
                 .iter()
                 .flat_map(|(uid, cause)| [uid.as_bytes(), cause.as_bytes()]),
         )
     }
+}
+
+fn prefix_of(Identity { configurator, uid }: &Identity) -> String {
+    format!("{EFFECTS}{configurator}/{uid}/")
 }
 
 /// Returns the requests of a plan that need a key: mutating requests for which the handler set no key.

@@ -222,6 +222,32 @@ impl Ledger {
             .map(drop)
     }
 
+    /// Returns the object that is recorded with this uid.
+    pub(crate) async fn find(&self, uid: &str) -> Result<Option<ObjectRef>, Fault> {
+        let text = self.store.get(&self.key(uid)).await?;
+        let record = text.and_then(|text| serde_json::from_str(&text).ok());
+        Ok(record.map(
+            |Record {
+                 namespace, name, ..
+             }| ObjectRef { namespace, name },
+        ))
+    }
+
+    /// Records a restored object, and removes the record of its previous uid without a cleanup.
+    pub(crate) async fn carry(
+        &self,
+        key: &ObjectRef,
+        previous: &str,
+        uid: &str,
+    ) -> Result<(), Fault> {
+        if self.find(previous).await?.as_ref() == Some(key) {
+            self.store
+                .write(vec![Write::Delete(self.key(previous))], &[])
+                .await?;
+        }
+        self.record(&[(key.clone(), uid.to_owned())], &[]).await
+    }
+
     fn key(&self, uid: &str) -> String {
         format!("{}{uid}", self.prefix)
     }

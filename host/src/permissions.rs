@@ -394,6 +394,21 @@ impl Permissions {
         }
     }
 
+    /// Grants the permission to write the annotation by which the host recognizes a restored object. The host also works without it.
+    pub fn grant_marks(&mut self, configurator: &Configurator, watched: &WatchedResource) {
+        if configurator_core::restore::Keeps::of(configurator).is_some() {
+            for scope in watched_scopes(configurator, watched) {
+                self.grant(
+                    &scope,
+                    &configurator.watch.group,
+                    &watched.plural,
+                    &[],
+                    &["patch"],
+                );
+            }
+        }
+    }
+
     /// Grants read access to the sources of a Configurator's modules.
     pub fn grant_modules(&mut self, spec: &resource::ConfiguratorSpec) {
         for (_, plural, ObjectRef { namespace, name }) in spec

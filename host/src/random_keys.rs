@@ -160,8 +160,8 @@ pub(crate) fn status(
 }
 
 /// Returns a text that identifies a call. It stays the same on a retry and after a restart.
-pub(crate) fn identity(run: &Run, call: &Call) -> String {
-    let (configurator, context) = (&run.configurator().uid, &call.input.context);
+pub(crate) fn identity(configurator: &str, run: &Run, call: &Call) -> String {
+    let context = &call.input.context;
     // A pipeline adds its rounds of reads to `context.entry`, so two entries of a machine can share that number.
     let entry = [run.entry(), context.entry];
     json!(["random", configurator, run.id(), context.node, entry]).to_string()

@@ -117,6 +117,9 @@ impl Reporter {
 /// The maximum number of failed objects that the status lists. The same limit applies to delayed objects.
 pub const MAX_LISTED: usize = 50;
 
+/// The kind of failure, and the reason of the Event, for an object that the host holds after a restore.
+pub(crate) const RESTORED: &str = "Restored";
+
 /// The status report of a worker.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct WorkerReport {

@@ -20,13 +20,14 @@ use serde::de::DeserializeOwned;
 
 use crate::cluster::faults::fault_of;
 use crate::declaration::{self, FlowSet};
+use crate::identity::Origins;
 use crate::machine::state_store::{LoadedState, RefusedState, StateStore};
 use crate::objects;
 use crate::resource::flow::{ClusterFlow, Flow};
 use crate::resource::object_set::ObjectSet;
 use crate::resource::{self, ClusterConfigurator, Stored, key_of};
 use crate::seal::{Evidence, HostKey, StateKey, random};
-use crate::sets::{InventoryStore, RefusedInventory};
+use crate::sets::{InventoryStore, RefusedInventory, origin_of};
 use crate::sinks::configstore::ConfigStore;
 use crate::sinks::secretstore::{STATE_KEY, SecretStore};
 
@@ -151,37 +152,15 @@ impl Review {
 
 impl Reviewer<'_> {
     async fn configurators(&mut self) -> Result<Vec<Configurator>, Fault> {
-        let shared = all::<Stored<ClusterFlow>>(self.client)
-            .await?
-            .into_iter()
-            .map(|flow| -> Flow { flow.0.into() });
-        let own = all::<Stored<Flow>>(self.client)
-            .await?
-            .into_iter()
-            .map(|flow| flow.0);
-        let flows: FlowSet = shared.chain(own).collect();
-        let shared = all::<Stored<ClusterConfigurator>>(self.client)
-            .await?
-            .into_iter();
-        let shared = shared.map(|found| -> resource::Configurator { found.0.into() });
-        let own = all::<Stored<resource::Configurator>>(self.client)
-            .await?
-            .into_iter()
-            .map(|found| found.0);
-        let mut configurators = Vec::new();
-        for found in shared
-            .chain(own)
-            .filter(|found| found.spec.sets.is_some() || found.spec.machine.is_some())
-        {
-            match declaration::check(&found, &flows) {
-                Ok(configurator) => configurators.push(configurator),
-                Err(error) => self.report(
-                    &format!("{}:*", found.key()),
-                    &format!("the Configurator is invalid: {error}"),
-                ),
+        let mut valid = Vec::new();
+        for (found, checked) in configurators(self.client).await? {
+            match checked {
+                _ if found.spec.sets.is_none() && found.spec.machine.is_none() => {}
+                Ok(configurator) => valid.push(configurator),
+                Err(problem) => self.report(&format!("{}:*", found.key()), &problem),
             }
         }
-        Ok(configurators)
+        Ok(valid)
     }
 
     async fn object_sets(&mut self) -> Result<BTreeMap<ObjectRef, ObjectSet>, Fault> {
@@ -214,12 +193,15 @@ impl Reviewer<'_> {
             self.records.clone(),
             self.key.clone(),
             configurator,
+            Origins::new(self.records.clone(), &configurator.uid),
         ));
-        for (key, head) in all {
+        for head in all.values() {
             let owner = &head.spec.owner;
-            if head.spec.configurator.uid != configurator.uid || store.name_of(owner) != *key {
+            let Some(origin) =
+                origin_of(head).filter(|_| head.spec.configurator.uid == configurator.uid)
+            else {
                 continue;
-            }
+            };
             let object = ObjectRef {
                 namespace: owner.namespace.clone(),
                 name: owner.name.clone(),
@@ -228,7 +210,7 @@ impl Reviewer<'_> {
             if !(self.is_selected)(&name) {
                 continue;
             }
-            match store.review(&head.spec, all).await? {
+            match store.review(&head.spec, &origin, all).await? {
                 None => {}
                 Some(Ok((evidence, inventory))) => {
                     let refused = Refused::Inventory(store.clone(), inventory);
@@ -354,6 +336,37 @@ impl Reviewer<'_> {
         }
         self.review
     }
+}
+
+/// Returns all Configurators, each with its checked form or the reason why it has none.
+pub(crate) async fn configurators(
+    client: &Client,
+) -> Result<Vec<(resource::Configurator, Result<Configurator, String>)>, Fault> {
+    let shared = all::<Stored<ClusterFlow>>(client)
+        .await?
+        .into_iter()
+        .map(|flow| -> Flow { flow.0.into() });
+    let own = all::<Stored<Flow>>(client)
+        .await?
+        .into_iter()
+        .map(|flow| flow.0);
+    let flows: FlowSet = shared.chain(own).collect();
+    let shared = all::<Stored<ClusterConfigurator>>(client)
+        .await?
+        .into_iter();
+    let shared = shared.map(|found| -> resource::Configurator { found.0.into() });
+    let own = all::<Stored<resource::Configurator>>(client)
+        .await?
+        .into_iter()
+        .map(|found| found.0);
+    let check = |found| {
+        let checked = declaration::check(&found, &flows);
+        (
+            found,
+            checked.map_err(|error| format!("the Configurator is invalid: {error}")),
+        )
+    };
+    Ok(shared.chain(own).map(check).collect())
 }
 
 async fn all<K>(client: &Client) -> Result<Vec<K>, Fault>

@@ -149,6 +149,15 @@ impl LazyObject {
         Value::Object(fields.collect())
     }
 
+    /// Returns the value of an annotation, or an empty string.
+    pub(crate) fn annotation(&self, name: &str) -> &str {
+        let value = self
+            .metadata()
+            .get("annotations")
+            .and_then(|all| all.get(name));
+        value.and_then(Value::as_str).unwrap_or_default()
+    }
+
     /// Returns whether the object has this finalizer.
     #[must_use]
     pub fn has_finalizer(&self, finalizer: &str) -> bool {
@@ -227,6 +236,7 @@ impl LazyObject {
             .filter(|_| self.has_finalizer(finalizer));
         let is_cancelled = configurator.machine.is_some() && self.is_cancelled();
         let mut metadata = self.metadata.take().unwrap_or_default();
+        configurator_core::restore::hide_marks(&mut metadata);
         let generation = metadata
             .get("generation")
             .filter(|_| configurator.status_conditions)

@@ -9,6 +9,7 @@ mod commands;
 mod events;
 mod failures;
 mod handle;
+mod holds;
 mod leftovers;
 mod listing;
 mod machines;
@@ -142,6 +143,7 @@ pub fn start(parts: WorkerParts) -> WorkerHandle {
         commands: Commands::new(&parts),
         cleaning: Cleaning::default(),
         failures: Failures::default(),
+        holds: holds::Holds::default(),
         reporting: Reporting::new(reports),
         drifts: drifts(&parts),
         parts,
@@ -190,6 +192,7 @@ struct Worker {
     commands: Commands,
     cleaning: Cleaning,
     failures: Failures,
+    holds: holds::Holds,
     reporting: Reporting,
     /// Yields the owners of store members that another client changed, if the Configurator has sets.
     drifts: Option<BoxStream<'static, ObjectRef>>,

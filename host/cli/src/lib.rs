@@ -37,6 +37,7 @@ mod rbac;
 mod recordings;
 mod registry;
 mod replay;
+mod restore;
 mod run;
 mod schema;
 mod servers;
@@ -161,6 +162,8 @@ enum Command {
     /// Back up, move and recover the stores of stopped hosts.
     #[command(subcommand)]
     Store(store::StoreCommand),
+    /// Continue the sets, flows and partitions that were restored from a backup with new uids. Hosts may keep running.
+    Restore(Box<restore::RestoreArgs>),
     /// Convert a cluster, a data folder or files from commit 18dd30a. Repeat the command after an interruption.
     Migrate(Box<compat::migrate::MigrateArgs>),
     /// Compile the module on standard input to machine code. For internal use by the host.
@@ -258,6 +261,7 @@ pub fn main() -> ExitCode {
         Command::Sets(args) => sets::sets(&args),
         Command::Plan(args) => plan::plan(args),
         Command::Undo(args) => plan::undo(args),
+        Command::Restore(args) => restore::restore(&args),
         Command::Store(command) => store::store(&command),
         Command::Migrate(args) => compat::migrate::migrate(&args),
         Command::CompileModule { arguments } => {

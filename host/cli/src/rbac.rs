@@ -142,6 +142,7 @@ async fn permissions(args: &RbacArgs) -> anyhow::Result<AllPermissions> {
         permissions.grant_modules(&read.spec);
         permissions.grant_parameters(&read.spec.parameters_from);
         permissions.grant_endpoints(&configurator);
+        permissions.grant_marks(&configurator, &watched);
         permissions.grant_cache(&configurator);
         permissions.grant_watch(&configurator, &watched, !args.no_statuses);
         for (index, rule) in configurator.capabilities.kubernetes.iter().enumerate() {

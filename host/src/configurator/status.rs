@@ -389,6 +389,14 @@ fn degraded(state: &ObservedState, others: &[HostStatus]) -> (bool, &'static str
             format!("runs are parked until the {sink} sink is available again: {cause}"),
         );
     }
+    let mut failed = report
+        .failures
+        .iter()
+        .chain(others.iter().flat_map(|other| &other.failures));
+    if failed.any(|failure| failure.kind == crate::report::RESTORED) {
+        let message = "the host holds objects that were restored from a backup; see status.failures, and run `configurator restore`";
+        return (true, "ObjectsRestored", message.into());
+    }
     match counts(state, others).failed {
         0 => {}
         1 => {

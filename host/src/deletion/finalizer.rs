@@ -5,6 +5,7 @@ use std::collections::HashSet;
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::request::ObjectRef;
+use configurator_core::restore;
 use kube::api::{ApiResource, ObjectMeta, Patch, PatchParams};
 use kube::{Client, ResourceExt};
 use parking_lot::{Mutex, MutexGuard};
@@ -27,6 +28,8 @@ pub struct Finalizer {
     namespace: String,
     name: String,
     manager: String,
+    /// The annotation with the identity mark, which comes and goes with the finalizer.
+    annotation: String,
     cache: ReadCache,
     state: Mutex<FinalizerState>,
 }
@@ -83,6 +86,7 @@ impl Finalizer {
             resource,
             namespace: configurator.namespace.clone(),
             name: finalizer_name(configurator),
+            annotation: restore::annotation(configurator),
             manager: configurator_core::field_manager::of_requests(configurator),
             cache: ReadCache::default(),
             state: Mutex::default(),
@@ -141,6 +145,17 @@ impl Finalizer {
         uid: &str,
         object: &Document,
     ) -> Result<bool, Fault> {
+        self.place_with(key, uid, object, None).await
+    }
+
+    /// Works like [`place`](Self::place). If it adds the finalizer, it also writes this identity mark.
+    pub(crate) async fn place_with(
+        &self,
+        key: &ObjectRef,
+        uid: &str,
+        object: &Document,
+        mark: Option<&str>,
+    ) -> Result<bool, Fault> {
         // Mark the object as placed first, so that a release in progress sees the mark.
         {
             let mut state = self.state();
@@ -149,7 +164,7 @@ impl Finalizer {
                 return Ok(false);
             }
         }
-        let added = self.add(key, uid, object.read().ok()).await;
+        let added = self.add(key, uid, object.read().ok(), mark).await;
         if added.is_err() {
             self.state().placed.remove(uid);
         }
@@ -162,8 +177,9 @@ impl Finalizer {
         key: &ObjectRef,
         uid: &str,
         observed: Option<ObservedObject>,
+        mark: Option<&str>,
     ) -> Result<bool, Fault> {
-        let changed = self.change(key, uid, observed, |metadata| {
+        let changed = self.change(key, uid, observed, mark, |metadata| {
             let mut finalizers = metadata.finalizers.clone().unwrap_or_default();
             let is_present = finalizers.contains(&self.name);
             finalizers.push(self.name.clone());
@@ -190,14 +206,14 @@ impl Finalizer {
         };
         match is_placed {
             // `place` may have read the object before the removal.
-            true => self.add(key, uid, None).await.map(drop),
+            true => self.add(key, uid, None, None).await.map(drop),
             false => Ok(()),
         }
     }
 
     /// Removes the finalizer. Returns a resource version at which the object no longer has it.
     async fn remove(&self, key: &ObjectRef, uid: &str) -> Result<Option<u64>, Fault> {
-        let changed = self.change(key, uid, None, |metadata| {
+        let changed = self.change(key, uid, None, None, |metadata| {
             let mut finalizers = metadata.finalizers.clone().unwrap_or_default();
             let before = finalizers.len();
             finalizers.retain(|name| *name != self.name);
@@ -250,6 +266,7 @@ impl Finalizer {
         key: &ObjectRef,
         uid: &str,
         mut observed: Option<ObservedObject>,
+        mark: Option<&str>,
         desired: impl Fn(&ObjectMeta) -> Option<Vec<String>>,
     ) -> Result<ChangeOutcome, Fault> {
         let api = objects::api_for(self.client.clone(), &self.resource, &key.namespace);
@@ -274,11 +291,22 @@ impl Finalizer {
                     is_changed: false,
                 });
             };
-            let patch = json!({"metadata": {
+            let current = metadata
+                .annotations
+                .as_ref()
+                .and_then(|all| all.get(&self.annotation));
+            let ends_mark = !finalizers.contains(&self.name)
+                && current.is_some_and(|text| text.starts_with(uid));
+            let mut patch = json!({"metadata": {
                 "uid": uid,
                 "resourceVersion": metadata.resource_version,
                 "finalizers": finalizers,
             }});
+            if (mark.is_some() || ends_mark)
+                && let Some(serde_json::Value::Object(metadata)) = patch.get_mut("metadata")
+            {
+                metadata.insert("annotations".to_owned(), json!({&self.annotation: mark}));
+            }
             let params = PatchParams {
                 field_manager: Some(self.manager.clone()),
                 ..PatchParams::default()

@@ -4,11 +4,14 @@
 //! Configurator. The state records are keyed by its name and outlive it, like the states in the objects. A recreated Configurator therefore
 //! continues its machines, and still rejects states older than the recorded ones. If the Configurator is not recreated within the retention
 //! period, the host removes the state records. From then on, it rejects every state that they covered.
+//!
+//! A Configurator that is merely missing may be about to be restored. Its idempotency records and origins therefore get the same period.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use configurator_core::fault::Fault;
+use configurator_core::layers::Write;
 use configurator_core::request::ObjectRef;
 use kube::ResourceExt as _;
 use kube::api::{ApiResource, ListParams};
@@ -16,12 +19,14 @@ use kube::api::{ApiResource, ListParams};
 use crate::cluster::faults::fault_of;
 use crate::host_context::HostContext;
 use crate::idempotency::Effects;
+use crate::identity::ORIGINS;
 use crate::ledger::Ledger;
 use crate::machine::state_records::StateRecords;
 use crate::objects;
 use crate::resource::key_of;
 use crate::resource::{ClusterConfigurator, Configurator, segment_of};
 use crate::shards::{Permit, Shards};
+use crate::sinks::configstore::segments_below;
 
 /// The owners of state records, and the uids of Configurators.
 #[derive(Default)]
@@ -42,6 +47,11 @@ pub(crate) async fn remove_records(host: &HostContext, uid: &str) -> Result<(), 
     let fences = Permit::fences_of(permit.as_ref());
     let ledger = Ledger::new(host.stores.config_store.clone(), uid);
     ledger.remove_all(fences).await?;
+    let origins = Write::DeletePrefix(format!("{ORIGINS}{uid}/"));
+    host.stores
+        .config_store
+        .write(vec![origins], fences)
+        .await?;
     Effects::remove_all(host.stores.config_store.as_ref(), uid, fences).await
 }
 
@@ -75,8 +85,11 @@ pub(crate) async fn sweep(host: Arc<HostContext>, is_thorough: bool) {
         let mut recorded = Names::default();
         if is_thorough {
             recorded.uids.extend(Ledger::owners(store).await?);
-            recorded.uids.extend(Effects::owners(store).await?);
             recorded.owners = StateRecords::owners(store).await?;
+            recorded.owners.extend(Effects::owners(store).await?);
+            recorded
+                .owners
+                .extend(segments_below(store, ORIGINS).await?);
         }
         let retired = StateRecords::retired(store).await?;
         recorded.owners.extend(retired.keys().cloned());
@@ -98,7 +111,12 @@ pub(crate) async fn sweep(host: Arc<HostContext>, is_thorough: bool) {
             swept.map_err(|error| fault_of("the Leases", false, &error))?;
         }
         for uid in recorded.uids.difference(&existing.uids) {
-            remove_records(&host, uid).await?;
+            if let Ok(permit) = Shards::permit(host.shards.as_ref(), uid) {
+                let ledger = Ledger::new(host.stores.config_store.clone(), uid);
+                ledger
+                    .remove_all(Permit::fences_of(permit.as_ref()))
+                    .await?;
+            }
         }
         for owner in &recorded.owners {
             let Ok(permit) = Shards::permit(host.shards.as_ref(), owner) else {
@@ -135,6 +153,7 @@ async fn list_configurators(host: &HostContext) -> Result<Names, Fault> {
         let listed = listed.map_err(|error| fault_of("the Configurators", false, &error))?;
         for configurator in listed {
             existing.uids.extend(configurator.uid());
+            existing.owners.extend(configurator.uid());
             let key = key_of(&configurator);
             existing.owners.insert(segment_of(&key));
         }

@@ -4,7 +4,9 @@ use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
+use configurator_core::companion::companion_namespace;
 use configurator_core::document::Document;
+use configurator_core::fault::Fault;
 use configurator_core::handler::Signal;
 use configurator_core::machine::command::{Command as MachineCommand, Requester, Verb};
 use configurator_core::machine::tree::RecoverFrom;
@@ -19,6 +21,7 @@ use serde_json::json;
 
 use super::state_store::StateStore;
 use crate::clock::SharedClock;
+use crate::cluster::faults::fault_of;
 use crate::informers::updates::{self, Update, Updates};
 use crate::informers::{Events, WatchError, try_map};
 use crate::metrics::Series;
@@ -213,6 +216,40 @@ pub(crate) async fn report_outcome(
     };
     let body = json!({"metadata": {"uid": command.uid}, "status": status});
     patch_status(client, &command.key, &body).await;
+}
+
+/// Refuses the unfinished Commands for a restored object, unless they state its current uid. A restored Command has lost its status, and
+/// would take effect again.
+pub(crate) async fn refuse_restored(
+    client: &Client,
+    configurator: &ObjectRef,
+    object: &ObjectRef,
+    uid: &str,
+) -> Result<(), Fault> {
+    let api: Api<Stored<Command>> =
+        Api::namespaced(client.clone(), companion_namespace(&object.namespace));
+    let failed = |error| fault_of("the Commands", true, &error);
+    let message = "the object was restored from a backup, and may have executed this Command before; create the Command again if you still need it";
+    let patch =
+        Patch::Merge(json!({"status": {"phase": CommandPhase::Refused, "message": message}}));
+    for Stored(command) in api
+        .list(&kube::api::ListParams::default())
+        .await
+        .map_err(failed)?
+    {
+        let target = &command.spec.target;
+        if configurator_of(&command) == *configurator
+            && target.name == object.name
+            && target.uid.as_deref() != Some(uid)
+            && finished(&command).is_none()
+        {
+            let patched = api
+                .patch_status(&command.name_any(), &PatchParams::default(), &patch)
+                .await;
+            crate::objects::if_exists(patched).map_err(failed)?;
+        }
+    }
+    Ok(())
 }
 
 /// Applies a merge patch to a Command's status. Skips a Command that was deleted or has changed meanwhile.

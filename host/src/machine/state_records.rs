@@ -20,6 +20,8 @@ use configurator_core::time::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
+use crate::idempotency::EFFECTS;
+use crate::identity::ORIGINS;
 use crate::objects;
 use crate::resource::segment_of;
 use crate::seal::random;
@@ -41,9 +43,21 @@ pub(crate) struct Entry {
     revision: u64,
     /// The seal of the state with that revision, or a random value if no state was stored yet.
     seal: String,
+    /// The uid of the Configurator that wrote the entry. Empty in entries of earlier releases.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    configurator: String,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) position: Option<Position>,
     /// The serialized entry, as stored.
     #[serde(skip)]
     text: String,
+}
+
+/// The place of a recorded state in its machine. It helps a person whose backup lacks the state.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Position {
+    pub(crate) phase: String,
+    pub(crate) visit: u64,
 }
 
 impl Entry {
@@ -58,6 +72,8 @@ impl Entry {
             name: object.name.clone(),
             revision,
             seal,
+            configurator: String::new(),
+            position: None,
             text: String::new(),
         }
         .with_text())
@@ -71,6 +87,23 @@ impl Entry {
             ..self.clone()
         }
         .with_text()
+    }
+
+    /// Adds the facts that a restore needs.
+    pub(crate) fn written_by(self, configurator: &str, position: Option<Position>) -> Self {
+        Self {
+            configurator: configurator.to_owned(),
+            position,
+            ..self
+        }
+        .with_text()
+    }
+
+    pub(crate) fn object(&self) -> ObjectRef {
+        ObjectRef {
+            namespace: self.namespace.clone(),
+            name: self.name.clone(),
+        }
     }
 
     fn parse(text: String) -> Option<Self> {
@@ -182,26 +215,31 @@ impl StateRecords {
             key.as_str(),
             retired_at.as_millis().to_string(),
         )];
-        let prefixes = [REVISIONS, STATES, TREES].map(|prefix| format!("{prefix}{}/", self.owner));
+        // The owner of the last two is the uid of a Configurator.
+        let prefixes = [REVISIONS, STATES, TREES, EFFECTS, ORIGINS]
+            .map(|prefix| format!("{prefix}{}/", self.owner));
         let writes = prefixes.into_iter().map(Write::DeletePrefix);
         let writes = writes.chain([Write::Delete(key)]).collect();
         let removal = self.config.write_if(writes, &is_retired, fences);
         removal.await.map(drop)
     }
 
-    /// Returns the recorded objects, with their uids.
+    /// Returns the recorded objects, with their uids. With `writer`, returns only those that the Configurator with this uid has recorded.
     ///
     /// # Errors
     /// Fails if the config store cannot be read.
-    pub(crate) async fn objects(&self) -> Result<Vec<(ObjectRef, String)>, Fault> {
+    pub(crate) async fn objects(
+        &self,
+        writer: Option<&str>,
+    ) -> Result<Vec<(ObjectRef, String)>, Fault> {
         let prefix = self.revision_key("");
         let keys = self.config.scan(&prefix).await?.into_iter();
         let objects = keys.filter_map(|(key, entry)| {
             let uid = key.strip_prefix(&prefix)?.to_owned();
-            let Entry {
-                namespace, name, ..
-            } = serde_json::from_str(&entry).ok()?;
-            Some((ObjectRef { namespace, name }, uid))
+            let entry = Entry::parse(entry)?;
+            writer
+                .is_none_or(|writer| writer == entry.configurator)
+                .then(|| (entry.object(), uid))
         });
         Ok(objects.collect())
     }

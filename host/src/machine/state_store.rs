@@ -23,6 +23,7 @@
 mod location;
 mod memento;
 mod reseal;
+mod restore;
 
 use std::sync::Arc;
 
@@ -45,7 +46,8 @@ use self::location::{value_at, value_at_mut};
 pub use self::memento::read_unverified;
 use self::memento::{FORMAT_VERSION, check_successor, sealed_fields, split_memento};
 pub(crate) use self::reseal::RefusedState;
-use super::state_records::{Entry, StateRecords};
+pub(crate) use self::restore::RestoredState;
+use super::state_records::{Entry, Position, StateRecords};
 use crate::cache::ReadCache;
 use crate::cluster::faults::fault_of;
 use crate::objects;
@@ -65,6 +67,7 @@ pub(crate) struct StateStore {
     trees_stored: OnceCell<()>,
     location: StateLocation,
     configurator: ObjectRef,
+    configurator_uid: String,
     records: StateRecords,
     key: Arc<HostKey>,
     cache: ReadCache,
@@ -90,6 +93,7 @@ pub(crate) struct StateHandle {
     recorded: Option<Entry>,
     /// True if the stored state is untrusted, so that no new state may use it as its base.
     needs_new_base: bool,
+    position: Option<Position>,
 }
 
 impl StateHandle {
@@ -123,6 +127,15 @@ pub(crate) enum LoadedState {
     Untrusted(Box<StateHandle>, String),
 }
 
+/// The states with a valid seal that a read accepts.
+#[derive(Clone, Copy, PartialEq)]
+enum Lineage {
+    /// The recorded state and its successors.
+    Recorded,
+    /// Also any state with a higher revision.
+    Newer,
+}
+
 /// The result of storing a state.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum SaveOutcome {
@@ -150,6 +163,7 @@ impl StateStore {
             trees_stored: OnceCell::new(),
             location: mode.location.clone(),
             configurator: configurator.key.clone(),
+            configurator_uid: configurator.uid.clone(),
             records: StateRecords::new(config, &configurator.key),
             key,
             cache: ReadCache::default(),
@@ -171,11 +185,23 @@ impl StateStore {
         uid: &str,
         fences: &[Fence],
     ) -> Result<LoadedState, Fault> {
-        let seals = self.key.get().await?;
+        self.key.get().await?;
         self.records.stamp(uid, fences).await?;
         let Some(object) = self.object(key, uid).await? else {
             return Ok(LoadedState::Gone);
         };
+        self.read_state(key, uid, object, Lineage::Recorded).await
+    }
+
+    /// Reads and verifies the state that an object has under this uid.
+    async fn read_state(
+        &self,
+        key: &ObjectRef,
+        uid: &str,
+        object: Value,
+        lineage: Lineage,
+    ) -> Result<LoadedState, Fault> {
+        let seals = self.key.get().await?;
         let stored_parts = self.read_parts(key, uid, &object).await?;
         let recorded = self.records.entry(uid).await?;
         let mut handle = Box::new(StateHandle {
@@ -189,6 +215,7 @@ impl StateStore {
             attempted: None,
             recorded,
             needs_new_base: false,
+            position: None,
         });
         let untrusted = |mut handle: Box<StateHandle>, reason: &str| {
             handle.needs_new_base = true;
@@ -244,7 +271,9 @@ impl StateStore {
         if !is_sealed {
             return untrusted(handle, CHANGED);
         }
-        if let Err(reason) = check_successor(handle.recorded.as_ref(), revision, base, seal) {
+        if let Err(reason) = check_successor(handle.recorded.as_ref(), revision, base, seal)
+            && !(lineage == Lineage::Newer && revision > handle.revision)
+        {
             return untrusted(handle, &reason);
         }
         if let Some(reason) = self.load_trees(&state).await? {
@@ -252,6 +281,10 @@ impl StateStore {
         }
         handle.revision = revision;
         handle.seal = seal.to_owned();
+        handle.position = Some(Position {
+            phase: state.phase.clone(),
+            visit: state.visit,
+        });
         Ok(LoadedState::State(handle, Box::new(state)))
     }
 
@@ -320,6 +353,10 @@ impl StateStore {
             .get_or_try_init(|| self.store_trees(fences))
             .await?;
         let (memento, sealed_nodes) = Memento::of(&self.machine(), state).map_err(to_fault)?;
+        handle.position = Some(Position {
+            phase: state.phase.clone(),
+            visit: state.visit,
+        });
         let base = match &handle.recorded {
             Some(recorded) if !handle.needs_new_base => recorded.clone(),
             _ => self.record_new_base(handle, fences).await?,
@@ -377,7 +414,9 @@ impl StateStore {
         let Some(current) = &handle.recorded else {
             return Ok(SaveOutcome::Conflict);
         };
-        let entry = current.successor(revision, &seal);
+        let entry = current
+            .successor(revision, &seal)
+            .written_by(&self.configurator_uid, handle.position.clone());
         let current_state = json!({"phase": memento.phase, "memento": text});
         let mut writes = vec![
             self.records.offload_write(&handle.uid, revision, memento),
@@ -408,7 +447,8 @@ impl StateStore {
         handle: &mut StateHandle,
         fences: &[Fence],
     ) -> Result<Entry, Fault> {
-        let entry = Entry::initial(&handle.key, handle.revision)?;
+        let entry =
+            Entry::initial(&handle.key, handle.revision)?.written_by(&self.configurator_uid, None);
         self.replace_entry(handle, entry.clone(), fences).await?;
         handle.needs_new_base = false;
         Ok(entry)
@@ -429,7 +469,9 @@ impl StateStore {
         if recorded.revision() == handle.revision {
             return Ok(());
         }
-        let entry = recorded.successor(handle.revision, &handle.seal);
+        let entry = recorded
+            .successor(handle.revision, &handle.seal)
+            .written_by(&self.configurator_uid, handle.position.clone());
         self.replace_entry(handle, entry, fences).await
     }
 
@@ -534,6 +576,9 @@ impl StateStore {
         }
         if let Some(Value::Object(metadata)) = object.get_mut("metadata") {
             metadata.remove("managedFields");
+        }
+        if let Some(metadata) = object.get_mut("metadata") {
+            configurator_core::restore::hide_marks(metadata);
         }
         configurator.watch.fields.apply(&mut object);
         Document::of(&object).map_err(|error| {

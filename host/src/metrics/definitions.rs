@@ -54,6 +54,8 @@ define! {
          temporarily refused their requests. All states except the first also count deleted objects.";
     LoopingObjects: Gauge "looping_objects" []
         "Objects that keep changing because of their own runs.";
+    RestoredObjects: Gauge "objects_restored" []
+        "Restored objects that wait for `configurator restore`. They also count as failed. Absent while there are none.";
     QueueWait: ShortHistogram "queue_wait_seconds" []
         "Time from when an object is due until its run starts. Includes the delay of a batch, but not the backoff of a retry.";
     Runs: Counter "runs" ["outcome"]

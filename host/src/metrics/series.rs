@@ -79,10 +79,20 @@ impl Series {
         table.set(Metric::LoopingObjects, &[], looping);
     }
 
+    pub(crate) fn restored(&self, held: usize) {
+        match held {
+            0 => self.table().remove(&[Metric::RestoredObjects]),
+            _ => self.table().set(Metric::RestoredObjects, &[], held),
+        }
+    }
+
     /// Removes the gauges that only a running worker keeps current.
     pub(crate) fn worker_stopped(&self) {
-        self.table()
-            .remove(&[Metric::Objects, Metric::LoopingObjects]);
+        self.table().remove(&[
+            Metric::Objects,
+            Metric::LoopingObjects,
+            Metric::RestoredObjects,
+        ]);
         self.machines().retain(|_| false);
     }
 

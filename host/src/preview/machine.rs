@@ -204,7 +204,8 @@ impl MachinePreview<'_> {
         if let Some(message) = missing_handler(&self.start, &entry.handler) {
             return Err(StopReason::failed(message));
         }
-        let (mut run, step) = Run::enter_leaf(
+        let (mut run, step) = Run::enter_leaf_as(
+            &self.runner.origins.of(self.owner.uid()),
             self.start.clone(),
             &self.state.phase,
             entry,

@@ -8,6 +8,7 @@ use configurator_background::work::Background;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::handler::{CallFault, CallLimits, HandlerOutput, WatchEvent};
 use configurator_core::plan::Failure;
+use configurator_core::restore::Verdict;
 use configurator_core::retry::Attempts;
 use configurator_core::run::{Call, Chain, Finish, Pause, Run, RunMember, RunStart, Step};
 use configurator_guest::log::no_log;
@@ -28,7 +29,9 @@ use crate::dry_run::{
 use crate::events::{HostEvent, Publisher};
 use crate::executor::{Executor, IdempotencyKeys, ReadyConditions, SendContext};
 use crate::host_context::HostContext;
+use crate::identity::Origins;
 use crate::metrics::{Metrics, SetMetrics};
+use crate::restore::Detector;
 use crate::seal::HostKey;
 use crate::sets::{InventoryStore, ServedKinds, SetRun, Sets, Stores};
 use crate::sinks::Sinks;
@@ -46,6 +49,7 @@ pub(super) struct Runner<'a> {
     pub(super) client: Client,
     pub(super) config: Arc<ConfigOverlay>,
     pub(super) sets: Sets,
+    pub(super) origins: Arc<Origins>,
     pub(super) key: Arc<HostKey>,
     kubernetes: Arc<DryRunKubernetes>,
     executor: Executor,
@@ -119,11 +123,13 @@ impl<'a> Runner<'a> {
         );
         let key = Arc::new(host.stores.state_key.with_store(secrets.clone()));
         let host_client = dry_run_client(&host.client);
+        let origins = Origins::new(config.clone(), &configurator.uid);
         let inventories = InventoryStore::new(
             host_client.clone(),
             config.clone(),
             key.clone(),
             configurator,
+            origins.clone(),
         );
         let stores = Stores {
             config: config.clone(),
@@ -150,6 +156,7 @@ impl<'a> Runner<'a> {
             metrics,
             publisher,
             _events: events,
+            origins,
         }
     }
 
@@ -194,6 +201,7 @@ impl<'a> Runner<'a> {
             self.journal.approximate_from_now(Approximation::Module);
         }
         let start = self.start(owner)?;
+        self.check_restored(owner).await?;
         if configurator.suspend {
             self.journal
                 .note("the Configurator is suspended; these changes happen when you resume it");
@@ -221,6 +229,33 @@ impl<'a> Runner<'a> {
                 .note("the handlers ask for another run, which may make more changes");
         }
         Ok(())
+    }
+
+    /// Learns the origin of a restored object, and stops if the host holds it.
+    async fn check_restored(&self, owner: &Owner) -> Result<(), StopReason> {
+        let detector = Detector::new(
+            &self.host.client,
+            self.config.clone(),
+            self.key.clone(),
+            self.loaded.configurator.clone(),
+            self.origins.clone(),
+        );
+        let object: LazyObject =
+            serde_json::from_str(&owner.object.to_string()).map_err(StopReason::failed)?;
+        let Some(detector) = detector.filter(|detector| detector.signs(&object).need_records())
+        else {
+            return Ok(());
+        };
+        match detector
+            .verdict(&owner.key(), &detector.signs(&object))
+            .await
+            .map_err(StopReason::failed)?
+        {
+            Verdict::Run => Ok(()),
+            Verdict::Hold(_) => Err(StopReason::failed(
+                "the object was restored from a backup; run `configurator restore` first",
+            )),
+        }
     }
 
     fn start(&self, owner: &Owner) -> Result<RunStart, StopReason> {

@@ -42,6 +42,7 @@ pub(super) async fn request(
             configurator.key
         )));
     }
+    runner.origins.load_one(owner.uid()).await?;
     let stored = runner.sets.history(configurator, owner.uid()).await?;
     let restorable = stored.history.restorable();
     match to.or(restorable.last().copied()) {

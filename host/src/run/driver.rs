@@ -112,6 +112,7 @@ pub(crate) async fn drive(
         own_writes: Vec::new(),
         has_written: false,
         has_reported: false,
+        needs_mark: false,
         suspended_log: None,
         holds_readiness: false,
         permit,
@@ -141,6 +142,8 @@ struct Driver {
     has_written: bool,
     /// True once the statuses and conditions of this attempt are written.
     has_reported: bool,
+    /// True once the run has had an effect that a restore must not lose or repeat.
+    needs_mark: bool,
     /// The log of a suspended call. The host writes it only if no further call follows.
     suspended_log: Option<held_log::HeldLog>,
     holds_readiness: bool,
@@ -228,6 +231,7 @@ impl Driver {
             };
             return self.run.on_host_failure(host_failure(fault, reaction));
         }
+        self.needs_mark |= plan.steps.iter().any(PlannedStep::is_effect);
         let prepared = match self.track_for_deletion(plan).await {
             Ok(()) => self.assign_keys(plan).await,
             Err(fault) => Err(fault),
@@ -239,6 +243,9 @@ impl Driver {
                 return self.run.on_host_failure(host_failure(fault, reaction));
             }
         };
+        if !keyed.keys.is_empty() {
+            self.mark().await;
+        }
         if self.run.is_once(plan)
             && let Err(failure) = self.request_send_permission().await
         {
@@ -374,6 +381,7 @@ impl Driver {
             }
             (Ok(_), None) => SetOutcome::Failed(no_sets_failure()),
         };
+        self.needs_mark |= !self.needs_no_finalizer();
         // The empty set may have turned out to have an inventory.
         let outcome = match self.run.has_empty_set() && !self.needs_no_finalizer() {
             true => match self.place_finalizer().await {
@@ -468,9 +476,31 @@ impl Driver {
                 true => member.object.clone(),
                 false => configurator_core::document::Document::null(),
             };
-            is_new |= finalizer.place(&member.key, &member.uid, &observed).await?;
+            is_new |= self
+                .context
+                .place_marked(finalizer, member, &observed)
+                .await?;
         }
         Ok(is_new)
+    }
+
+    /// Marks the objects of a chain. This happens late, because it outdates the resource version that handlers have seen.
+    async fn mark(&self) {
+        if !self.needs_mark
+            || self.context.restores.is_none()
+            || self.run.is_leaf()
+            || self.run.chain() == Chain::Deletion
+        {
+            return;
+        }
+        for member in self.run.members() {
+            let marking =
+                self.context
+                    .mark(self.run.configurator(), member, self.permit.as_deref());
+            if let Err(fault) = Box::pin(marking).await {
+                return tracing::warn!(object = %member.key, %fault, "cannot mark the object; the host retries in its next run");
+            }
+        }
     }
 
     /// Notifies the machine of at-most-once requests, and waits for its permission to send them.
@@ -501,6 +531,9 @@ impl Driver {
         self.suspended_log = None;
         if let Some(message) = self.run.entry_error_mut() {
             *message = self.redactor.redact(message);
+        }
+        if !matches!(end, RunEnd::Paused(Pause::Park { .. })) {
+            self.mark().await;
         }
         let departed = self.run.take_departed();
         if self.machine.is_none() {

@@ -27,6 +27,8 @@ pub(crate) enum Progress {
     /// The host tries again, after this number of failed attempts.
     Retrying(Box<Failure>, u32),
     Failed(String),
+    /// The host holds the object after a restore.
+    Restored(String),
 }
 
 impl Progress {

@@ -261,6 +261,11 @@ impl MachineRun {
         let Some(member) = start.members.first().cloned() else {
             return Err((Finish::Succeeded.into(), None));
         };
+        if let Err(fault) =
+            Box::pin(context.mark(&start.configurator, &member, permit.as_deref())).await
+        {
+            return Err((TurnEnd::Ended(end_by_fault(&start, fault)), memory));
+        }
         let fences = Permit::fences_of(permit.as_deref());
         let found = match machine_context
             .store

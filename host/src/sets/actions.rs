@@ -102,6 +102,7 @@ pub(super) struct Entry {
     pub(super) digest: String,
     pub(super) set: SetId,
     pub(super) object_set: ObjectRef,
+    configurator: String,
 }
 
 /// The outcome of an action.
@@ -154,6 +155,7 @@ impl PreparedAction {
                     digest: entry.digest.clone(),
                     set: live.id.clone(),
                     object_set: live.stored.object_set.clone(),
+                    configurator: live.stored.configurator.clone(),
                 });
                 match uid {
                     None => PreparedStep::Create(prepared),
@@ -400,7 +402,7 @@ impl MemberActions<'_> {
         let marks = Marks {
             set: &entry.set,
             object_set: &entry.object_set,
-            configurator: &self.run.configurator().uid,
+            configurator: &entry.configurator,
             nonce: &entry.nonce,
             digest: &entry.digest,
         };

@@ -48,12 +48,14 @@ use configurator_core::projection::Projection;
 pub(crate) use self::containers::retained_prefix;
 pub(crate) use self::idle::summarize;
 pub(crate) use self::inventory::{
-    FINALIZER as INVENTORY_FINALIZER, InventoryStore, RefusedInventory,
+    FINALIZER as INVENTORY_FINALIZER, InventoryStore, RefusedInventory, RestoredInventory,
+    origin_of,
 };
 pub(crate) use self::kinds::ServedKinds;
 pub(crate) use self::reconcile::SetRun;
 pub(crate) use self::registry::Sets;
 pub(crate) use self::stores::{Stores, poll};
+pub(crate) use self::undo::{history_name, open_history};
 pub(crate) use self::watches::{MemberEvent, MemberWatches, WatchOptions};
 
 /// Returns the paths of an entry that the host does not correct. The host validated them earlier.

@@ -220,7 +220,8 @@ impl SetRun<'_> {
             return Ok(());
         }
         let key = self.sets.key.get().await?;
-        pre_terminate.replace(key, &owner.uid, requests)?;
+        let origin = self.sets.inventories.origins.of(&owner.uid);
+        pre_terminate.replace(key, &origin.uid, requests)?;
         self.save(set).await
     }
 
@@ -339,7 +340,7 @@ impl SetRun<'_> {
     /// Returns the idempotency keys of the HTTP requests. The keys are deterministic, so that an endpoint can recognize a repeated request.
     async fn keys(self, set: &LiveSet, plan: &Plan) -> Result<IdempotencyKeys, Fault> {
         let key = self.sets.key.get().await?;
-        let owner = &set.stored.owner.uid;
+        let owner = &self.sets.inventories.origins.of(&set.stored.owner.uid).uid;
         let requests = plan.steps.iter().map(|step| &step.request);
         let keys = requests.filter_map(|request| {
             let Operation::Http(http) = &request.operation else {

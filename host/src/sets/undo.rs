@@ -9,6 +9,7 @@ use configurator_core::desired::{DesiredSet, marks};
 use configurator_core::digest::digest_of;
 use configurator_core::document::Document;
 use configurator_core::fault::Fault;
+use configurator_core::restore::Identity;
 use configurator_core::run::{Run, SetRequest};
 use serde_json::{Value, json};
 
@@ -18,11 +19,14 @@ use super::registry::Sets;
 use super::status::Revisions;
 use crate::seal::StateKey;
 use crate::sinks::cipher::Cipher;
+use crate::sinks::secretstore::Secret;
 
 /// A history, with its location in the secret store.
 pub(crate) struct StoredHistory {
     pub(crate) history: History,
     name: String,
+    /// The name that the encryption and the tokens cover. It stays when a restore moves the secret.
+    purpose: String,
     /// The version of the secret, or 0 if it does not exist.
     version: u64,
 }
@@ -49,7 +53,7 @@ impl StoredHistory {
     fn token_parts<'a>(&'a self, request: &'a str) -> [&'a [u8]; 4] {
         [
             "undo",
-            self.name.as_str(),
+            self.purpose.as_str(),
             self.history.latest_digest(),
             request,
         ]
@@ -80,17 +84,22 @@ impl Sets {
         configurator: &Configurator,
         owner: &str,
     ) -> Result<StoredHistory, Fault> {
-        let name = secret_name(configurator, owner);
+        let name = self.secret_name(configurator, owner);
+        let moved = self
+            .inventories
+            .origins
+            .get(owner)
+            .and_then(|record| record.history);
+        let purpose = moved.unwrap_or_else(|| name.clone());
         let Some(secret) = self.stores.secrets.get(&name).await? else {
             return Ok(StoredHistory {
                 history: History::default(),
                 name,
+                purpose,
                 version: 0,
             });
         };
-        let sealed: String = secret.value.read().unwrap_or_default();
-        let opened = self.history_cipher().await?.open(&name, &sealed);
-        let history = opened.and_then(|bytes| serde_json::from_slice(&bytes).ok());
+        let history = open_history(self.key.get().await?, &purpose, &secret);
         if history.is_none() {
             tracing::warn!(
                 secret = name,
@@ -100,8 +109,15 @@ impl Sets {
         Ok(StoredHistory {
             history: history.unwrap_or_default(),
             name,
+            purpose,
             version: secret.version,
         })
+    }
+
+    fn secret_name(&self, configurator: &Configurator, owner: &str) -> String {
+        configurator
+            .partition
+            .secret(&history_name(&self.inventories.origins.of(owner)))
     }
 
     async fn history_cipher(&self) -> Result<Cipher, Fault> {
@@ -177,7 +193,7 @@ impl SetRun<'_> {
             .sets
             .history_cipher()
             .await?
-            .seal(&stored.name, &bytes)
+            .seal(&stored.purpose, &bytes)
             .map_err(invalid)?;
         let value = Document::of(&sealed).map_err(|error| invalid(error.to_string()))?;
         self.wait_for_permit().await;
@@ -193,17 +209,20 @@ impl SetRun<'_> {
 
     pub(super) async fn delete_history(self, owner: &str) -> Result<(), Fault> {
         self.wait_for_permit().await;
-        let name = secret_name(self.run.configurator(), owner);
+        let name = self.sets.secret_name(self.run.configurator(), owner);
         self.sets.stores.secrets.delete(&name).await.map(drop)
     }
 }
 
-/// Returns the name of the history's secret. The prefix is reserved, so no handler can access the secret.
-fn secret_name(configurator: &Configurator, owner: &str) -> String {
-    configurator.partition.secret(&format!(
-        "configurator.dev/undo/{}/{owner}",
-        configurator.uid
-    ))
+/// Returns the name of the history's secret within its partition. The prefix is reserved, so no handler can access the secret.
+pub(crate) fn history_name(Identity { configurator, uid }: &Identity) -> String {
+    format!("configurator.dev/undo/{configurator}/{uid}")
+}
+
+/// Decrypts a history. Returns `None` unless a host wrote it for this name.
+pub(crate) fn open_history(key: &StateKey, name: &str, secret: &Secret) -> Option<History> {
+    let sealed: String = secret.value.read().ok()?;
+    serde_json::from_slice(&key.cipher(b"undo").open(name, &sealed)?).ok()
 }
 
 /// Returns the digest of a run's inputs. It uses the owner's content instead of its generation, because some kinds have no generation and

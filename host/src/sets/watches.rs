@@ -58,6 +58,8 @@ pub(crate) struct MemberWatches {
     cache: ReadCache,
     client: Client,
     options: WatchOptions,
+    /// The earlier uids of the Configurator, which the members of restored sets have in their labels.
+    earlier: BTreeSet<String>,
     /// The kinds and namespaces in which the sets have members.
     desired: HashSet<WatchedKind>,
     /// The groups and kinds that the host may not watch cluster-wide.
@@ -95,6 +97,7 @@ impl MemberWatches {
             client,
             options,
             cache: ReadCache::default(),
+            earlier: BTreeSet::new(),
             desired: HashSet::new(),
             cluster_wide_denied: HashSet::new(),
             watches: HashMap::new(),
@@ -103,6 +106,14 @@ impl MemberWatches {
 
     pub(crate) fn with_cache(self, cache: ReadCache) -> Self {
         Self { cache, ..self }
+    }
+
+    /// Also watches the members that have this uid of the Configurator.
+    pub(crate) fn include(&mut self, configurator: String) {
+        if configurator != self.options.configurator && self.earlier.insert(configurator) {
+            self.watches.clear();
+            self.sync_watches();
+        }
     }
 
     /// Replaces the set of watched kinds.
@@ -156,7 +167,14 @@ impl MemberWatches {
 
     fn start(&mut self, watched: WatchedKind, source: EventSource) {
         let resource = watched.resource();
-        let selector = format!("{CONFIGURATOR}={}", self.options.configurator);
+        let own = &self.options.configurator;
+        let selector = match Vec::from_iter(self.earlier.iter().cloned())
+            .join(",")
+            .as_str()
+        {
+            "" => format!("{CONFIGURATOR}={own}"),
+            earlier => format!("{CONFIGURATOR} in ({own},{earlier})"),
+        };
         let watch =
             Watch::<LazyObject>::new(informers::api(&self.client, &resource, &watched.namespace))
                 .labels(&selector);

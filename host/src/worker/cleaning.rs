@@ -67,6 +67,7 @@ impl Worker {
         let gone: Vec<(ObjectRef, String)> = stored
             .into_iter()
             .filter(|(_, uid)| self.is_responsible_for(uid) && !existing.contains(uid.as_str()))
+            .filter(|(key, _)| !self.holds.contains(key))
             .collect();
         if gone.is_empty() {
             return;
@@ -98,6 +99,13 @@ impl Worker {
         self.machines.take_memory(&key);
         self.parts.context.series.machines().remove(&uid);
         self.listing.forget(&uid);
+        if let Some(restores) = &self.parts.context.restores {
+            restores.marks.forget(&uid);
+        }
+        if self.holds.contains(&key) {
+            // The successor may have waited only for this cleanup.
+            self.listing.request_later(self.now());
+        }
         self.parts.context.writes.fields.forget(&key);
         // A successor with the same name may already have run.
         if self.queue.known(&key).is_none_or(|(known, _)| known == uid) {

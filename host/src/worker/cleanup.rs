@@ -172,9 +172,22 @@ pub(crate) async fn stored_objects(
 ) -> Result<BTreeSet<(ObjectRef, String)>, Fault> {
     let mut stored: BTreeSet<(ObjectRef, String)> = BTreeSet::new();
     if let Some(machine) = &context.machine {
-        stored.extend(machine.store.records().objects().await?);
+        let own = context.origins.current("").configurator;
+        let is_early = context.clock.now() < context.awaits_restore_until;
+        stored.extend(
+            machine
+                .store
+                .records()
+                .objects(is_early.then_some(&*own))
+                .await?,
+        );
     }
     stored.extend(context.effects.objects().await?);
+    stored.extend(
+        context
+            .origins
+            .collect(|uid, record| (record.object.clone(), uid.to_owned())),
+    );
     Ok(stored)
 }
 
@@ -185,7 +198,8 @@ async fn remove_stored(
     uid: &str,
     permit: Option<&Permit>,
 ) -> Result<(), Fault> {
-    if context.machine.is_none() && !context.effects.is_enabled()
+    let has_origin = context.origins.get(uid).is_some();
+    if context.machine.is_none() && !context.effects.is_enabled() && !has_origin
         || exists(context, key, uid).await?
     {
         return Ok(());
@@ -194,7 +208,12 @@ async fn remove_stored(
     if let Some(machine) = &context.machine {
         machine.store.records().forget(uid, fences).await?;
     }
-    context.effects.forget(uid, fences).await
+    context.effects.forget(uid, fences).await?;
+    match &context.sets {
+        _ if !has_origin => Ok(()),
+        Some(sets) if sets.has_inventory(key, uid).await? => Ok(()),
+        _ => context.origins.forget(uid, fences).await,
+    }
 }
 
 async fn exists(context: &RunContext, key: &ObjectRef, uid: &str) -> Result<bool, Fault> {

@@ -110,6 +110,13 @@ impl Worker {
         }
     }
 
+    /// Reads the pending Commands of an object again, because `configurator restore` may just have refused them.
+    pub(super) fn reread_commands(&mut self, key: &ObjectRef) {
+        if !self.commands.pending.take(key).is_empty() {
+            self.relist_commands();
+        }
+    }
+
     pub(super) fn relist_commands(&mut self) {
         self.commands.cancel_verification();
         // Stop the old watch first, so that it no longer counts as a subscriber.

@@ -177,6 +177,10 @@ impl Watches {
         self.commands = Some(commands);
     }
 
+    pub(super) fn members(&mut self) -> Option<&mut MemberWatches> {
+        self.members.as_deref_mut()
+    }
+
     pub(super) fn awaited(&mut self) -> Option<&mut AwaitedWatches> {
         self.awaited.as_deref_mut()
     }

@@ -12,6 +12,7 @@ use configurator_core::backoff::jittered;
 use configurator_core::configurator::Configurator;
 use configurator_core::fault::Fault;
 use configurator_core::request::{ObjectRef, SinkName};
+use configurator_core::restore::{self, Verdict};
 use configurator_core::time::Timestamp;
 use futures::future::BoxFuture;
 use futures::{FutureExt as _, TryStreamExt as _};
@@ -63,6 +64,12 @@ pub(super) enum Read {
         recorded: Objects,
         result: Result<Objects, String>,
     },
+    /// The decision whether the object of an event was restored.
+    Examined {
+        scope: String,
+        event: Box<Event<LazyObject>>,
+        result: Result<Verdict, String>,
+    },
     /// True if the known object with this key still exists, so that the event shows its predecessor.
     Predecessor {
         scope: String,
@@ -112,6 +119,10 @@ impl Listing {
         if self.states.are_listed() {
             self.states.relist_now(now);
         }
+    }
+
+    pub(super) fn request_later(&mut self, now: Timestamp) {
+        self.states.schedule_relist(now);
     }
 
     pub(super) fn cancel_read(&mut self) {
@@ -183,7 +194,71 @@ impl Worker {
                 return self.check_predecessor(scope.to_owned(), key, known, Box::new(event));
             }
         }
+        self.screen_event(scope, event);
+    }
+
+    /// Applies an event, unless its object may have been restored.
+    fn screen_event(&mut self, scope: &str, event: Event<LazyObject>) {
+        match &event {
+            Event::Init => self.holds.begin_listing(scope),
+            Event::InitDone => self.holds.end_listing(scope),
+            Event::Delete(object) => self.holds.on_deleted(&object.key()),
+            Event::InitApply(object) | Event::Apply(object) => {
+                let Some(verdict) = self.examine(object) else {
+                    return self.admit(scope, event, false);
+                };
+                let (scope, clock) = (scope.to_owned(), self.parts.context.clock.clone());
+                self.listing.read = Some(Box::pin(async move {
+                    let result = bounded(&clock, verdict.map(Ok))
+                        .await
+                        .and_then(|read| read.map_err(|fault| fault.message));
+                    Read::Examined {
+                        scope,
+                        event: Box::new(event),
+                        result,
+                    }
+                }));
+                return;
+            }
+        }
         self.apply_event(scope, event);
+    }
+
+    fn admit(&mut self, scope: &str, event: Event<LazyObject>, was_examined: bool) {
+        let was_held = matches!(&event, Event::InitApply(object) | Event::Apply(object) if self.clear(object, was_examined));
+        // The ledger has a new record of the object, or one of a predecessor whose cleanup must come first.
+        if was_held && self.parts.context.ledger.is_some() && matches!(event, Event::Apply(_)) {
+            return self.list();
+        }
+
+        self.apply_event(scope, event);
+    }
+
+    fn on_examined(
+        &mut self,
+        scope: &str,
+        event: Event<LazyObject>,
+        result: Result<Verdict, String>,
+    ) {
+        let (Event::InitApply(object) | Event::Apply(object)) = &event else {
+            return;
+        };
+        match result {
+            Ok(Verdict::Run) => self.admit(scope, event, true),
+            Ok(Verdict::Hold(_)) => {
+                if self.hold(object) {
+                    self.listing.request_later(self.now());
+                }
+            }
+            Err(error) => {
+                self.holds.hold_undecided(object);
+                self.queue.mark_listed(&object.key());
+                self.on_unconfirmed(
+                    scope,
+                    format!("cannot tell whether {} was restored: {error}", object.key()),
+                );
+            }
+        }
     }
 
     fn apply_event(&mut self, scope: &str, event: Event<LazyObject>) {
@@ -227,6 +302,11 @@ impl Worker {
     pub(super) fn on_read(&mut self, read: Read) {
         let mut forgotten = std::mem::take(&mut self.listing.forgotten);
         match read {
+            Read::Examined {
+                scope,
+                event,
+                result,
+            } => self.on_examined(&scope, *event, result),
             Read::Recorded {
                 scope,
                 failures,
@@ -278,7 +358,7 @@ impl Worker {
                 result,
             } => {
                 match result {
-                    Ok(false) => return self.apply_event(&scope, *event),
+                    Ok(false) => return self.screen_event(&scope, *event),
                     Ok(true) => {}
                     Err(error) => self.on_unconfirmed(&scope, error),
                 }
@@ -292,6 +372,8 @@ impl Worker {
     fn read_recorded(&mut self, scope: Option<String>, failures: u64) {
         let name = format!("the worker of {}", self.parts.configurator.key);
         let heartbeat = self.parts.tasks.liveness().heartbeat(name);
+        let has_origins =
+            self.parts.context.restores.is_some() && restore::is_sealed(&self.parts.configurator);
         let (context, seed) = (self.parts.context.clone(), self.parts.seed);
         self.listing.read = Some(Box::pin(async move {
             if failures > 0 {
@@ -299,6 +381,9 @@ impl Worker {
                 context.clock.sleep(wait).await;
             }
             let read = async {
+                if has_origins && scope.is_none() {
+                    context.origins.load().await?;
+                }
                 if let Some(ticks) = context
                     .ticks
                     .as_ref()
@@ -393,6 +478,7 @@ impl Worker {
             deleted.extend(remaining.filter(|(key, _)| !watched.contains(&key.namespace)));
         }
         deleted.retain(|(_, uid)| self.is_responsible_for(uid));
+        self.spare_restored(&mut deleted);
         let actions = self.queue.listed(scope, deleted, is_last, self.now());
         self.execute(actions);
         if is_last {

@@ -48,6 +48,9 @@ impl Worker {
             if let Some(sets) = &self.parts.context.sets {
                 sets.release_owners(is_released);
             }
+            if let Some(restores) = &self.parts.context.restores {
+                restores.marks.release_objects(is_released);
+            }
             self.failures.release(is_released);
             self.commands.release(is_released);
             self.parts
@@ -214,7 +217,7 @@ impl Worker {
     pub(super) fn observe(
         &mut self,
         object: LazyObject,
-        appeared_at: Option<Timestamp>,
+        mut appeared_at: Option<Timestamp>,
     ) -> Vec<Action<PausedWork>> {
         if !self.is_responsible_for(object.uid()) || self.is_torn_down(&object) {
             let now = self.now();
@@ -222,6 +225,18 @@ impl Worker {
         }
         let finalizer = finalizer_name(&self.parts.configurator.key);
         let context = &self.parts.context;
+        if let Some(restores) = &context.restores {
+            restores
+                .marks
+                .observe(object.uid(), object.annotation(&restores.marks.annotation));
+        }
+        if let Some(record) = context.origins.get(object.uid()) {
+            // An appearance would be a new cause for HTTP requests.
+            appeared_at = None;
+            if let Some(members) = self.watches.members() {
+                members.include(record.origin.configurator);
+            }
+        }
         match &context.finalizer {
             Some(tracker) if object.has_finalizer(&finalizer) => {
                 tracker.record_placed(object.uid(), object.version())

@@ -102,7 +102,11 @@ impl Worker {
     pub(super) fn report(&mut self) {
         // A host without shards is idle, because other hosts handle all objects.
         let is_idle = self.parts.claim.is_some() && self.held_shards.is_empty();
-        let counts = self.queue.counts();
+        let mut counts = self.queue.counts();
+        let held = self.held().count();
+        counts.objects += held;
+        counts.failed += held;
+        self.parts.context.series.restored(held);
         let delayed = match counts.delayed {
             0 => Vec::new(),
             _ => self.queue.delayed(MAX_LISTED),
@@ -116,7 +120,12 @@ impl Worker {
             delayed: delayed.into_iter().map(delay_status).collect(),
             is_settled: self.listing.is_settled() && (self.queue.is_settled() || is_idle),
             has_stalled_poll: self.queue.has_stalled_poll(),
-            failures: self.failures.failed().cloned().collect(),
+            failures: self
+                .held()
+                .chain(self.failures.failed())
+                .take(MAX_LISTED)
+                .cloned()
+                .collect(),
             retrying: self.parts.context.retrying.list(MAX_LISTED, |object| {
                 self.failures
                     .failed()

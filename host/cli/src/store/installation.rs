@@ -112,6 +112,15 @@ fn remove_nulls(value: &mut Value) {
 impl Installation {
     /// Opens the stores, and prints their locations. Fails if a host holds their files or renews a Lease.
     pub async fn open(settings: &Settings) -> Result<Self> {
+        Self::open_with(settings, true).await
+    }
+
+    /// Opens the stores although hosts may run, and although etcd may still belong to the cluster of the backup.
+    pub async fn open_for_restore(settings: &Settings) -> Result<Self> {
+        Self::open_with(settings, false).await
+    }
+
+    async fn open_with(settings: &Settings, is_exclusive: bool) -> Result<Self> {
         ensure!(
             settings.is_cluster() || settings.data_dir.is_some(),
             "pass --kubeconfig, --in-cluster or --data-dir, and the other settings that select the stores of the hosts"
@@ -127,7 +136,9 @@ impl Installation {
                 .layout
                 .uses_cluster()
                 .then(|| cluster_store::namespace(settings, &client));
-            check_stopped(&client, settings).await?;
+            if is_exclusive {
+                check_stopped(&client, settings).await?;
+            }
             Some(client)
         } else if settings
             .data_dir
@@ -141,7 +152,7 @@ impl Installation {
             None
         };
         let (mut config, layout) = (stores.config, stores.layout);
-        if layout.config == Location::Etcd {
+        if layout.config == Location::Etcd && is_exclusive {
             let client = client
                 .clone()
                 .context("the keys in etcd belong to a cluster; pass --kubeconfig")?;

@@ -25,12 +25,7 @@ pub(super) fn run_id(configurator_uid: &str, chain: Chain, members: &[RunMember]
 }
 
 /// Returns the id that all entries of one visit to a phase share. An entry is one invocation of a handler by a machine.
-pub(super) fn visit_id(
-    configurator_uid: &str,
-    phase: &str,
-    visit: u64,
-    members: &[RunMember],
-) -> String {
+pub(super) fn visit_id(configurator_uid: &str, phase: &str, visit: u64, uids: &[&str]) -> String {
     let visit = visit.to_be_bytes();
     let parts = [
         configurator_uid.as_bytes(),
@@ -38,7 +33,7 @@ pub(super) fn visit_id(
         phase.as_bytes(),
         &visit,
     ];
-    let members = members.iter().map(|member| member.uid.as_bytes());
+    let members = uids.iter().map(|uid| uid.as_bytes());
     digest_of(parts.into_iter().chain(members))
 }
 

@@ -13,6 +13,7 @@ use crate::machine::action::{Entry, Role};
 use crate::machine::event::{EntryResult, LeafFailure, LeafOutput};
 use crate::machine::state::NodeError;
 use crate::plan::{Failure, Plan, PlannedStep};
+use crate::restore::Identity;
 use crate::result::ResultEntry;
 use crate::retry::Attempts;
 use crate::time::Timestamp;
@@ -66,7 +67,33 @@ impl Run {
         results: Vec<(String, ResultEntry)>,
         now: Timestamp,
     ) -> (Self, Step) {
-        let id = visit_id(&start.configurator.uid, phase, entry.visit, &start.members);
+        let uids = Vec::from_iter(start.members.iter().map(|member| member.uid.as_str()));
+        let id = visit_id(&start.configurator.uid, phase, entry.visit, &uids);
+        Self::enter_visit(id, start, phase, entry, results, now)
+    }
+
+    /// Works like [`enter_leaf`](Self::enter_leaf), but derives the id and the seeds from the uids that the object had before any restore.
+    #[must_use]
+    pub fn enter_leaf_as(
+        origin: &Identity,
+        start: RunStart,
+        phase: &str,
+        entry: Entry,
+        results: Vec<(String, ResultEntry)>,
+        now: Timestamp,
+    ) -> (Self, Step) {
+        let id = visit_id(&origin.configurator, phase, entry.visit, &[&origin.uid]);
+        Self::enter_visit(id, start, phase, entry, results, now)
+    }
+
+    fn enter_visit(
+        id: String,
+        start: RunStart,
+        phase: &str,
+        entry: Entry,
+        results: Vec<(String, ResultEntry)>,
+        now: Timestamp,
+    ) -> (Self, Step) {
         let mut run = Self::new(start, id, now);
         run.attempts = Attempts {
             failures: entry.attempt.saturating_sub(1),

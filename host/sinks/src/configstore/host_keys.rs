@@ -5,11 +5,12 @@
 use configurator_core::partition;
 
 /// The prefixes of these keys, within a partition.
-const PREFIXES: [&str; 11] = [
+const PREFIXES: [&str; 12] = [
     "effects/",
     "fences/",
     "ledger/",
     "members/",
+    "origins/",
     "orphans/",
     "retained/",
     "retired/",

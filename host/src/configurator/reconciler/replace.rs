@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use configurator_core::configurator::{Configurator, DeletionDetection};
+use configurator_core::time::Timestamp;
 
 use super::Reconciler;
 use super::load::{LoadedConfigurator, recorder};
@@ -12,6 +13,7 @@ use crate::cluster::identification::identified;
 use crate::cluster::impersonation::acting_as;
 use crate::deletion::finalizer::Finalizer;
 use crate::idempotency::Effects;
+use crate::identity::Origins;
 use crate::informers::Informers;
 use crate::ledger::Ledger;
 use crate::machine::state_store::StateStore;
@@ -20,6 +22,7 @@ use crate::observer::Notice;
 use crate::own_writes::OwnWrites;
 use crate::report::ReconcilerReport;
 use crate::resource;
+use crate::restore::Detector;
 use crate::rollout::Rollout;
 use crate::rollout::pinned_modules::PinnedModules;
 use crate::run::driver::RunContext;
@@ -109,12 +112,23 @@ impl Reconciler {
                 Finalizer::new(client.clone(), resource.clone(), &key).with_cache(cache.clone()),
             )
         });
+        let origins = Origins::new(host.stores.config_store.clone(), &configurator.uid);
+        let detector = Detector::new(
+            &host.client,
+            host.stores.config_store.clone(),
+            host.stores.state_key.clone(),
+            configurator.clone(),
+            origins.clone(),
+        );
+        let created = declared.metadata.creation_timestamp.as_ref();
+        let created = Timestamp::from_millis(created.map_or(0, |time| time.0.as_millisecond()));
         let sets = configurator.sets.is_some().then(|| {
             let inventories = InventoryStore::new(
                 host.client.clone(),
                 host.stores.config_store.clone(),
                 host.stores.state_key.clone(),
                 &configurator,
+                origins.clone(),
             );
             let kinds = ServedKinds::new(host.client.clone());
             let metrics = SetMetrics::new(self.series.clone());
@@ -156,7 +170,13 @@ impl Reconciler {
                 host.stores.state_key.clone(),
                 &configurator,
                 host.clock.clone(),
+                origins.clone(),
             ),
+            origins,
+            restores: detector
+                .filter(|_| host.settings.detects_restores)
+                .map(Arc::new),
+            awaits_restore_until: created.after(host.settings.state_retention),
             ledger,
             finalizer,
             sets,

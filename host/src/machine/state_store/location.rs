@@ -169,7 +169,7 @@ impl StateStore {
         }
     }
 
-    fn config_maps(&self, key: &ObjectRef) -> Api<DynamicObject> {
+    pub(super) fn config_maps(&self, key: &ObjectRef) -> Api<DynamicObject> {
         let kind = config_map_kind();
         Api::namespaced_with(
             self.client.clone(),

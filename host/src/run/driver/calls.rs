@@ -151,7 +151,9 @@ impl Driver {
         if !self.context.random_keys.apply_to(module) {
             return Ok(None);
         }
-        let identity = random_keys::identity(&self.run, call);
+        let uid = self.run.members().first().map_or("", |member| &member.uid);
+        let origin = self.context.origins.of(uid);
+        let identity = random_keys::identity(&origin.configurator, &self.run, call);
         let mut guest = self.context.guest.clone();
         if random_keys::is_fresh(self.run.configurator(), module)
             && let Some(key) = self.run_key().await?

@@ -59,6 +59,12 @@ pub struct RunContext {
     pub ledger: Option<Ledger>,
     /// Makes each HTTP request take effect once.
     pub(crate) effects: Effects,
+    /// The uids that restored objects had at first.
+    pub(crate) origins: Arc<crate::identity::Origins>,
+    /// Marks objects, and detects restored ones. Present if the objects have state.
+    pub(crate) restores: Option<Arc<crate::restore::Detector>>,
+    /// The time until which the states of an earlier Configurator with this name wait for their objects to be restored.
+    pub(crate) awaits_restore_until: configurator_core::time::Timestamp,
     /// Delays the deletion of handled objects. Present with `deletion.by: Finalizer`.
     pub finalizer: Option<Box<Finalizer>>,
     /// The desired sets of the objects. Present with `spec.sets`.

@@ -37,6 +37,7 @@ pub(super) fn update(
                 Progress::Retrying(failure, _) => {
                     (RECONCILING, "Retrying", failure.fault.to_string())
                 }
+                Progress::Restored(message) => (STALLED, crate::report::RESTORED, message.clone()),
                 Progress::Failed(message) => (STALLED, "Failed", message.clone()),
             };
             let message = String::from_iter(message.chars().take(MAX_MESSAGE));

@@ -111,7 +111,8 @@ impl MachineRun {
             _ => memory.previous_phase_results.clone(),
         };
         let now = self.context.clock.now();
-        let (run, step) = Run::enter_leaf(start, &phase, entry, results, now);
+        let origin = self.context.origins.of(&self.member.uid);
+        let (run, step) = Run::enter_leaf_as(&origin, start, &phase, entry, results, now);
         self.drive(run, step, LeafEnd::Entry);
         Ok(())
     }
@@ -145,7 +146,9 @@ impl MachineRun {
                     Entry::of_phase(Role::Check, token, phase, visit, handler.as_str().into());
                 let start = self.leaf_start(self.context.rollout.choose(&self.start.members))?;
                 let now = self.context.clock.now();
-                let (run, step) = Run::enter_leaf(start, &phase.name, entry, Vec::new(), now);
+                let origin = self.context.origins.of(&self.member.uid);
+                let (run, step) =
+                    Run::enter_leaf_as(&origin, start, &phase.name, entry, Vec::new(), now);
                 self.drive(run, step, move |outcome| LeafEnd::Check(token, outcome));
             }
         }

@@ -49,7 +49,9 @@ impl MachineRun {
                 let visit = self.memory.state.visit;
                 let entry = Entry::of_phase(Role::Upkeep, UPKEEP, phase, visit, handler.clone());
                 let now = context.clock.now();
-                let (run, step) = Run::enter_leaf(start, &phase.name, entry, Vec::new(), now);
+                let origin = self.context.origins.of(&self.member.uid);
+                let (run, step) =
+                    Run::enter_leaf_as(&origin, start, &phase.name, entry, Vec::new(), now);
                 self.drive(run, step, LeafEnd::Upkeep);
             }
             None => self.inspect(start),

@@ -17,6 +17,7 @@ mod page;
 mod pages;
 mod prefetch;
 mod reseal;
+mod restore;
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
@@ -28,6 +29,7 @@ use configurator_core::digest::digest_of;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::graph::member::{Inventory, Member, MemberKey};
 use configurator_core::request::ObjectRef;
+use configurator_core::restore::Identity;
 use kube::Client;
 use kube::api::{Api, Patch, PatchParams};
 use kube::core::{ObjectMeta, Request};
@@ -38,8 +40,10 @@ use self::member::{member_spec, read_member};
 use self::page::Page;
 use self::pages::{PAGE_SIZE, Pages};
 pub(crate) use self::reseal::RefusedInventory;
+pub(crate) use self::restore::{RestoredInventory, origin_of};
 use super::pre_terminate::PreTerminate;
 use crate::cluster::faults::fault_of;
+use crate::identity::Origins;
 use crate::objects::WrittenObject;
 use crate::resource::object_set::{
     MemberSpec, ObjectSet, ObjectSetSpec, ObjectSetStatus, SetConfigurator, SetOwner,
@@ -68,6 +72,7 @@ pub(crate) struct InventoryStore {
     config: Arc<dyn ConfigStore>,
     key: Arc<HostKey>,
     configurator: SetConfigurator,
+    pub(super) origins: Arc<Origins>,
     prefix: String,
     /// `None` without `spec.cache.reads`.
     prefetch: Mutex<Option<Arc<prefetch::Prefetch>>>,
@@ -88,7 +93,7 @@ pub(crate) struct StoredInventory {
     /// See [`ObjectSetSpec::has_history`].
     pub(crate) has_history: bool,
     pub(crate) completions: completions::Completions,
-    /// The uid of the Configurator.
+    /// The uid of the Configurator in the labels of the members.
     pub(crate) configurator: String,
     /// The pages. An inventory always has at least one page.
     pages: Vec<Page>,
@@ -116,6 +121,7 @@ impl InventoryStore {
         config: Arc<dyn ConfigStore>,
         key: Arc<HostKey>,
         configurator: &Configurator,
+        origins: Arc<Origins>,
     ) -> Self {
         let Configurator { key: name, uid, .. } = configurator;
         Self {
@@ -127,6 +133,7 @@ impl InventoryStore {
                 name: name.name.clone(),
                 uid: uid.clone(),
             },
+            origins,
             prefetch: Mutex::default(),
             prefix: format!("{PREFIX}{}/", segment_of(name)),
         }
@@ -134,19 +141,7 @@ impl InventoryStore {
 
     /// Returns the name of an owner's `ObjectSet`, whether or not it exists.
     pub(crate) fn name_of(&self, owner: &SetOwner) -> ObjectRef {
-        let digest = digest_of([self.configurator.uid.as_bytes(), owner.uid.as_bytes()]);
-        let digest = digest.get(..NAME_HASH_DIGITS).unwrap_or_default();
-        // A name must not end with `-` or `.`. Truncating is safe because the digest follows.
-        let prefix: String = owner.name.chars().take(NAME_PREFIX_LENGTH).collect();
-        // Some kinds allow characters in names that other kinds do not.
-        let prefix = prefix.replace(|character: char| !character.is_ascii_alphanumeric(), "-");
-        let prefix = prefix.to_ascii_lowercase();
-        ObjectRef {
-            namespace: companion_namespace(&owner.namespace).to_owned(),
-            name: format!("{}-{digest}", prefix.trim_matches('-'))
-                .trim_matches('-')
-                .to_owned(),
-        }
+        name_for(owner, &self.origins.of(&owner.uid))
     }
 
     /// Returns an inventory that is not stored yet. If the owner already has an inventory, the first [`save`](Self::save) fails with a
@@ -163,7 +158,7 @@ impl InventoryStore {
             pre_terminate: PreTerminate::default(),
             has_history: false,
             completions: completions::Completions::default(),
-            configurator: self.configurator.uid.clone(),
+            configurator: self.origins.of(&owner.uid).configurator,
             distribution: Pages::default(),
             status: None,
         }
@@ -218,7 +213,8 @@ impl InventoryStore {
         stored.version = spec.version;
         stored.has_history = spec.has_history;
         let key = self.key.get().await?;
-        let pre_terminate = PreTerminate::open(key, &owner.uid, spec.pre_terminate, spec.sent);
+        let origin = self.origins.of(&owner.uid);
+        let pre_terminate = PreTerminate::open(key, &origin.uid, spec.pre_terminate, spec.sent);
         stored.pre_terminate = pre_terminate.ok_or_else(|| head.damaged("cannot be read"))?;
         stored.status = found.status;
         stored.completions.read(&found.metadata);
@@ -327,6 +323,7 @@ impl InventoryStore {
                     .cloned(),
             };
             stored.completions.write(&mut object);
+            self.annotate_origin(&mut object);
             if self.write_page(page, object, fences).await? && status.is_some() {
                 stored.status = status.cloned();
             }
@@ -474,6 +471,23 @@ impl InventoryStore {
 
     fn api(&self, namespace: &str) -> Api<ObjectSet> {
         Api::namespaced(self.client.clone(), namespace)
+    }
+}
+
+/// Returns the name of the `ObjectSet` of an owner with this origin.
+fn name_for(owner: &SetOwner, origin: &Identity) -> ObjectRef {
+    let digest = digest_of([origin.configurator.as_bytes(), origin.uid.as_bytes()]);
+    let digest = digest.get(..NAME_HASH_DIGITS).unwrap_or_default();
+    // A name must not end with `-` or `.`. Truncating is safe because the digest follows.
+    let prefix: String = owner.name.chars().take(NAME_PREFIX_LENGTH).collect();
+    // Some kinds allow characters in names that other kinds do not.
+    let prefix = prefix.replace(|character: char| !character.is_ascii_alphanumeric(), "-");
+    let prefix = prefix.to_ascii_lowercase();
+    ObjectRef {
+        namespace: companion_namespace(&owner.namespace).to_owned(),
+        name: format!("{}-{digest}", prefix.trim_matches('-'))
+            .trim_matches('-')
+            .to_owned(),
     }
 }
 

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use configurator_core::fault::Fault;
 use configurator_core::request::ObjectRef;
+use configurator_core::restore::Identity;
 use kube::ResourceExt as _;
 use serde_json::json;
 
@@ -25,9 +26,10 @@ impl InventoryStore {
     pub(crate) async fn review(
         &self,
         head: &ObjectSetSpec,
+        origin: &Identity,
         all: &BTreeMap<ObjectRef, ObjectSet>,
     ) -> Result<Option<Reviewed>, Fault> {
-        let name = self.name_of(&head.owner);
+        let name = super::name_for(&head.owner, origin);
         let count = usize::try_from(head.pages).unwrap_or(usize::MAX).max(1);
         if count > MAX_MEMBERS / PAGE_SIZE {
             return Ok(Some(Err(format!(
@@ -55,7 +57,7 @@ impl InventoryStore {
             describe(&page, found, &mut evidence);
             let mut object = found.clone();
             if !is_sealed {
-                replace_keyed_parts(key, &mut object, &mut evidence.warnings);
+                replace_keyed_parts(key, origin, &mut object, &mut evidence.warnings);
             }
             page.resource_version = object.resource_version();
             page.uid = object.uid().unwrap_or_default();
@@ -127,10 +129,15 @@ fn describe(page: &Page, object: &ObjectSet, evidence: &mut Evidence) {
 }
 
 /// Replaces the parts of a page that only the lost key could read or compare.
-fn replace_keyed_parts(key: &StateKey, object: &mut ObjectSet, warnings: &mut Vec<String>) {
+fn replace_keyed_parts(
+    key: &StateKey,
+    origin: &Identity,
+    object: &mut ObjectSet,
+    warnings: &mut Vec<String>,
+) {
     Completions::forget_digests(object);
     let spec = &mut object.spec;
-    if PreTerminate::open(key, &spec.owner.uid, spec.pre_terminate.clone(), Vec::new()).is_none() {
+    if PreTerminate::open(key, &origin.uid, spec.pre_terminate.clone(), Vec::new()).is_none() {
         pre_terminate::LOST.clone_into(&mut spec.pre_terminate);
         spec.sent.clear();
         warnings.push("its `pre-terminate` requests are lost; a deletion of the owner is blocked until the set has been ready again".to_owned());

@@ -1,0 +1,175 @@
+//! Gathers the facts from which the core decides whether an object was restored.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use configurator_core::configurator::Configurator;
+use configurator_core::fault::Fault;
+use configurator_core::field_manager;
+use configurator_core::request::ObjectRef;
+use configurator_core::restore::{Claim, Identity, Keeps, Records, Signs, Verdict};
+use kube::Client;
+use parking_lot::Mutex;
+
+use crate::deletion::finalizer::finalizer_name;
+use crate::idempotency::Effects;
+use crate::identity::{Marks, Origins};
+use crate::ledger::Ledger;
+use crate::machine::state_records::StateRecords;
+use crate::objects::text;
+use crate::seal::HostKey;
+use crate::sets::InventoryStore;
+use crate::sinks::configstore::ConfigStore;
+use crate::watched::LazyObject;
+
+/// The label that Velero puts on each object that it restores.
+const RESTORE_LABEL: &str = "velero.io/restore-name";
+
+/// Detects the restored objects of one Configurator.
+pub(crate) struct Detector {
+    pub(crate) marks: Marks,
+    pub(crate) key: Arc<HostKey>,
+    pub(super) configurator: Arc<Configurator>,
+    pub(super) config: Arc<dyn ConfigStore>,
+    pub(super) origins: Arc<Origins>,
+    pub(super) inventories: Option<InventoryStore>,
+    states: Option<StateRecords>,
+    keeps: Keeps,
+    /// The identities that the last search by name has found. They save a search for each further object of a backup without marks.
+    namesakes: Mutex<HashMap<ObjectRef, Vec<Identity>>>,
+}
+
+impl Detector {
+    /// Returns `None` if the objects of the Configurator get no mark.
+    pub(crate) fn new(
+        client: &Client,
+        config: Arc<dyn ConfigStore>,
+        key: Arc<HostKey>,
+        configurator: Arc<Configurator>,
+        origins: Arc<Origins>,
+    ) -> Option<Self> {
+        let inventories = || {
+            InventoryStore::new(
+                client.clone(),
+                config.clone(),
+                key.clone(),
+                &configurator,
+                origins.clone(),
+            )
+        };
+        let states = || StateRecords::new(config.clone(), &configurator.key);
+        Some(Self {
+            keeps: Keeps::of(&configurator)?,
+            marks: Marks::new(&configurator, key.clone(), origins.clone()),
+            inventories: configurator.sets.is_some().then(inventories),
+            states: configurator.machine.is_some().then(states),
+            namesakes: Mutex::default(),
+            key,
+            configurator,
+            config,
+            origins,
+        })
+    }
+
+    pub(crate) fn signs(&self, object: &LazyObject) -> Signs {
+        let name = &self.configurator.key;
+        let is_state_manager = |entry| text(entry, "/manager") == field_manager::of_states(name);
+        Signs {
+            own: self.origins.current(object.uid()),
+            claim: Claim::parse(object.annotation(&self.marks.annotation), &object.key()),
+            was_handled: (self.inventories.is_some() || self.states.is_some())
+                && (object.has_finalizer(&finalizer_name(name))
+                    || object.host_managers().iter().any(is_state_manager)),
+            has_restore_label: object.label(RESTORE_LABEL).is_some(),
+            keeps: self.keeps,
+        }
+    }
+
+    /// Reads the records, and decides. Learns the origin of an object that was carried over.
+    pub(crate) async fn verdict(
+        &self,
+        object: &ObjectRef,
+        signs: &Signs,
+    ) -> Result<Verdict, Fault> {
+        let own = &signs.own;
+        // A transfer writes the origin first, so this order never takes a part of its records for all.
+        let has_own = self.has_records(own).await?;
+        let earlier = match (self.origins.load_one(&own.uid).await?, &signs.claim) {
+            (Some(record), _) if record.is_complete => return Ok(signs.verdict(Records::Own)),
+            (Some(record), _) => Some(record.previous),
+            // States outlive their Configurator, but its inventories need a transfer.
+            (None, Claim::Marked(mark)) if mark.identity.uid == own.uid => {
+                let has_set = self.inventories.is_some();
+                let found = if has_set {
+                    self.namesake(object, own).await?
+                } else {
+                    None
+                };
+                found.filter(|found| *found == mark.identity)
+            }
+            _ if has_own => return Ok(signs.verdict(Records::Own)),
+            (None, Claim::Marked(mark)) if self.has_records(&mark.identity).await? => {
+                Some(mark.identity.clone())
+            }
+            (None, Claim::Marked(mark)) if mark.identity.configurator != own.configurator => None,
+            (None, Claim::Marked(mark)) => self
+                .namesake(object, own)
+                .await?
+                .map(|_| mark.identity.clone()),
+            (None, _) => self.namesake(object, own).await?,
+        };
+        Ok(signs.verdict(earlier.map_or(Records::Missing, Records::Earlier)))
+    }
+
+    async fn has_records(&self, identity: &Identity) -> Result<bool, Fault> {
+        let Identity { configurator, uid } = identity;
+        match (&self.states, &self.inventories) {
+            (Some(states), _) => Ok(states.entry(uid).await?.is_some()),
+            (None, Some(inventories)) => inventories.is_recorded(uid).await,
+            (None, None) => Ok(Ledger::new(self.config.clone(), configurator)
+                .find(uid)
+                .await?
+                .is_some()
+                || Effects::exist(&*self.config, identity).await?),
+        }
+    }
+
+    /// Returns the other uids under which an object of this name has an inventory or a state.
+    pub(super) async fn namesake(
+        &self,
+        object: &ObjectRef,
+        own: &Identity,
+    ) -> Result<Option<Identity>, Fault> {
+        let take = || {
+            self.namesakes
+                .lock()
+                .remove(object)?
+                .into_iter()
+                .find(|found| found != own)
+        };
+        if let Some(found) = take() {
+            return Ok(Some(found));
+        }
+        let mut found = HashMap::<ObjectRef, Vec<Identity>>::new();
+        if let Some(inventories) = &self.inventories {
+            for (key, identity) in inventories.owners(&object.namespace).await? {
+                found.entry(key).or_default().push(identity);
+            }
+        }
+        if let Some(states) = &self.states {
+            for (key, uid) in states.objects(None).await? {
+                found
+                    .entry(key)
+                    .or_default()
+                    .push(self.origins.current(&uid));
+            }
+        }
+        *self.namesakes.lock() = found;
+        Ok(take())
+    }
+
+    /// Discards the result of the last search, which becomes outdated.
+    pub(crate) fn forget_namesakes(&self) {
+        *self.namesakes.lock() = HashMap::new();
+    }
+}

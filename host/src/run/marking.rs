@@ -1,0 +1,84 @@
+//! Puts the [identity mark](configurator_core::restore) on an object that has state.
+
+use configurator_core::configurator::Configurator;
+use configurator_core::document::Document;
+use configurator_core::fault::Fault;
+use configurator_core::run::RunMember;
+
+use super::driver::RunContext;
+use crate::cluster::faults::{fault_of, is_uid_mismatch};
+use crate::deletion::finalizer::Finalizer;
+use crate::events::{HostEvent, Subject};
+use crate::objects;
+use crate::shards::Permit;
+
+impl RunContext {
+    /// Marks an object, unless it has its mark. A refusal is only reported, because the roles of earlier releases lack the rule.
+    pub(super) async fn mark(
+        &self,
+        configurator: &Configurator,
+        RunMember { key, uid, .. }: &RunMember,
+        permit: Option<&Permit>,
+    ) -> Result<(), Fault> {
+        let Some(marks) = self.restores.as_ref().map(|restores| &restores.marks) else {
+            return Ok(());
+        };
+        let Some(text) = marks.due(key, uid, self.clock.now()).await? else {
+            return Ok(());
+        };
+        if let Some(permit) = permit {
+            permit.ready(None).await;
+        }
+        let api = objects::api_for(self.client.clone(), &self.resource, &key.namespace);
+        let write = self.cache.begin_write(&self.resource, key, None);
+        let written = marks.write(&api, &key.name, uid, &text).await;
+        match &written {
+            Ok(version) => write.finish_at(version),
+            Err(error) => write.fail(error),
+        }
+        match written {
+            Ok(_) => {}
+            Err(kube::Error::Api(status))
+                if matches!(status.code, 404 | 409) || is_uid_mismatch(&status) => {}
+            Err(kube::Error::Api(status)) if matches!(status.code, 400 | 403 | 405 | 413 | 422) => {
+                if marks.record_refusal(&key.namespace, self.clock.now()) {
+                    let message = format!(
+                        "the API refused the annotation {} on {key} with the status {}, so the host may take a restored object for a new one; allow `patch` on {}, as `configurator rbac` prints it",
+                        marks.annotation, status.code, self.resource.plural
+                    );
+                    tracing::warn!(configurator = %configurator.key, "{message}");
+                    let subject = Subject::configurator(&configurator.key, &configurator.uid);
+                    self.publisher
+                        .publish(HostEvent::warning(subject, "NotRestorable", message));
+                }
+            }
+            Err(error) => return Err(fault_of(&format!("the annotation of {key}"), true, &error)),
+        }
+        Ok(())
+    }
+
+    /// Places the finalizer, and returns whether the object lacked it. The same request writes the mark, if it can.
+    pub(super) async fn place_marked(
+        &self,
+        finalizer: &Finalizer,
+        RunMember { key, uid, .. }: &RunMember,
+        observed: &Document,
+    ) -> Result<bool, Fault> {
+        if let Some(restores) = &self.restores
+            && let Ok(Some(text)) = restores.marks.due(key, uid, self.clock.now()).await
+        {
+            let placed = finalizer.place_with(key, uid, observed, Some(&text)).await;
+            if placed == Ok(true) {
+                restores.marks.observe(uid, &text);
+            }
+            // An admission policy may allow the finalizer, and forbid the annotation.
+            if !placed
+                .as_ref()
+                .is_err_and(|fault| matches!(fault.status, Some(400 | 403 | 422)))
+            {
+                return placed;
+            }
+        }
+        finalizer.place(key, uid, observed).await
+    }
+}

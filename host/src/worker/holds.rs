@@ -1,0 +1,224 @@
+//! Keeps restored objects out of the queue until `configurator restore` has carried their state over.
+//!
+//! Each host tracks the held objects of all shards, because the records of an object's previous uid can belong to any shard.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+
+use configurator_core::content::ContentDigest;
+use configurator_core::document::Document;
+use configurator_core::fault::Fault;
+use configurator_core::handler::WatchEvent;
+use configurator_core::request::ObjectRef;
+use configurator_core::restore::{self, Claim, Keeps, Verdict};
+use configurator_core::run::RunMember;
+use futures::future::BoxFuture;
+use serde_json::json;
+
+use super::Worker;
+use crate::report::RESTORED;
+use crate::resource::FailureStatus;
+use crate::run::progress::Progress;
+use crate::watched::LazyObject;
+
+#[derive(Default)]
+pub(super) struct Holds {
+    held: BTreeMap<ObjectRef, Hold>,
+    /// The uids of the objects of other shards that may run.
+    cleared: HashMap<ObjectRef, String>,
+    /// The held objects that the listing in progress has not shown yet.
+    unlisted: BTreeSet<ObjectRef>,
+}
+
+struct Hold {
+    uid: String,
+    /// The report, or `None` if another host makes it or the records are unavailable.
+    status: Option<FailureStatus>,
+}
+
+impl Holds {
+    pub(super) fn contains(&self, key: &ObjectRef) -> bool {
+        self.held.contains_key(key)
+    }
+
+    pub(super) fn begin_listing(&mut self, scope: &str) {
+        let in_scope = |key: &&ObjectRef| scope.is_empty() || key.namespace == scope;
+        self.cleared.retain(|key, _| !in_scope(&key));
+        self.unlisted
+            .extend(self.held.keys().filter(in_scope).cloned());
+    }
+
+    pub(super) fn end_listing(&mut self, scope: &str) {
+        for key in self
+            .unlisted
+            .extract_if(.., |key| scope.is_empty() || key.namespace == scope)
+        {
+            self.held.remove(&key);
+        }
+    }
+
+    /// Holds an object without a report, until its records can be read.
+    pub(super) fn hold_undecided(&mut self, object: &LazyObject) {
+        self.unlisted.remove(&object.key());
+        self.held.entry(object.key()).or_insert_with(|| Hold {
+            uid: object.uid().to_owned(),
+            status: None,
+        });
+    }
+
+    pub(super) fn on_deleted(&mut self, key: &ObjectRef) {
+        self.cleared.remove(key);
+        self.held.remove(key);
+    }
+}
+
+impl Worker {
+    /// Returns the read that decides whether an object is held, or `None` if it runs. Most objects need no read.
+    pub(super) fn examine(
+        &self,
+        object: &LazyObject,
+    ) -> Option<BoxFuture<'static, Result<Verdict, Fault>>> {
+        let context = &self.parts.context;
+        let (detector, key, uid) = (context.restores.clone()?, object.key(), object.uid());
+        if self
+            .queue
+            .known(&key)
+            .is_some_and(|(known, _)| known == uid)
+            || self
+                .holds
+                .cleared
+                .get(&key)
+                .is_some_and(|known| known == uid)
+        {
+            return None;
+        }
+        let signs = detector.signs(object);
+        let is_held = self.holds.contains(&key);
+        if !signs.need_records() || context.origins.get(uid).is_some() && !is_held {
+            return None;
+        }
+        let (origins, is_sealed) = (
+            context.origins.clone(),
+            restore::is_sealed(&self.parts.configurator),
+        );
+        if self.listing.is_complete() {
+            detector.forget_namesakes();
+        }
+        Some(Box::pin(async move {
+            let verdict = detector.verdict(&key, &signs).await?;
+            if is_sealed && origins.get(&signs.own.uid).is_some() {
+                // The restore may have brought back an earlier state key.
+                detector.key.refresh().await?;
+            }
+            Ok(verdict)
+        }))
+    }
+
+    /// Ends the hold of an object, and returns whether it had one.
+    pub(super) fn clear(&mut self, object: &LazyObject, was_examined: bool) -> bool {
+        if was_examined && !self.is_responsible_for(object.uid()) {
+            self.holds
+                .cleared
+                .insert(object.key(), object.uid().to_owned());
+        }
+        let was_held =
+            !self.holds.held.is_empty() && self.holds.held.remove(&object.key()).is_some();
+        if was_held {
+            self.reread_commands(&object.key());
+        }
+        was_held
+    }
+
+    /// Holds an object, and returns whether the hold may end by itself because its predecessor's cleanup is still in progress.
+    pub(super) fn hold(&mut self, object: &LazyObject) -> bool {
+        let (key, uid, now) = (object.key(), object.uid().to_owned(), self.now());
+        // The watch has missed the replacement, which must not count as a deletion.
+        if let Some(known) = self.queue.known(&key).map(|(known, _)| known.to_owned()) {
+            if let Some(sets) = &self.parts.context.sets {
+                sets.forget(&known);
+            }
+            let actions = self.queue.release_objects(|uid| uid == known, now);
+            self.execute(actions);
+        }
+        self.holds.unlisted.remove(&key);
+        let message = match object.is_deleting() {
+            true => "the object was restored from a backup, so its deletion waits; run `configurator restore` to clean up, or remove its finalizer to keep what it created".to_owned(),
+            false => format!(
+                "the object was restored from a backup, and waits for its state; run `configurator restore`. To start it as a new object, set its annotation {} to `{}`",
+                restore::annotation(&self.parts.configurator.key), restore::NEW
+            ),
+        };
+        let before = self.holds.held.remove(&key).filter(|hold| hold.uid == uid);
+        let is_new = before.is_none();
+        let mut status = before
+            .and_then(|hold| hold.status)
+            .filter(|status| status.message == message);
+        if status.is_none() && self.is_responsible_for(&uid) {
+            self.announce_hold(object, &message);
+            status = Some(FailureStatus {
+                namespace: key.namespace.clone(),
+                name: key.name.clone(),
+                uid: uid.clone(),
+                request: String::new(),
+                kind: RESTORED.to_owned(),
+                message,
+                attempts: 0,
+                time: now.to_string(),
+            });
+        }
+        self.holds.held.insert(key, Hold { uid, status });
+        let signs = self
+            .parts
+            .context
+            .restores
+            .as_ref()
+            .map(|detector| detector.signs(object));
+        is_new
+            && signs.is_some_and(|signs| {
+                signs.keeps == Keeps::Records && matches!(signs.claim, Claim::Marked(_))
+            })
+    }
+
+    fn announce_hold(&mut self, object: &LazyObject, message: &str) {
+        let (configurator, context) = (self.parts.configurator.clone(), self.parts.context.clone());
+        let key = object.key();
+        tracing::warn!(configurator = %configurator.key, object = %key, "{message}");
+        self.warn_about(&key, object.uid(), RESTORED, message.to_owned());
+        if !configurator.status_conditions {
+            return;
+        }
+        let generation =
+            json!({"metadata": {"generation": object.to_value().pointer("/metadata/generation")}});
+        let member = RunMember {
+            key,
+            uid: object.uid().to_owned(),
+            object: Document::of(&generation).unwrap_or_else(|_| Document::null()),
+            event: WatchEvent::Resync,
+            content: ContentDigest::default(),
+            scheduled_at: None,
+        };
+        let progress = Progress::Restored(message.to_owned());
+        self.lookups.push(Box::pin(async move {
+            if let Err(fault) = context.report_status(&configurator, &member, None, Some(&progress)).await {
+                tracing::warn!(object = %member.key, %fault, "cannot write the conditions of a restored object");
+            }
+            None
+        }));
+    }
+
+    /// Returns the held objects of this host.
+    pub(super) fn held(&self) -> impl Iterator<Item = &FailureStatus> {
+        let statuses = self.holds.held.values().flat_map(|hold| &hold.status);
+        statuses.filter(|status| self.is_responsible_for(&status.uid))
+    }
+
+    /// Removes the objects that only seem deleted, because a restore has changed their uids.
+    pub(super) fn spare_restored(&self, deleted: &mut Vec<(ObjectRef, String)>) {
+        let carried = self.parts.context.origins.collect(|uid, record| {
+            (record.previous.uid != uid)
+                .then(|| (record.object.clone(), record.previous.uid.clone()))
+        });
+        deleted.retain(|object| {
+            !self.holds.contains(&object.0) && !carried.contains(&Some(object.clone()))
+        });
+    }
+}
