@@ -140,6 +140,7 @@ impl Host {
             event_delay,
             grace: _,
         } = self;
+        context.stores.partitions.start();
         let liveness = tasks.liveness();
         tasks.spawn(
             TaskKind::Publisher,
@@ -190,6 +191,7 @@ impl Host {
             ),
         );
         tasks.spawn_until_drained(watch, partitions::run(context.clone()));
+        tasks.spawn_until_drained(watch, crate::key_monitor::run(context.clone()));
         tasks.spawn(
             TaskKind::Worker,
             liveness.essential(

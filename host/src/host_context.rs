@@ -21,6 +21,7 @@ use crate::metrics::Metrics;
 use crate::modules::ModuleSource;
 use crate::observer::SharedObserver;
 use crate::parking::Availability;
+use crate::partitions::PartitionGate;
 use crate::random_keys::RandomKeys;
 use crate::recording::Recorder;
 use crate::scope::HostScope;
@@ -28,7 +29,6 @@ use crate::seal::HostKey;
 use crate::sets::Stores;
 use crate::shards::{ClaimClient, Shards};
 use crate::sinks::configstore::ConfigStore;
-use crate::sinks::partitions::Partitions;
 use crate::sinks::response_budget::ResponseBudget;
 use crate::sinks::secretstore::{SecretGenerator, SecretStore};
 use crate::tenancy::Tenancy;
@@ -67,7 +67,7 @@ pub(crate) struct HostStores {
     pub(crate) config_store: Arc<dyn ConfigStore>,
     pub(crate) secret_store: Arc<dyn SecretStore>,
     pub(crate) secret_generator: Arc<dyn SecretGenerator>,
-    pub(crate) partitions: Arc<dyn Partitions>,
+    pub(crate) partitions: Arc<PartitionGate>,
     /// The key that seals machine states with a checksum.
     pub(crate) state_key: Arc<HostKey>,
 }
@@ -110,6 +110,8 @@ pub(crate) struct Settings {
     pub(crate) state_retention: Duration,
     /// The time for which the host keeps a namespace's part of the stores after finding that the Namespace is missing.
     pub(crate) partition_grace: Duration,
+    /// False if nothing is ever restored into the cluster.
+    pub(crate) detects_restores: bool,
     /// The Configurators that this host runs.
     pub(crate) scope: HostScope,
 }

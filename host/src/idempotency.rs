@@ -491,7 +491,7 @@ fn with_current_headers(request: &HttpRequest, earlier: HttpRequest) -> HttpRequ
 }
 
 fn cipher_of(state_key: &StateKey) -> Cipher {
-    Cipher::new(&state_key.derive(b"http requests").into())
+    state_key.cipher(b"http requests")
 }
 
 /// Seals a request. Returns `None` if it is too large to store.

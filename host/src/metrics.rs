@@ -53,6 +53,8 @@ pub struct Metrics {
     shards: Gauge,
     shards_lost: Counter,
     lease_rollbacks: Counter,
+    partitions: Family<[(&'static str, &'static str); 1], Gauge>,
+    state_key_at_risk: Gauge,
 }
 
 /// The metrics of the folder of recordings.
@@ -98,6 +100,8 @@ impl Metrics {
             shards: Gauge::default(),
             shards_lost: Counter::default(),
             lease_rollbacks: Counter::default(),
+            partitions: Family::default(),
+            state_key_at_risk: Gauge::default(),
             registry: Registry::default(),
         };
         let build = Family::<[(&str, &str); 1], Gauge>::default();
@@ -184,6 +188,16 @@ impl Metrics {
             "lease_rollbacks",
             "Leases that reverted to an older state, because the control plane was restored or a Lease was deleted",
             metrics.lease_rollbacks.clone(),
+        );
+        registry.register(
+"partitions",
+"Partitions of namespaces that need attention, by state: `held`, `unclaimed`, `expiring`, `unmarked`",
+metrics.partitions.clone(),
+);
+        registry.register(
+            "state_key_at_risk",
+            "1 while the secret store lacks the state key that this host uses",
+            metrics.state_key_at_risk.clone(),
         );
         registry.register_collector(Box::new(metrics.handlers.clone()));
         registry.register_collector(Box::new(Budgets {
@@ -292,6 +306,16 @@ impl Metrics {
 
     pub(crate) fn lease_rolled_back(&self) {
         self.lease_rollbacks.inc();
+    }
+
+    pub(crate) fn partitions(&self, state: &'static str, count: usize) {
+        self.partitions
+            .get_or_create(&[("state", state)])
+            .set(i64::try_from(count).unwrap_or(i64::MAX));
+    }
+
+    pub(crate) fn state_key_at_risk(&self, is_at_risk: bool) {
+        self.state_key_at_risk.set(i64::from(is_at_risk));
     }
 
     pub(crate) fn event_dropped(&self) {

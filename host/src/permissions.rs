@@ -291,6 +291,16 @@ impl Permissions {
             // The host checks whether a Configurator that is being deleted has sets.
             self.grant(&scope, &group, "objectsets", &[], &["list"]);
         }
+        for namespace in crate::partitions::used_by(configurator) {
+            // The host marks the Namespace, to recognize it after a restore.
+            self.grant(
+                &Scope::Everywhere,
+                "",
+                "namespaces",
+                &[namespace],
+                &["patch"],
+            );
+        }
         if let Some(account) = &configurator.service_account {
             let scope = Scope::Namespace(account.namespace.clone());
             self.grant(

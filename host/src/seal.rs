@@ -1,23 +1,27 @@
 //! Seals states, so that the host can detect a state that it did not write. A *seal* is a keyed checksum.
 
-use std::sync::Arc;
+mod stored;
+
+use std::collections::BTreeSet;
+use std::sync::{Arc, OnceLock};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
 use hmac::{Hmac, KeyInit, Mac};
 use sha2::Sha256;
 use tokio::sync::OnceCell;
 
+use crate::sinks::cipher::Cipher;
 use crate::sinks::secretstore::{STATE_KEY, Secret, SecretStore};
 
 /// The key that seals machine states. All hosts that share objects must use the same key.
 #[derive(Clone)]
-pub struct StateKey(
-    /// The key in HMAC form: padded with zeros to one SHA-256 block.
-    [u8; 64],
-);
+pub struct StateKey {
+    bytes: [u8; 32],
+    /// The keys whose seals and encrypted values also stay valid, after a restore has brought two keys together.
+    accepted: BTreeSet<[u8; 32]>,
+}
 
 impl std::fmt::Debug for StateKey {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
@@ -29,11 +33,41 @@ impl StateKey {
     /// Creates a key from these bytes. Keep them secret from anyone who can write the states.
     #[must_use]
     pub fn new(bytes: [u8; 32]) -> Self {
-        let mut block = [0; 64];
-        for (to, from) in block.iter_mut().zip(bytes) {
-            *to = from;
+        Self {
+            bytes,
+            accepted: BTreeSet::new(),
         }
-        Self(block)
+    }
+
+    /// Returns a copy that also accepts these keys, and all that they accept.
+    pub(crate) fn accepting(&self, others: &[Self]) -> Self {
+        let mut key = self.clone();
+        key.accepted.extend(
+            others
+                .iter()
+                .flat_map(Self::all)
+                .filter(|bytes| *bytes != self.bytes),
+        );
+        key
+    }
+
+    /// Returns whether every seal that is valid for `other` is valid for this key.
+    pub(crate) fn accepts(&self, other: &Self) -> bool {
+        other
+            .all()
+            .all(|bytes| bytes == self.bytes || self.accepted.contains(&bytes))
+    }
+
+    fn all(&self) -> impl Iterator<Item = [u8; 32]> {
+        std::iter::once(self.bytes).chain(self.accepted.iter().copied())
+    }
+
+    /// Returns the cipher for a purpose.
+    pub(crate) fn cipher(&self, purpose: &[u8]) -> Cipher {
+        let own = Cipher::new(&self.derive(purpose).into());
+        self.accepted.iter().fold(own, |cipher, bytes| {
+            cipher.accepting(&Self::new(*bytes).derive(purpose).into())
+        })
     }
 
     /// Returns the seal of these parts, each prefixed with its length. The seal is 43 characters of URL-safe Base64.
@@ -51,13 +85,19 @@ impl StateKey {
 
     /// Returns whether `seal` is valid for these parts. The comparison takes constant time.
     pub(crate) fn verify(&self, parts: &[&[u8]], seal: &str) -> bool {
-        URL_SAFE_NO_PAD
-            .decode(seal)
-            .is_ok_and(|seal| self.mac(parts).verify_slice(&seal).is_ok())
+        URL_SAFE_NO_PAD.decode(seal).is_ok_and(|seal| {
+            self.all()
+                .any(|bytes| Self::new(bytes).mac(parts).verify_slice(&seal).is_ok())
+        })
     }
 
     fn mac(&self, parts: &[&[u8]]) -> Hmac<Sha256> {
-        let mut mac = Hmac::<Sha256>::new((&self.0).into());
+        // HMAC pads the key with zeros to one SHA-256 block.
+        let mut block = [0; 64];
+        for (to, from) in block.iter_mut().zip(self.bytes) {
+            *to = from;
+        }
+        let mut mac = Hmac::<Sha256>::new((&block).into());
         for part in parts {
             mac.update(&(part.len() as u64).to_be_bytes());
             mac.update(part);
@@ -95,24 +135,38 @@ pub(crate) fn random<const N: usize>() -> Result<[u8; N], Fault> {
 pub(crate) struct HostKey {
     store: Arc<dyn SecretStore>,
     key: OnceCell<StateKey>,
+    is_given: bool,
+    /// The keys that restores have put in its place, in order. Runs may still borrow the earlier ones.
+    successors: [OnceLock<StateKey>; 8],
 }
 
 impl HostKey {
     pub(crate) fn new(store: Arc<dyn SecretStore>, given: Option<StateKey>) -> Self {
         Self {
             store,
+            is_given: given.is_some(),
             key: OnceCell::new_with(given),
+            successors: Default::default(),
         }
     }
 
     /// Returns a copy that reads or creates the key in another store, unless the key is already known.
     pub(crate) fn with_store(&self, store: Arc<dyn SecretStore>) -> Self {
-        Self::new(store, self.key.get().cloned())
+        Self::new(store, self.cached().cloned())
     }
 
     /// Returns the key if the host already has it.
     pub(crate) fn cached(&self) -> Option<&StateKey> {
-        self.key.get()
+        self.successors
+            .iter()
+            .map_while(OnceLock::get)
+            .last()
+            .or(self.key.get())
+    }
+
+    /// Returns whether the key is independent of the secret store.
+    pub(crate) fn is_given(&self) -> bool {
+        self.is_given
     }
 
     /// Returns the key. Creates the key only if the secret store has no record of it.
@@ -120,29 +174,49 @@ impl HostKey {
     /// # Errors
     /// Fails if the secret store is unreachable, or the stored value is not a valid key.
     pub(crate) async fn get(&self) -> Result<&StateKey, Fault> {
-        self.key.get_or_try_init(|| self.read()).await
+        let first = self.key.get_or_try_init(|| self.read()).await?;
+        Ok(self.cached().unwrap_or(first))
+    }
+
+    /// Switches to the key of a backup, if `configurator restore` has brought it back.
+    pub(crate) async fn refresh(&self) -> Result<(), Fault> {
+        if !self.is_given
+            && self.cached().is_some()
+            && let Some(stored) = self.store.get(STATE_KEY).await?
+        {
+            self.follow(&stored).await?;
+        }
+        Ok(())
+    }
+
+    /// Switches to a stored key if it accepts the current one. Returns whether the host now uses the stored key.
+    pub(crate) async fn follow(&self, stored: &Secret) -> Result<bool, Fault> {
+        let stored = StateKey::load(&*self.store, &stored.value).await?;
+        let is_stored = |key: &StateKey| key.bytes == stored.bytes && key.accepts(&stored);
+        let free = self.successors.iter().find(|slot| slot.get().is_none());
+        if let (Some(current), Some(free)) = (self.cached(), free)
+            && !is_stored(current)
+            && stored.accepts(current)
+        {
+            free.get_or_init(|| stored.clone());
+        }
+        Ok(self.cached().is_some_and(is_stored))
     }
 
     /// Stores a random key, and returns the stored one. If another host created the key first, its key wins.
     pub(crate) async fn create(&self) -> Result<Secret, Fault> {
-        let text = Document::of(&URL_SAFE_NO_PAD.encode(random::<32>()?));
-        let text =
-            text.map_err(|error| Fault::new(FaultKind::ResourceGeneric, error.to_string()))?;
-        Ok(self.store.create(STATE_KEY, text).await?.0)
+        let value = StateKey::new(random()?).document()?;
+        let (secret, _) = self.store.create(STATE_KEY, value).await?;
+        self.store.copy_state_key().await?;
+        Ok(secret)
     }
 
     async fn read(&self) -> Result<StateKey, Fault> {
-        let invalid = |message: String| Fault::new(FaultKind::ResourceGeneric, message);
         let secret = match self.store.get(STATE_KEY).await? {
             Some(secret) => secret,
             None => self.create().await?,
         };
-        let text: String = secret.value.read().unwrap_or_default();
-        let bytes = URL_SAFE_NO_PAD.decode(text).ok();
-        let bytes = bytes.and_then(|bytes| <[u8; 32]>::try_from(bytes).ok());
-        bytes.map(StateKey::new).ok_or_else(|| {
-            invalid(format!("the secret {STATE_KEY:?} is not a valid state key: it must be 32 bytes in URL-safe Base64; restore its earlier value from a backup, because a new key invalidates all inventories and machine states. Without a backup, remove the secret and run `configurator store reseal`"))
-        })
+        StateKey::load(&*self.store, &secret.value).await
     }
 }
 

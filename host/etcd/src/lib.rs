@@ -46,7 +46,7 @@ const MAX_BACKOFF: Duration = Duration::from_secs(1);
 /// The number of keys per page of a scan.
 const PAGE_SIZE: i64 = 1000;
 /// The key that records which cluster owns the keys under the prefix.
-const OWNER: &str = "owner";
+const OWNER: &str = configurator_sinks::configstore::OWNER_KEY;
 
 /// A config store on etcd.
 pub struct EtcdConfigStore {
@@ -372,7 +372,7 @@ impl ConfigStore for EtcdConfigStore {
             Some(found) if found != owner => Err(Fault::new(
                 FaultKind::ConfigstoreUnavailable,
                 format!(
-                    "the config store: the keys under {:?} belong to the cluster {found}, not to {owner}: give this host another prefix",
+                    "the config store: the keys under {:?} belong to the cluster {found}, not to {owner}: give this host another prefix, or run `configurator restore --take-over-store` after a restore",
                     self.prefix
                 ),
             )),

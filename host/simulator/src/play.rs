@@ -277,6 +277,7 @@ impl<'a> World<'a> {
             .secret_store(self.secrets.clone())
             .secret_generator(NamedSecrets)
             .state_key(StateKey::new([0; 32]))
+            .detect_restores(false)
             .predictable_random()
             .recovery(self.scenario.recovery)
             .default_policy(DefaultPolicy::Allowed)

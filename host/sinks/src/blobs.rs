@@ -104,7 +104,9 @@ impl Blobs {
             };
             let version = secret.resource_version();
             if incomplete.as_ref() == Some(&version) {
-                return Err(self.damaged(id, "lacks one of its chunks"));
+                let mut fault = self.damaged(id, "lacks one of its chunks");
+                fault.message += " together with its chunks. If no backup has them, delete the Secret to give up its content";
+                return Err(fault);
             }
             match self.assemble(id, secret).await? {
                 Some(blob) => return Ok(Some(blob)),
@@ -200,25 +202,29 @@ impl Blobs {
         let generation = chunks::write(&self.requests, &previous, rest).await?;
         let head = secret_of(previous.successor(tag, content.len(), &generation), first);
         let written = self.requests.put(&head).await?;
-        self.sweep(&previous, !rest.is_empty()).await;
+        let written_at = written.as_ref().and_then(chunks::changed_at);
+        self.sweep(&previous, !rest.is_empty(), written_at).await;
         Ok(written.is_some())
     }
 
     /// Removes this version of a blob. Returns `false` if another writer came first.
     pub(crate) async fn remove(&self, head: &Head) -> Result<bool, Fault> {
         let is_removed = self.requests.delete(head.metadata()).await?;
-        self.sweep(head, false).await;
+        self.sweep(head, false, None).await;
         Ok(is_removed)
     }
 
     /// Removes the chunks that a write has made obsolete. The first write, and the first after a failure, covers all blobs.
-    async fn sweep(&self, previous: &Head, has_new_chunks: bool) {
+    async fn sweep(&self, previous: &Head, has_new_chunks: bool, server_time: Option<i64>) {
         let head = match self.has_swept.swap(true, Ordering::Relaxed) {
             false => None,
             true if has_new_chunks || previous.size() > CHUNK_SIZE => Some(previous.name()),
             true => return,
         };
-        if chunks::sweep(&self.requests, head).await.is_err() {
+        if chunks::sweep(&self.requests, head, previous.name(), server_time)
+            .await
+            .is_err()
+        {
             self.has_swept.store(false, Ordering::Relaxed);
         }
     }

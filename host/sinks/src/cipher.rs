@@ -10,12 +10,25 @@ use crate::random::random;
 /// Seals values with XChaCha20-Poly1305 under one key. The cipher binds each value to a purpose, such as the value's name in a store. The
 /// value opens only for that purpose.
 #[derive(Clone)]
-pub struct Cipher(XChaCha20Poly1305);
+pub struct Cipher {
+    own: XChaCha20Poly1305,
+    accepted: Vec<XChaCha20Poly1305>,
+}
 
 impl Cipher {
     /// Creates a cipher with this key.
     pub fn new(key: &Key) -> Self {
-        Self(XChaCha20Poly1305::new(key))
+        Self {
+            own: XChaCha20Poly1305::new(key),
+            accepted: Vec::new(),
+        }
+    }
+
+    /// Lets the cipher also open the values that this key has sealed.
+    #[must_use]
+    pub fn accepting(mut self, key: &Key) -> Self {
+        self.accepted.push(XChaCha20Poly1305::new(key));
+        self
     }
 
     /// Seals the value and returns it with its nonce, in Base64.
@@ -28,7 +41,7 @@ impl Cipher {
             msg: value,
             aad: purpose.as_bytes(),
         };
-        let sealed = self.0.encrypt(&XNonce::from(nonce), payload);
+        let sealed = self.own.encrypt(&XNonce::from(nonce), payload);
         let sealed = sealed.map_err(|_| "cannot seal the value: it is too large".to_owned())?;
         Ok(STANDARD.encode([nonce.as_slice(), &sealed].concat()))
     }
@@ -37,11 +50,12 @@ impl Cipher {
     pub fn open(&self, purpose: &str, sealed: &str) -> Option<Vec<u8>> {
         let bytes = STANDARD.decode(sealed).ok()?;
         let (nonce, sealed) = bytes.split_first_chunk::<24>()?;
-        let payload = Payload {
+        let payload = || Payload {
             msg: sealed,
             aad: purpose.as_bytes(),
         };
-        self.0.decrypt(&XNonce::from(*nonce), payload).ok()
+        let mut ciphers = std::iter::once(&self.own).chain(&self.accepted);
+        ciphers.find_map(|cipher| cipher.decrypt(&XNonce::from(*nonce), payload()).ok())
     }
 }
 

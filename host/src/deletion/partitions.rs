@@ -1,9 +1,7 @@
-//! Removes the partitions of deleted namespaces from the config store and the secret store. A *partition* is the part of both stores that
-//! belongs to one namespace.
+//! Reports the partitions that have lost their Namespace, and removes those that nobody can need. A *partition* is the part of both stores
+//! that belongs to one namespace.
 //!
-//! If the host sees the deletion of a namespace, it removes the partition immediately. A partition is an *orphan* if its namespace is
-//! missing and the host did not see the deletion. A restore that changes uids turns all partitions into orphans, so the host keeps them for
-//! a grace period.
+//! A deleted Namespace may return from a backup. Every removal therefore follows a warning in this cluster, and a grace period.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -11,167 +9,331 @@ use std::time::Duration;
 
 use configurator_core::fault::Fault;
 use configurator_core::layers::Write;
-use configurator_core::partition::{NAMESPACES, Partition};
+use configurator_core::partition::succession::{Fate, StoredPartition, Succession};
+use configurator_core::request::ObjectRef;
 use configurator_core::time::Timestamp;
-use k8s_openapi::api::core::v1::Namespace;
-use kube::ResourceExt as _;
-use kube::api::{Api, ListParams};
 
 use crate::clock::sleep_until;
-use crate::cluster::faults::fault_of;
+use crate::events::{HostEvent, Subject};
 use crate::host_context::HostContext;
+use crate::partitions::held_message;
+use crate::partitions::records::{CLOSED, MARK, Records, WARNED_IN, key_of};
 use crate::shards::{Permit, Shards, changed};
-use crate::sinks::configstore::segments_below;
 use crate::tenancy::namespaces::NamespaceSet;
 
-/// The delay between a removal and the next scan for partitions. The host scans again because a request sent before the removal can take
-/// effect after it. The delay doubles with each failure.
-const RESCAN_DELAY: Duration = Duration::from_secs(15);
-/// The maximum number of doublings, which caps the delay at about an hour.
-const MAX_DOUBLINGS: u32 = 8;
-/// The prefix of the markers in the config store. `orphans/<name>/<uid>` holds the time at which a host first found the orphan.
-const ORPHANS: &str = "orphans/";
+/// The delay before the host looks again after a failure or a removal, or while it waits for an administrator.
+const RECHECK_DELAY: Duration = Duration::from_secs(15);
+/// The interval of scans. A scan finds the partitions that a restore has added, and repeats the Events, which expire after an hour.
+const SCAN_INTERVAL: Duration = Duration::from_mins(50);
 
-/// A namespace by its name and uid.
-type NamespaceId = (String, String);
+/// A state that the host reports in an Event and a metric.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct State {
+    label: &'static str,
+    reason: &'static str,
+}
 
-/// Removes partitions as namespaces are deleted. If hosts share objects, the namespace's uid determines a shard, and the host that holds
-/// this shard removes the partition.
+const HELD: State = State {
+    label: "held",
+    reason: "PartitionHeld",
+};
+const UNCLAIMED: State = State {
+    label: "unclaimed",
+    reason: "PartitionUnclaimed",
+};
+const EXPIRING: State = State {
+    label: "expiring",
+    reason: "PartitionExpiring",
+};
+const UNMARKED: State = State {
+    label: "unmarked",
+    reason: "NamespaceUnmarked",
+};
+
+/// The message for each state and uid of one name.
+type Warnings = BTreeMap<(State, String), String>;
+
+/// Follows the namespaces. If hosts share objects, a partition's uid determines a shard, whose holder publishes the Events and removes it.
 pub(crate) async fn run(host: Arc<HostContext>) {
-    let clock = &host.clock;
+    let (clock, gate) = (&host.clock, &host.stores.partitions);
     let mut namespaces = host.tenancy.namespaces.subscribe();
     // The namespaces may already be listed.
     namespaces.mark_changed();
     let mut changes = host.shards.as_ref().map(|shards| shards.changes());
+    let mut held_shards = None;
     let mut before: Option<Arc<NamespaceSet>> = None;
     let mut cleaner = Cleaner {
         host: &host,
-        deleted: BTreeMap::new(),
-        orphans: BTreeSet::new(),
-        expiry: None,
+        records: &gate.records,
+        scan_at: None,
+        due: BTreeMap::new(),
+        warnings: BTreeMap::new(),
+        published: BTreeSet::new(),
     };
-    let mut rescan_at: Option<Timestamp> = None;
-    let mut failures = 0_u32;
     loop {
-        let removed = tokio::select! {
+        let next = cleaner.due.values().copied().chain(cleaner.scan_at).min();
+        tokio::select! {
+            biased;
             Ok(()) = namespaces.changed() => {
                 let current = namespaces.borrow_and_update().clone();
                 let Some(current) = current else { continue };
                 match before.replace(current.clone()) {
                     Some(before) if is_same_cluster(&before, &current) => cleaner.observe(&before, &current).await,
-                    _ => cleaner.scan().await,
+                    _ => cleaner.scan_at = Some(clock.now()),
                 }
             }
-            // Another host was responsible for the new shards before.
-            () = changed(changes.as_mut()), if before.is_some() => cleaner.scan().await,
-            () = sleep_until(clock.clone(), rescan_at), if rescan_at.is_some() => {
-                rescan_at = None;
-                cleaner.scan().await
-            }
-            () = sleep_until(clock.clone(), cleaner.expiry), if cleaner.expiry.is_some() => cleaner.scan().await,
-        };
-        match removed {
-            Ok(has_removed) => {
-                failures = 0;
-                if has_removed {
-                    rescan_at = Some(clock.now().after(RESCAN_DELAY));
+            () = changed(changes.as_mut()), if before.is_some() => {
+                // Another host was responsible for the new shards before.
+                let held = host.shards.as_ref().map(|shards| shards.held());
+                if std::mem::replace(&mut held_shards, held) != held_shards {
+                    cleaner.scan_at = Some(clock.now());
                 }
             }
-            Err(fault) => {
-                let wait = RESCAN_DELAY * 2_u32.pow(failures.min(MAX_DOUBLINGS));
-                tracing::warn!(%fault, ?wait, "the partitions of deleted namespaces could not be removed; the host retries");
-                rescan_at = Some(clock.now().after(wait));
-                failures = failures.saturating_add(1);
-            }
+            names = gate.next_unreported() => names.iter().for_each(|name| cleaner.schedule(name, clock.now())),
+            () = sleep_until(clock.clone(), next), if host.settings.detects_restores => cleaner.check_due().await,
         }
     }
 }
 
-/// The state that the removal of partitions keeps between scans.
 struct Cleaner<'a> {
     host: &'a HostContext,
-    /// The namespaces whose deletion this host saw, with the time of the deletion or of the last removal. Their partitions get no grace
-    /// period. An entry stays until a scan finds no partition, at least [`RESCAN_DELAY`] after that time.
-    deleted: BTreeMap<NamespaceId, Timestamp>,
-    /// The partitions that the last scan found without their namespaces.
-    orphans: BTreeSet<NamespaceId>,
-    /// The earliest end of a grace period.
-    expiry: Option<Timestamp>,
+    records: &'a Records,
+    scan_at: Option<Timestamp>,
+    /// The time of the next check, by name.
+    due: BTreeMap<String, Timestamp>,
+    warnings: BTreeMap<String, Warnings>,
+    /// The warnings that have had an Event since the last scan.
+    published: BTreeSet<(State, String)>,
 }
 
 impl Cleaner<'_> {
-    /// Removes the partitions of namespaces that exist in `before`, but not in `after`. Returns whether it removed any.
-    async fn observe(
-        &mut self,
-        before: &NamespaceSet,
-        after: &NamespaceSet,
-    ) -> Result<bool, Fault> {
-        let host = self.host;
-        let now = host.clock.now();
-        let exists =
-            |(name, uid): &NamespaceId| after.get(name).is_some_and(|known| known.uid == *uid);
-        let ids = before
-            .iter()
-            .map(|(name, known)| (name.clone(), known.uid.clone()));
-        let gone: Vec<NamespaceId> = ids.filter(|id| !exists(id)).collect();
-        // Remember deletions in other shards, in case this host takes over. A standby host rarely scans, so these entries must also expire.
-        self.deleted.retain(|(_, uid), deleted_at| {
-            now < deleted_at.after(host.settings.partition_grace)
-                || Shards::permit(host.shards.as_ref(), uid).is_ok()
-        });
-        // Record all deletions first, so that a scan retries them after a failure.
-        self.deleted.extend(gone.iter().map(|id| (id.clone(), now)));
-        let mut has_removed = false;
-        for id in &gone {
-            has_removed |= remove(host, id).await?;
-            write(
-                host,
-                id,
-                Write::DeletePrefix(crate::sets::retained_prefix(&id.0)),
-            )
-            .await?;
+    /// Schedules a check of each namespace that was created or deleted.
+    async fn observe(&mut self, before: &NamespaceSet, after: &NamespaceSet) {
+        for name in BTreeSet::from_iter(before.keys().chain(after.keys())) {
+            let [old, new] = [before, after].map(|set| set.get(name).map(|known| &known.uid));
+            if old == new {
+                continue;
+            }
+            if self.host.settings.detects_restores {
+                self.schedule(name, self.host.clock.now());
+            }
+            if let Some(uid) = old
+                && let Err(fault) = self.on_deleted(name, uid).await
+            {
+                tracing::warn!(namespace = name, %fault, "the records of a deleted namespace could not be removed");
+            }
         }
-        if self.orphans.iter().any(exists) {
-            has_removed |= self.scan().await?;
-        }
-        Ok(has_removed)
     }
 
-    /// Marks new orphans, and removes obsolete markers and the partitions that are due. Returns whether it removed a partition.
-    async fn scan(&mut self) -> Result<bool, Fault> {
-        let host = self.host;
-        let now = host.clock.now();
-        self.expiry = None;
-        self.orphans = find_orphans(host).await?;
-        let mut markers = read_markers(host).await?;
-        self.deleted.retain(|id, deleted_at| {
-            self.orphans.contains(id) || now < deleted_at.after(RESCAN_DELAY)
-        });
-        let mut has_removed = false;
-        for id in &self.orphans {
-            let found = markers.remove(id).flatten();
-            if let Some(deleted_at) = self.deleted.get_mut(id) {
-                *deleted_at = now;
-            } else {
-                let due = found.unwrap_or(now).after(host.settings.partition_grace);
-                if found.is_none() {
-                    mark(host, id, now, due).await?;
-                }
-                if now < due {
-                    self.expiry = Some(self.expiry.map_or(due, |expiry| expiry.min(due)));
-                    continue;
+    async fn on_deleted(&self, name: &str, uid: &str) -> Result<(), Fault> {
+        self.host.stores.partitions.forget(name);
+        if !self.host.settings.detects_restores {
+            self.records.delete_data(name, uid, &[]).await?;
+        }
+        self.write(
+            uid,
+            [Write::DeletePrefix(crate::sets::retained_prefix(name))],
+        )
+        .await
+    }
+
+    fn schedule(&mut self, name: &str, at: Timestamp) {
+        let due = self.due.entry(name.to_owned()).or_insert(at);
+        *due = at.min(*due);
+    }
+
+    fn schedule_recheck(&mut self, name: &str) {
+        self.schedule(name, self.host.clock.now().after(RECHECK_DELAY));
+    }
+
+    async fn check_due(&mut self) {
+        let now = self.host.clock.now();
+        if self.scan_at.is_some_and(|at| at <= now) {
+            self.scan(now).await;
+        }
+        for (name, _) in Vec::from_iter(self.due.extract_if(.., |_, at| *at <= now)) {
+            match self.check(&name).await {
+                Ok(warnings) if warnings.is_empty() => drop(self.warnings.remove(&name)),
+                Ok(warnings) => drop(self.warnings.insert(name, warnings)),
+                Err(fault) => {
+                    tracing::warn!(namespace = name, %fault, "the partitions of a namespace cannot be checked; the host retries");
+                    self.schedule_recheck(&name);
                 }
             }
-            // Delete the marker last, so that a failure does not restart the grace period.
-            if remove(host, id).await? {
-                has_removed = true;
-                write(host, id, Write::Delete(marker_key(id))).await?;
+        }
+        for state in [HELD, UNCLAIMED, EXPIRING, UNMARKED] {
+            let all = self.warnings.values().flat_map(Warnings::keys);
+            self.host.metrics.partitions(
+                state.label,
+                all.filter(|(found, _)| *found == state).count(),
+            );
+        }
+    }
+
+    async fn scan(&mut self, now: Timestamp) {
+        match self.records.names().await {
+            Ok(names) => {
+                self.due.extend(names.into_iter().map(|name| (name, now)));
+                self.published.clear();
+                self.scan_at = Some(now.after(SCAN_INTERVAL));
+            }
+            Err(fault) => {
+                tracing::warn!(%fault, "the partitions cannot be listed; the host retries");
+                self.scan_at = Some(now.after(RECHECK_DELAY));
             }
         }
-        for id in markers.keys() {
-            write(host, id, Write::Delete(marker_key(id))).await?;
+    }
+
+    /// Acts on the partitions with this name, and publishes their warnings.
+    async fn check(&mut self, name: &str) -> Result<Warnings, Fault> {
+        let facts = self.records.read(name).await?;
+        let mut warnings = Warnings::new();
+        if let Some(uid) = facts.uid.clone() {
+            // A recreated namespace is opened at once, so that a mark that somebody adds later has no effect.
+            if facts.is_held() {
+                warnings.insert((HELD, uid), held_message(name));
+                self.schedule_recheck(name);
+            } else if !facts.partitions.is_empty() && !self.records.open(&facts).await? {
+                let message = format!(
+                    "the server refused the annotation {MARK} on the Namespace {name}, so the host may not recognize it after a restore; the host needs the rule {{apiGroups: [\"\"], resources: [namespaces], resourceNames: [{name}], verbs: [patch]}}, which `configurator rbac` prints"
+                );
+                warnings.insert((UNMARKED, uid), message);
+            }
         }
-        Ok(has_removed)
+        let mut expired = Vec::new();
+        for (uid, partition) in &facts.partitions {
+            let fate = facts.fate(uid);
+            if fate != Fate::Expiring && partition.warned_in.is_some() {
+                self.write(
+                    uid,
+                    [key_of(name, uid, WARNED_IN), warning_key(name, uid)].map(Write::Delete),
+                )
+                .await?;
+            }
+            match fate {
+                Fate::Current if partition.is_closed => {
+                    self.write(uid, [Write::Delete(key_of(name, uid, CLOSED))])
+                        .await?;
+                }
+                Fate::Unclaimed if partition.has_data => {
+                    let message = format!(
+                        "the host keeps the keys and secrets of the partition {name}/{uid} for a restored namespace; restore the Namespace and run `configurator restore`, or give them up with `configurator restore --new-namespace {name}`"
+                    );
+                    warnings.insert((UNCLAIMED, uid.clone()), message);
+                    self.schedule_recheck(name);
+                }
+                Fate::Current | Fate::Unclaimed => {}
+                Fate::Expiring => {
+                    let Some(due) = self.end_of_grace(&facts, uid, partition).await? else {
+                        self.schedule_recheck(name);
+                        continue;
+                    };
+                    if partition.has_data {
+                        let message = format!(
+                            "the Namespace of the partition {name}/{uid} is gone, and the host deletes its keys and secrets at {due}; unless they were carried over or are obsolete, restore the Namespace, or raise the setting partition_grace_seconds"
+                        );
+                        warnings.insert((EXPIRING, uid.clone()), message);
+                    }
+                    match self.host.clock.now() < due {
+                        true => self.schedule(name, due),
+                        false => expired.push((uid, partition)),
+                    }
+                }
+            }
+        }
+        self.publish(&facts, &warnings);
+        for (uid, partition) in expired {
+            self.remove(name, uid, partition).await?;
+            self.schedule_recheck(name);
+        }
+        Ok(warnings)
+    }
+
+    /// Returns the end of a grace period, and starts it if necessary. Returns `None` if another host must start it.
+    async fn end_of_grace(
+        &self,
+        facts: &Succession,
+        uid: &str,
+        partition: &StoredPartition,
+    ) -> Result<Option<Timestamp>, Fault> {
+        let (name, grace) = (&facts.name, self.host.settings.partition_grace);
+        if partition.warned_in.as_ref() == Some(&facts.cluster)
+            && let Some(text) = self.records.config.get(&warning_key(name, uid)).await?
+            && let Ok(warned_at) = text.parse::<Timestamp>()
+        {
+            return Ok(Some(warned_at.after(grace)));
+        }
+        if !self.is_responsible(uid) {
+            return Ok(None);
+        }
+        let now = self.host.clock.now();
+        // A later backup must show that this Namespace was deleted.
+        let closed = partition
+            .home
+            .is_some()
+            .then(|| Write::Put(key_of(name, uid, CLOSED), "true".to_owned()));
+        let warned = [
+            Write::Put(warning_key(name, uid), now.to_string()),
+            Write::Put(key_of(name, uid, WARNED_IN), facts.cluster.clone()),
+        ];
+        self.write(uid, closed.into_iter().chain(warned)).await?;
+        Ok(Some(now.after(grace)))
+    }
+
+    /// Removes the data of a partition. Its records stay until a later check, because a request in flight can add data.
+    async fn remove(
+        &self,
+        name: &str,
+        uid: &str,
+        partition: &StoredPartition,
+    ) -> Result<(), Fault> {
+        if !partition.has_data {
+            let writes = [
+                Write::Delete(warning_key(name, uid)),
+                Write::DeletePrefix(key_of(name, uid, "")),
+            ];
+            return self.write(uid, writes).await;
+        }
+        let Ok(permit) = Shards::permit(self.host.shards.as_ref(), uid) else {
+            return Ok(());
+        };
+        self.records
+            .delete_data(name, uid, Permit::fences_of(permit.as_ref()))
+            .await
+    }
+
+    fn publish(&mut self, facts: &Succession, warnings: &Warnings) {
+        for ((state, uid), message) in warnings {
+            if self.is_responsible(uid) && self.published.insert((*state, uid.clone())) {
+                tracing::warn!(namespace = facts.name, "{message}");
+                let subject = Subject {
+                    api_version: "v1".to_owned(),
+                    kind: "Namespace".to_owned(),
+                    key: ObjectRef::cluster_scoped(&facts.name),
+                    uid: facts.uid.as_ref().unwrap_or(uid).clone(),
+                };
+                let event = HostEvent::warning(subject, state.reason, message.clone());
+                self.host.outputs.publisher.publish(event.distinct());
+            }
+        }
+    }
+
+    fn is_responsible(&self, uid: &str) -> bool {
+        Shards::permit(self.host.shards.as_ref(), uid).is_ok()
+    }
+
+    /// Writes in order, unless another host is responsible for the partition.
+    async fn write(&self, uid: &str, writes: impl IntoIterator<Item = Write>) -> Result<(), Fault> {
+        let Ok(permit) = Shards::permit(self.host.shards.as_ref(), uid) else {
+            return Ok(());
+        };
+        for write in writes {
+            self.records
+                .config
+                .write(vec![write], Permit::fences_of(permit.as_ref()))
+                .await?;
+        }
+        Ok(())
     }
 }
 
@@ -182,92 +344,7 @@ fn is_same_cluster(before: &NamespaceSet, after: &NamespaceSet) -> bool {
     before == after
 }
 
-fn marker_key((name, uid): &NamespaceId) -> String {
-    format!("{ORPHANS}{name}/{uid}")
-}
-
-/// Returns the time in each marker, or `None` for a marker that is unreadable.
-async fn read_markers(
-    host: &HostContext,
-) -> Result<BTreeMap<NamespaceId, Option<Timestamp>>, Fault> {
-    let stored = host.stores.config_store.scan(ORPHANS).await?;
-    let markers = stored.iter().filter_map(|(key, value)| {
-        let (name, uid) = key.strip_prefix(ORPHANS)?.split_once('/')?;
-        Some(((name.to_owned(), uid.to_owned()), value.parse().ok()))
-    });
-    Ok(markers.collect())
-}
-
-/// Starts the grace period of an orphan and logs a warning, unless another host is responsible for it.
-async fn mark(
-    host: &HostContext,
-    id: &NamespaceId,
-    now: Timestamp,
-    due: Timestamp,
-) -> Result<(), Fault> {
-    let marker = Write::Put(marker_key(id), now.to_string());
-    if write(host, id, marker).await? {
-        let (namespace, uid) = id;
-        tracing::warn!(
-            %namespace,
-            %uid,
-            "the stores hold a partition whose Namespace is missing or has a new uid; the host deletes its keys and secrets at {due}; to keep them longer, raise the setting partition_grace_seconds"
-        );
-    }
-    Ok(())
-}
-
-/// Writes to the config store unless another host is responsible for the namespace. Returns whether this host was responsible.
-async fn write(host: &HostContext, (_, uid): &NamespaceId, write: Write) -> Result<bool, Fault> {
-    let Ok(permit) = Shards::permit(host.shards.as_ref(), uid) else {
-        return Ok(false);
-    };
-    let fences = Permit::fences_of(permit.as_ref());
-    host.stores.config_store.write(vec![write], fences).await?;
-    Ok(true)
-}
-
-/// Removes a partition unless another host is responsible for it. Returns whether this host was responsible.
-async fn remove(host: &HostContext, (name, uid): &NamespaceId) -> Result<bool, Fault> {
-    let Ok(permit) = Shards::permit(host.shards.as_ref(), uid) else {
-        return Ok(false);
-    };
-    let fences = Permit::fences_of(permit.as_ref());
-    let partition = Partition::of_namespace(name, uid);
-    let write = Write::DeletePrefix(partition.prefix().to_owned());
-    host.stores.config_store.write(vec![write], fences).await?;
-    host.stores
-        .secret_store
-        .delete_all(partition.prefix())
-        .await?;
-    Ok(true)
-}
-
-/// Returns the partitions of both stores whose namespaces do not exist.
-async fn find_orphans(host: &HostContext) -> Result<BTreeSet<NamespaceId>, Fault> {
-    let mut found = BTreeSet::new();
-    let config = host.stores.config_store.as_ref();
-    for name in segments_below(config, NAMESPACES).await? {
-        let uids = segments_below(config, &format!("{NAMESPACES}{name}/")).await?;
-        found.extend(uids.into_iter().map(|uid| (name.clone(), uid)));
-    }
-    for name in host.stores.secret_store.folders(NAMESPACES).await? {
-        let uids = host
-            .stores
-            .secret_store
-            .folders(&format!("{NAMESPACES}{name}/"))
-            .await?;
-        found.extend(uids.into_iter().map(|uid| (name.clone(), uid)));
-    }
-    if found.is_empty() {
-        return Ok(found);
-    }
-    // List the namespaces after the partitions, because a namespace may have been created meanwhile.
-    let namespaces: Api<Namespace> = Api::all(host.client.clone());
-    let listed = namespaces.list_metadata(&ListParams::default()).await;
-    let listed = listed.map_err(|error| fault_of("the Namespaces", false, &error))?;
-    for namespace in listed {
-        found.remove(&(namespace.name_any(), namespace.uid().unwrap_or_default()));
-    }
-    Ok(found)
+/// Returns the key with the start of a grace period.
+fn warning_key(name: &str, uid: &str) -> String {
+    format!("orphans/{name}/{uid}")
 }

@@ -34,6 +34,8 @@ use crate::metrics::Metrics;
 use crate::modules::{ModuleDirectory, ModuleSource, PanicGuard, PolicyCheckedSource};
 use crate::observer::{NoObserver, RunObserver, SharedObserver};
 use crate::parking::{Availability, Prober};
+use crate::partitions::PartitionGate;
+use crate::partitions::records::Records;
 use crate::random_keys::RandomKeys;
 use crate::recording::Recorder;
 use crate::report::HostReport;
@@ -47,7 +49,6 @@ use crate::sinks::extensions::Extensions;
 #[cfg(feature = "http")]
 use crate::sinks::http::{HttpOptions, HttpSink};
 use crate::sinks::kubernetes::KubernetesSink;
-use crate::sinks::partitions::{KubernetesPartitions, Partitions};
 use crate::sinks::response_budget::{RESPONSE_MEMORY, ResponseBudget};
 use crate::sinks::secretstore::{
     EmbeddedSecretStore, RandomSecrets, SealingKey, SecretGenerator, SecretStore, SecretstoreSink,
@@ -131,6 +132,7 @@ pub struct HostBuilder {
     state_key: Option<StateKey>,
     has_predictable_random: bool,
     lacks_recovery: bool,
+    ignores_restores: bool,
     webhooks: Option<Caller>,
     has_volatile_config_store: bool,
 }
@@ -349,8 +351,17 @@ impl HostBuilder {
         self
     }
 
-    /// Sets how long the host keeps a store partition whose Namespace is missing, for example after a restore that
-    /// changed uids. If the host sees the deletion of a Namespace, it removes the partition immediately. Default: 7 days.
+    /// Sets whether the host prepares for restores from a backup, and detects them. Default: `true`.
+    ///
+    /// Turn it off only for a throwaway cluster. The host then marks no Namespace, and removes a partition as soon as it sees the deletion of
+    /// its Namespace.
+    #[must_use]
+    pub fn detect_restores(mut self, detects: bool) -> Self {
+        self.ignores_restores = !detects;
+        self
+    }
+
+    /// Sets how long the host keeps the store partition of a deleted Namespace, counted from its first warning. Default: 7 days.
     #[must_use]
     pub fn partition_grace(mut self, grace: Duration) -> Self {
         self.partition_grace = Some(grace);
@@ -492,8 +503,16 @@ impl HostBuilder {
             .max_retry_after(max_retry_after)
             .identify_requests(self.identifies_requests)
             .background(background.clone());
-        let partitions: Arc<dyn Partitions> =
-            Arc::new(KubernetesPartitions::new(cluster.client.clone()));
+        let records = Records {
+            client: cluster.client.clone(),
+            config: config_store.clone(),
+            secrets: secret_store.clone(),
+        };
+        let partitions = Arc::new(PartitionGate::new(
+            records,
+            state_key.clone(),
+            !self.ignores_restores,
+        ));
         let configstore = ConfigstoreSink::new(config_store.clone()).partitions(partitions.clone());
         let secretstore = SecretstoreSink::new(secret_store.clone(), generator.clone())
             .partitions(partitions.clone());
@@ -632,6 +651,7 @@ impl HostBuilder {
                 scope: self.scope,
                 identifies_requests: self.identifies_requests,
                 recovers: !self.lacks_recovery,
+                detects_restores: !self.ignores_restores,
                 max_retry_after,
                 max_status_size: self.max_status_size.unwrap_or(DEFAULT_MAX_STATUS_SIZE),
                 command_limits: self.command_limits,

@@ -407,7 +407,7 @@ fn text_of(requests: &[Request]) -> String {
 }
 
 fn cipher(key: &StateKey) -> Cipher {
-    Cipher::new(&key.derive(b"pre-terminate").into())
+    key.cipher(b"pre-terminate")
 }
 
 fn purpose(owner: &str) -> String {

@@ -105,7 +105,7 @@ impl Sets {
     }
 
     async fn history_cipher(&self) -> Result<Cipher, Fault> {
-        Ok(Cipher::new(&self.key.get().await?.derive(b"undo").into()))
+        Ok(self.key.get().await?.cipher(b"undo"))
     }
 }
 

@@ -2,6 +2,7 @@
 
 mod archive;
 mod contents;
+mod decisions;
 mod export;
 mod import;
 pub(crate) mod installation;
@@ -14,6 +15,7 @@ use anyhow::Result;
 use clap::Subcommand;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 
+pub(crate) use self::decisions::DecisionArgs;
 use crate::escape::Escaped;
 use crate::progress;
 

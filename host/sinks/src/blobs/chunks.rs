@@ -22,6 +22,8 @@ const MAX_SIZE: usize = 64 << 20;
 /// The label with the name of a chunk's head.
 const HEAD: &str = "configurator.dev/chunk-of";
 const BASE: &str = "configurator.dev/base";
+/// The time for which a chunk waits for its head, in seconds. A restore can deliver the chunk first.
+const HEADLESS_SECONDS: i64 = 7 * 24 * 3600;
 
 pub(super) fn check_size(id: &str, size: usize) -> Result<(), Fault> {
     if size > MAX_SIZE {
@@ -82,8 +84,14 @@ pub(super) async fn append(
     Ok((content.len() == head.size()).then_some(content))
 }
 
-/// Deletes the obsolete chunks of the head with this name, or of all heads.
-pub(super) async fn sweep(requests: &Requests, head: Option<&str>) -> Result<(), Fault> {
+/// Deletes the obsolete chunks of the head with this name, or of all heads. `written` is the head that this process has just written or
+/// removed. `server_time` is a time that has passed on the server.
+pub(super) async fn sweep(
+    requests: &Requests,
+    head: Option<&str>,
+    written: &str,
+    server_time: Option<i64>,
+) -> Result<(), Fault> {
     let selector = head.map_or_else(|| HEAD.to_owned(), |head| format!("{HEAD}={head}"));
     for chunk in requests.list_metadata(&selector).await? {
         let (Some(name), true) = (
@@ -94,7 +102,11 @@ pub(super) async fn sweep(requests: &Requests, head: Option<&str>) -> Result<(),
         };
         // The head must be read after the chunk, or it could be older than the chunk's base.
         let head = requests.get_metadata(name).await?.map(Head::new);
-        let is_needed = head.is_some_and(|head| {
+        let age = server_time
+            .zip(changed_at(&chunk.metadata))
+            .map(|(now, then)| now - then);
+        let awaits_head = name != written && age.is_none_or(|age| age < HEADLESS_SECONDS);
+        let is_needed = head.map_or(awaits_head, |head| {
             head.generation() == annotation(&chunk.metadata, GENERATION)
                 || head.resource_version() == annotation(&chunk.metadata, BASE)
         });
@@ -103,6 +115,19 @@ pub(super) async fn sweep(requests: &Requests, head: Option<&str>) -> Result<(),
         }
     }
     Ok(())
+}
+
+/// Returns the latest time that the server has recorded in an object, in seconds.
+pub(super) fn changed_at(metadata: &ObjectMeta) -> Option<i64> {
+    let updates = metadata
+        .managed_fields
+        .iter()
+        .flatten()
+        .filter_map(|entry| entry.time.as_ref());
+    updates
+        .chain(&metadata.creation_timestamp)
+        .map(|time| time.0.as_second())
+        .max()
 }
 
 fn name_of(generation: &str, number: usize) -> String {

@@ -68,6 +68,10 @@ impl Head {
         self.0.resource_version.as_deref().unwrap_or_default()
     }
 
+    pub(crate) fn uid(&self) -> &str {
+        self.0.uid.as_deref().unwrap_or_default()
+    }
+
     pub(super) fn name(&self) -> &str {
         self.0.name.as_deref().unwrap_or_default()
     }

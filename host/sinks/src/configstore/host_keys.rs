@@ -5,12 +5,13 @@
 use configurator_core::partition;
 
 /// The prefixes of these keys, within a partition.
-const PREFIXES: [&str; 11] = [
+const PREFIXES: &[&str] = &[
     "effects/",
     "fences/",
     "ledger/",
     "members/",
     "orphans/",
+    "partitions/",
     "retained/",
     "retired/",
     "revisions/",

@@ -30,6 +30,9 @@ pub use self::transaction::{Companion, ConfigTransaction};
 use super::partitions::{NoPartitions, Partitions, partition};
 use super::{Scope, Sink, misrouted};
 
+/// The key in which a [shared](ConfigStore::is_shared) store records the cluster that has claimed it.
+pub const OWNER_KEY: &str = "owner";
+
 /// A key-value store for configuration.
 ///
 /// # Guarantees

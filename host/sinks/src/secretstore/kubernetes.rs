@@ -1,5 +1,7 @@
 //! The secret store in Kubernetes Secrets.
 
+mod key_copies;
+
 use std::collections::BTreeSet;
 
 use async_trait::async_trait;
@@ -128,7 +130,7 @@ impl SecretStore for KubernetesSecretStore {
         match self.read(name).await?.1 {
             None if must_exist => {
                 let mut fault = self.secrets.damaged(name, "was deleted");
-                fault.message += ", or stop the hosts and run `configurator store reseal`";
+                fault.message += " or from its copy with `configurator restore`, or stop the hosts and run `configurator store reseal`";
                 Err(fault)
             }
             // The host that created the key may have stopped before it wrote the marker.
@@ -212,6 +214,14 @@ impl SecretStore for KubernetesSecretStore {
             Ok(stored.filter(|stored| stored.value == value && stored.version >= version))
         };
         self.put(name, secret, keep).await.map(drop)
+    }
+
+    async fn copy_state_key(&self) -> Result<(), Fault> {
+        self.write_key_copy().await
+    }
+
+    async fn state_key_copies(&self) -> Result<Vec<Document>, Fault> {
+        self.read_key_copies().await
     }
 
     fn is_in_cluster(&self) -> bool {

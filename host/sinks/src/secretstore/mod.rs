@@ -100,7 +100,7 @@ pub trait SecretStore: Send + Sync + 'static {
     /// Returns the names of the direct subfolders of `folder`, which must end with `/`. Omits secrets that are directly in `folder`.
     async fn folders(&self, folder: &str) -> Result<BTreeSet<String>, Fault>;
 
-    /// Returns the names of all secrets in all partitions, in order. The list may include deleted secrets. Only an export or import needs it.
+    /// Returns the names of all secrets in all partitions, in order. The list may include deleted secrets. Only commands need it.
     async fn list(&self) -> Result<Vec<String>, Fault> {
         Err(generic(
             "this secret store cannot list its secrets".to_owned(),
@@ -108,11 +108,22 @@ pub trait SecretStore: Send + Sync + 'static {
     }
 
     /// Stores a secret with its version, in place of any other value. The store chooses a higher version if the name may have had this one
-    /// before. It writes nothing if it has the value with at least this version. Only an import needs it.
+    /// before. It writes nothing if it has the value with at least this version. Only commands need it.
     async fn restore(&self, name: &str, _secret: Secret) -> Result<(), Fault> {
         Err(generic(format!(
             "this secret store cannot restore the secret {name:?} with its version"
         )))
+    }
+
+    /// Keeps a copy of [`STATE_KEY`] that survives a restore into a store with another key. Only a store that is restored entry by entry
+    /// needs one. A wrapper must forward this method and [`state_key_copies`](Self::state_key_copies).
+    async fn copy_state_key(&self) -> Result<(), Fault> {
+        Ok(())
+    }
+
+    /// Returns the copies of [`STATE_KEY`] that a restore has delivered, or all copies if the key is missing.
+    async fn state_key_copies(&self) -> Result<Vec<Document>, Fault> {
+        Ok(Vec::new())
     }
 
     /// Returns whether the operator has mapped this name to an existing secret outside the store, which requests may only read. A wrapper
@@ -174,6 +185,14 @@ impl SecretStore for Arc<dyn SecretStore> {
 
     async fn restore(&self, name: &str, secret: Secret) -> Result<(), Fault> {
         (**self).restore(name, secret).await
+    }
+
+    async fn copy_state_key(&self) -> Result<(), Fault> {
+        (**self).copy_state_key().await
+    }
+
+    async fn state_key_copies(&self) -> Result<Vec<Document>, Fault> {
+        (**self).state_key_copies().await
     }
 
     fn is_granted(&self, name: &str) -> bool {

@@ -19,6 +19,7 @@ use crate::declaration::{self, FlowSet};
 use crate::host_context::HostContext;
 use crate::objects;
 use crate::parameters::SourcedParameters;
+use crate::partitions::{self, Access};
 use crate::resource;
 use crate::sinks::partitions::namespace_uid;
 use crate::tenancy::policies::NamespacePolicy;
@@ -73,6 +74,9 @@ pub(super) async fn check(
             );
             return Err(Refusal::denied("NamespaceUnknown", message));
         }
+        if !partitions::used_by(&configurator).is_empty() {
+            check_partition(host, &key.namespace, &uid).await?;
+        }
         configurator.partition = Partition::of_namespace(&key.namespace, &uid);
     }
     let sources = &resource.spec.parameters_from;
@@ -90,4 +94,22 @@ pub(super) async fn check(
         client,
         parameters: (!sources.is_empty()).then_some(sourced),
     })
+}
+
+/// Checks that a namespace does not wait for the keys and secrets of a backup.
+async fn check_partition(host: &HostContext, namespace: &str, uid: &str) -> Result<(), Refusal> {
+    match host.stores.partitions.access(namespace, uid).await {
+        Ok(Access::Open) => Ok(()),
+        Ok(Access::Held) => Err(Refusal::denied(
+            "PartitionHeld",
+            partitions::held_message(namespace),
+        )),
+        Err(fault) => Err(Refusal::temporary(
+            "NamespaceUnknown",
+            format!(
+                "the host cannot tell whether the namespace {namespace} was restored, and will retry: {}",
+                fault.message
+            ),
+        )),
+    }
 }

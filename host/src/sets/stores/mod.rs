@@ -5,6 +5,7 @@
 //! before the secret, and deletes the mark after the secret. Any write to a name that has a mark therefore changes a member.
 
 mod actions;
+mod moved;
 mod poll;
 mod requests;
 
@@ -18,6 +19,7 @@ use configurator_core::partition::Partition;
 use configurator_core::request::ConfigVerb;
 use serde_json::{Map, Value, json};
 
+pub(crate) use self::moved::{moved_history, moved_mark};
 pub(crate) use self::poll::poll;
 pub(super) use self::requests::StoreRequests;
 use crate::seal::HostKey;
@@ -82,6 +84,24 @@ fn text_of(mark: &StoreMark) -> String {
     serde_json::to_string(mark).unwrap_or_default()
 }
 
+/// Returns the part of a store's response that the digest of a value covers.
+fn digested_text(value: &Value) -> String {
+    json!([value.get("uid"), value.get("value")]).to_string()
+}
+
+/// Reads a key, in the format of the store's response.
+async fn config_value(
+    store: &dyn ConfigStore,
+    partition: &Partition,
+    key: &str,
+) -> Result<Option<Value>, Fault> {
+    let operation = layers::operation_at(key, ConfigVerb::Get, None);
+    let transaction = ConfigTransaction::new(operation.as_slice(), "").partition(partition.clone());
+    let found = if_found(store.transact(transaction).await)?;
+    let document = found.and_then(|found| found.responses.into_iter().next());
+    Ok(document.map(|document| document.to_value()))
+}
+
 impl Stores {
     /// Reads a member to detect external changes. The handler does not see the result.
     async fn poll(&self, key: &MemberKey) -> Result<Option<Value>, Fault> {
@@ -90,12 +110,7 @@ impl Stores {
         };
         let value = match key {
             MemberKey::Config { key, .. } => {
-                let operation = layers::operation_at(key, ConfigVerb::Get, None);
-                let transaction = ConfigTransaction::new(operation.as_slice(), "");
-                let transaction = transaction.partition(mark.partition.clone());
-                let found = if_found(self.config.transact(transaction).await)?;
-                let document = found.and_then(|found| found.responses.into_iter().next());
-                document.map(|document| document.to_value())
+                config_value(&*self.config, &mark.partition, key).await?
             }
             MemberKey::Secret { name, .. } => {
                 let secret = self.secrets.get(&mark.partition.secret(name)).await?;
@@ -167,7 +182,7 @@ impl Stores {
 
     /// Returns the keyed digest of a member's value, given the store's response.
     async fn digest(&self, mark: &StoredMark, value: &Value) -> Result<String, Fault> {
-        let text = json!([value.get("uid"), value.get("value")]).to_string();
+        let text = digested_text(value);
         let parts: [&[u8]; 3] = [b"member", mark.key.as_bytes(), text.as_bytes()];
         Ok(self.key.get().await?.seal(&parts))
     }

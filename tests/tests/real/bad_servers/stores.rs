@@ -58,7 +58,7 @@ async fn a_prefix_claimed_by_another_cluster_is_not_written_until_it_is_released
         .await?;
     let uid = actual.split("not to ").nth(1).unwrap_or_default();
     let uid = uid.split(':').next().unwrap_or_default();
-    expect![[r#"True SinkUnavailable: runs are parked until the configstore sink is available again: the config store: the keys under "tests/claimed/" belong to the cluster another, not to UID: give this host another prefix"#]].assert_eq(&actual.replace(uid, "UID"));
+    expect![[r#"True SinkUnavailable: runs are parked until the configstore sink is available again: the config store: the keys under "tests/claimed/" belong to the cluster another, not to UID: give this host another prefix, or run `configurator restore --take-over-store` after a restore"#]].assert_eq(&actual.replace(uid, "UID"));
     assert!(world.keys().await?.is_empty());
     store
         .write(vec![Write::Delete("owner".into())], &[])

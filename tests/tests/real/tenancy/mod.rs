@@ -5,6 +5,7 @@ mod attempts;
 mod how_to;
 mod partitions;
 mod policies;
+mod restores;
 mod scopes;
 
 use anyhow::Result;

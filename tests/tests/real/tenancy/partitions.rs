@@ -18,10 +18,10 @@ use kube::ResourceExt as _;
 use kube::api::{Api, DeleteParams, DynamicObject};
 use serde_json::{Value, json};
 
-use super::scopes::{TEAMS, set_scope, with_teams};
+use super::scopes::{TEAMS, add_teams, set_scope, with_teams};
 
 /// Returns a Configurator that stores a value and a secret under the name `shared`, which all teams use.
-fn storing_configurator(namespace: Option<&str>) -> Value {
+pub(super) fn storing_configurator(namespace: Option<&str>) -> Value {
     let watch = json!({"apiVersion": "v1", "kind": "ConfigMap", "labelSelector": {"matchLabels": {"handled": "yes"}}});
     let writer = namespace.unwrap_or("cluster");
     let script = json!({"requests": [
@@ -43,14 +43,14 @@ fn storing_configurator(namespace: Option<&str>) -> Value {
     resource
 }
 
-fn object(namespace: &str) -> Value {
+pub(super) fn object(namespace: &str) -> Value {
     json!({
         "apiVersion": "v1", "kind": "ConfigMap",
         "metadata": {"name": "one", "namespace": namespace, "labels": {"handled": "yes"}},
     })
 }
 
-async fn uid_of(world: &World, namespace: &str) -> Result<String> {
+pub(super) async fn uid_of(world: &World, namespace: &str) -> Result<String> {
     let namespaces = world.objects("v1", "Namespace", "").await?;
     namespaces
         .get(namespace)
@@ -96,8 +96,13 @@ async fn each_tenant_has_its_own_partition_of_real_stores() -> Result<()> {
     check_separate_partitions(plane.info().servers().await?).await
 }
 
+async fn without_grace(servers: Servers) -> Result<World> {
+    add_teams(World::start_on(servers, |builder| builder.partition_grace(Duration::ZERO)).await?)
+        .await
+}
+
 async fn check_separate_partitions(servers: Servers) -> Result<()> {
-    let world = with_teams(servers.clone()).await?;
+    let world = without_grace(servers.clone()).await?;
     for namespace in [Some("team-a"), Some("team-b"), None] {
         world.apply(&storing_configurator(namespace)).await?;
     }
@@ -213,15 +218,13 @@ async fn a_partition_without_its_namespace_is_kept_for_the_grace_period() -> Res
     namespaces.delete("shop", &DeleteParams::default()).await?;
     let is_deleted = || async { Ok(namespaces.get_opt("shop").await?.is_none()) };
     until("the namespace is gone", is_deleted).await?;
-    let new = create().await?;
 
-    // Runs a host for one scan. A scan ends with the removal of obsolete markers, such as the marker of a namespace that exists.
+    // Runs a host for one scan.
     let scan = async || {
-        let obsolete = format!("orphans/shop/{new}");
-        put(&obsolete, &Timestamp::default().to_string()).await?;
         let world = World::start_on(servers.clone(), |builder| builder).await?;
-        let is_removed = || async { Ok(config.get(&obsolete).await?.is_none()) };
-        until("the obsolete marker is gone", is_removed).await?;
+        let is_reported =
+            || async { Ok(world.metric_sum("configurator_partitions", "expiring") == 1) };
+        until("the partition is reported", is_reported).await?;
         world.stop().await?;
         assert_eq!(stored().await?, (true, true));
         let found = config
@@ -238,14 +241,13 @@ async fn a_partition_without_its_namespace_is_kept_for_the_grace_period() -> Res
     // The grace period ends shortly after the next start.
     let grace = SystemClock.now().since(found) + Duration::from_secs(1);
     let world = World::start_on(servers.clone(), |builder| builder.partition_grace(grace)).await?;
-    let is_removed = || async { Ok(config.get(&marker).await?.is_none()) };
-    until("the marker is gone", is_removed).await?;
-    assert_eq!(stored().await?, (false, false));
+    let is_removed = || async { Ok(stored().await? == (false, false)) };
+    until("the partition is gone", is_removed).await?;
     world.stop().await
 }
 
 /// Returns a ClusterConfigurator with these requests, and rules for the partitions of team-a and of a nonexistent namespace.
-fn cross_partition_configurator(requests: Value) -> Value {
+pub(super) fn cross_partition_configurator(requests: Value) -> Value {
     let mut visitor = storing_configurator(None);
     visitor["spec"]["parameters"] = json!({"root": {"requests": requests}});
     let namespaces = json!(["team-a", "nobody"]);
@@ -272,7 +274,7 @@ async fn a_rule_lets_a_cluster_configurator_access_a_partition_of_real_stores() 
 }
 
 async fn check_partition_access(servers: Servers) -> Result<()> {
-    let world = with_teams(servers).await?;
+    let world = without_grace(servers).await?;
     let requests = json!([
         {"name": "put", "partition": "team-a", "put": {"key": "greeting", "value": "1"}},
         {"name": "secret", "partition": "team-a", "secret": "given"},

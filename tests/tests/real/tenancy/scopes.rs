@@ -59,7 +59,10 @@ fn config_map(namespace: &str, name: &str) -> Value {
 
 /// Starts a host with a namespace for each team, and a policy that allows the teams' requests.
 pub async fn with_teams(servers: Servers) -> Result<World> {
-    let world = World::start_on(servers, |builder| builder).await?;
+    add_teams(World::start_on(servers, |builder| builder).await?).await
+}
+
+pub async fn add_teams(world: World) -> Result<World> {
     for name in TEAMS {
         create_team(&world, name, json!({"tenant": "yes"})).await?;
     }

@@ -182,6 +182,7 @@ impl<'a> TestEnvironment<'a> {
             .call_mode(CallMode::Inline)
             .event_delay(event_delay(sandbox))
             .state_key(StateKey::new([0; 32]))
+            .detect_restores(false)
             .predictable_random()
             .secret_generator(NamedSecrets)
             .seed(seed),
