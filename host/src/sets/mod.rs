@@ -54,7 +54,7 @@ pub(crate) use self::inventory::{
 pub(crate) use self::kinds::ServedKinds;
 pub(crate) use self::reconcile::SetRun;
 pub(crate) use self::registry::Sets;
-pub(crate) use self::stores::{Stores, poll};
+pub(crate) use self::stores::{Stores, moved_history, moved_mark, poll};
 pub(crate) use self::undo::{history_name, open_history};
 pub(crate) use self::watches::{MemberEvent, MemberWatches, WatchOptions};
 
