@@ -161,3 +161,39 @@ tests:
         exp_alerts:
           - exp_labels: {severity: info, instance: a}
             exp_annotations: {summary: "The host a dropped Events."}
+  - interval: 1m
+    input_series:
+      - {series: 'configurator_objects_restored{job="configurator", configurator_namespace="shop", configurator="bad"}', values: 1+0x90}
+    alert_rule_test:
+      - alertname: ConfiguratorObjectsRestored
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: warning, configurator_namespace: shop, configurator: bad}
+            exp_annotations: {summary: "Restored objects of shop/bad wait for their state."}
+  - interval: 1m
+    input_series:
+      - {series: 'configurator_partitions{job="configurator", state="held"}', values: 1+0x90}
+    alert_rule_test:
+      - alertname: ConfiguratorPartitionHeld
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations: {summary: "A namespace or a partition waits after a restore."}
+  - interval: 1m
+    input_series:
+      - {series: 'configurator_partitions{job="configurator", state="expiring"}', values: 1+0x90}
+    alert_rule_test:
+      - alertname: ConfiguratorPartitionExpiring
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations: {summary: "The hosts will delete the keys and secrets of a missing Namespace."}
+  - interval: 1m
+    input_series:
+      - {series: 'configurator_state_key_at_risk{job="configurator"}', values: 1+0x90}
+    alert_rule_test:
+      - alertname: ConfiguratorStateKeyAtRisk
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations: {summary: "The secret store lacks the state key that the hosts use."}

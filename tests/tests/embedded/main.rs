@@ -26,6 +26,7 @@ mod power_loss;
 mod real_application;
 mod recording;
 mod reload;
+mod restore;
 mod scenarios;
 mod schedules;
 mod testplane;

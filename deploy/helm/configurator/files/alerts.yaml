@@ -38,6 +38,34 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Objects of {{ $labels.configurator_namespace }}/{{ $labels.configurator }} have failed permanently.
+      - alert: ConfiguratorObjectsRestored
+        expr: >-
+          sum by (configurator_namespace, configurator) (configurator_objects_restored{job="configurator"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Restored objects of {{ $labels.configurator_namespace }}/{{ $labels.configurator }} wait for their state.
+      - alert: ConfiguratorPartitionHeld
+        expr: >-
+          max(configurator_partitions{job="configurator", state=~"held|unclaimed"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: A namespace or a partition waits after a restore.
+      - alert: ConfiguratorPartitionExpiring
+        expr: >-
+          max(configurator_partitions{job="configurator", state="expiring"}) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: The hosts will delete the keys and secrets of a missing Namespace.
+      - alert: ConfiguratorStateKeyAtRisk
+        expr: >-
+          max(configurator_state_key_at_risk{job="configurator"}) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: The secret store lacks the state key that the hosts use.
       - alert: ConfiguratorQueueGrowing
         expr: >-
           (sum by (configurator_namespace, configurator) (delta(configurator_objects{job="configurator", state="queued"}[15m]))
