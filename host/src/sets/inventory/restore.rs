@@ -142,6 +142,7 @@ impl InventoryStore {
             if !page.is_sealed(self.key.get().await?, spec)?
                 || !self.is_named_in(spec)
                 || owner_of(spec) != record.object
+                || ![&record.previous, &self.origins.current(uid)].contains(&&identity_of(spec))
             {
                 return Ok(Err(format!(
                     "the ObjectSet {} was altered, or has the seal of another state key; restore it as it was",
