@@ -291,6 +291,16 @@ impl Permissions {
             // The host checks whether a Configurator that is being deleted has sets.
             self.grant(&scope, &group, "objectsets", &[], &["list"]);
         }
+        for namespace in crate::partitions::used_by(configurator) {
+            // The host marks the Namespace, to recognize it after a restore.
+            self.grant(
+                &Scope::Everywhere,
+                "",
+                "namespaces",
+                &[namespace],
+                &["patch"],
+            );
+        }
         if let Some(account) = &configurator.service_account {
             let scope = Scope::Namespace(account.namespace.clone());
             self.grant(
@@ -391,6 +401,21 @@ impl Permissions {
                 &[],
                 &["get"],
             );
+        }
+    }
+
+    /// Grants the permission to write the annotation by which the host recognizes a restored object. The host also works without it.
+    pub fn grant_marks(&mut self, configurator: &Configurator, watched: &WatchedResource) {
+        if configurator_core::restore::Keeps::of(configurator).is_some() {
+            for scope in watched_scopes(configurator, watched) {
+                self.grant(
+                    &scope,
+                    &configurator.watch.group,
+                    &watched.plural,
+                    &[],
+                    &["patch"],
+                );
+            }
         }
     }
 

@@ -112,6 +112,7 @@ pub(super) struct Entry {
     pub(super) key: StateKey,
     /// True if the member is a Job that has completed the entry's object.
     pub(super) has_completed: bool,
+    configurator: String,
 }
 
 /// The outcome of an action.
@@ -171,6 +172,7 @@ impl PreparedAction {
                     receipt: live.stored.receipts.get(&member?.nonce),
                     key: desired.key.clone(),
                     has_completed: live.has_completed(key),
+                    configurator: live.stored.configurator.clone(),
                 });
                 match uid {
                     None => PreparedStep::Create(prepared),
@@ -426,7 +428,7 @@ impl MemberActions<'_> {
         let marks = Marks {
             set: &entry.set,
             object_set: &entry.object_set,
-            configurator: &self.run.configurator().uid,
+            configurator: &entry.configurator,
             nonce: &entry.nonce,
             digest: &entry.digest,
         };

@@ -115,7 +115,10 @@ impl<'a> Update<'a> {
         is_drift: bool,
     ) -> Result<ActionOutcome, Fault> {
         let is_secret = self.member.0.group_kind() == ("", "Secret");
-        let mut attempt = Attempt::default();
+        let mut attempt = Attempt {
+            is_repair: is_drift,
+            ..Attempt::default()
+        };
         let copies_values = !self.declared.ignored_paths.is_empty()
             || prepared.has_replicas && ownership::omits_replicas(&self.object.to_value());
         if is_adopted || is_drift || is_secret || copies_values || self.entry.has_completed {
@@ -133,12 +136,6 @@ impl<'a> Update<'a> {
                 ));
             }
             attempt.keeps_admitted = true;
-            // A label of another Configurator comes from a restore, which is no drift.
-            let is_restored = marks::configurator_of(&attempt.live)
-                .is_some_and(|uid| uid != self.actions.run.configurator().uid);
-            attempt.is_repair = has_drifted || is_drift && !is_restored;
-        } else {
-            attempt.is_repair = is_drift;
         }
         if is_adopted {
             self.reassign(self.adopted_fields(&attempt.live), &mut attempt)
