@@ -21,8 +21,10 @@ use crate::partitions::records::{CLOSED, MARK, Records, WARNED_IN, key_of};
 use crate::shards::{Permit, Shards, changed};
 use crate::tenancy::namespaces::NamespaceSet;
 
-/// The delay before the host looks again after a failure or a removal, or while it waits for an administrator.
+/// The delay before the host looks again after a failure or a removal.
 const RECHECK_DELAY: Duration = Duration::from_secs(15);
+/// The interval of checks while a partition waits for an administrator.
+const WAIT_INTERVAL: Duration = Duration::from_mins(1);
 /// The interval of scans. A scan finds the partitions that a restore has added, and repeats the Events, which expire after an hour.
 const SCAN_INTERVAL: Duration = Duration::from_mins(50);
 
@@ -192,7 +194,7 @@ impl Cleaner<'_> {
             // A recreated namespace is opened at once, so that a mark that somebody adds later has no effect.
             if facts.is_held() {
                 warnings.insert((HELD, uid), held_message(name));
-                self.schedule_recheck(name);
+                self.schedule(name, self.host.clock.now().after(WAIT_INTERVAL));
             } else if !facts.partitions.is_empty() && !self.records.open(&facts).await? {
                 let message = format!(
                     "the server refused the annotation {MARK} on the Namespace {name}, so the host may not recognize it after a restore; the host needs the rule {{apiGroups: [\"\"], resources: [namespaces], resourceNames: [{name}], verbs: [patch]}}, which `configurator rbac` prints"
@@ -220,7 +222,7 @@ impl Cleaner<'_> {
                         "the host keeps the keys and secrets of the partition {name}/{uid} for a restored namespace; restore the Namespace and run `configurator restore`, or give them up with `configurator restore --new-namespace {name}`"
                     );
                     warnings.insert((UNCLAIMED, uid.clone()), message);
-                    self.schedule_recheck(name);
+                    self.schedule(name, self.host.clock.now().after(WAIT_INTERVAL));
                 }
                 Fate::Current | Fate::Unclaimed => {}
                 Fate::Expiring => {

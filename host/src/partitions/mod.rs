@@ -30,7 +30,7 @@ pub(crate) struct PartitionGate {
     is_running: AtomicBool,
     /// The last result for each existing namespace, with its uid.
     known: Mutex<BTreeMap<String, (String, Access)>>,
-    /// The namespaces that are newly held, or could not be marked.
+    /// The namespaces whose hold has started or ended, or that could not be marked.
     unreported: Mutex<BTreeSet<String>>,
     has_unreported: Notify,
 }
@@ -70,11 +70,12 @@ impl PartitionGate {
             Some(_) => Access::Open,
             None => self.open(name, uid).await?,
         };
-        match (before, access) {
+        if (before, access) == (Some(Access::Held), Access::Open) {
             // The carry-over may have brought back the state key of the backup.
-            (Some(Access::Held), Access::Open) => self.key.refresh().await?,
-            (None, Access::Held) => self.report(name),
-            _ => {}
+            self.key.refresh().await?;
+        }
+        if access != before.unwrap_or(Access::Open) {
+            self.report(name);
         }
         self.known
             .lock()
@@ -102,7 +103,7 @@ impl PartitionGate {
         self.has_unreported.notify_one();
     }
 
-    /// Waits for namespaces that need a warning.
+    /// Waits for namespaces whose warnings may have changed.
     pub(crate) async fn next_unreported(&self) -> BTreeSet<String> {
         self.has_unreported.notified().await;
         std::mem::take(&mut *self.unreported.lock())

@@ -53,7 +53,7 @@ pub(crate) use self::inventory::{
 pub(crate) use self::kinds::ServedKinds;
 pub(crate) use self::reconcile::SetRun;
 pub(crate) use self::registry::Sets;
-pub(crate) use self::stores::{Stores, moved_history, moved_mark, poll};
+pub(crate) use self::stores::{Stores, moved_mark, poll};
 pub(crate) use self::watches::{MemberEvent, MemberWatches, WatchOptions};
 
 /// Returns the paths of an entry that the host does not correct. The host validated them earlier.

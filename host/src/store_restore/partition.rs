@@ -12,7 +12,7 @@ use tokio::sync::OnceCell;
 use super::{Decisions, OnConflict};
 use crate::partitions::records::{CLOSED, COPIED, MARK, Records, SOURCE, key_of};
 use crate::seal::StateKey;
-use crate::sets::{moved_history, moved_mark};
+use crate::sets::moved_mark;
 use crate::sinks::configstore::{Condition, is_host_key};
 use crate::sinks::secretstore::{Secret, is_host_secret};
 
@@ -156,16 +156,11 @@ impl Planner<'_> {
             }
         }
         for old in names {
-            let Some(mut secret) = secrets.get(old).await? else {
+            let Some(secret) = secrets.get(old).await? else {
                 continue;
             };
             let relative = strip_partition(old);
             let name = to.secret(relative);
-            if let Some(key) = self.key
-                && let Some(history) = moved_history(key, [old, &name], &secret.value)?
-            {
-                secret.value = history;
-            }
             let found = secrets.get(&name).await?;
             let is_needed = match &found {
                 None => true,

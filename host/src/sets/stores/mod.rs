@@ -19,7 +19,7 @@ use configurator_core::partition::Partition;
 use configurator_core::request::ConfigVerb;
 use serde_json::{Map, Value, json};
 
-pub(crate) use self::moved::{moved_history, moved_mark};
+pub(crate) use self::moved::moved_mark;
 pub(crate) use self::poll::poll;
 pub(super) use self::requests::StoreRequests;
 use crate::seal::HostKey;

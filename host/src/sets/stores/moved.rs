@@ -1,14 +1,12 @@
-//! Adapts the marks and histories of sets that move to another partition.
+//! Adapts the mark of a member that moves to another partition.
 
 use configurator_core::desired::store_mark::{PREFIX, StoreMark};
-use configurator_core::document::Document;
 use configurator_core::fault::Fault;
 use configurator_core::partition::Partition;
 use serde_json::json;
 
 use super::{config_value, digested_text, text_of};
 use crate::seal::StateKey;
-use crate::sets::reconcile::invalid;
 use crate::sinks::configstore::ConfigStore;
 use crate::sinks::secretstore::SecretStore;
 
@@ -40,20 +38,4 @@ pub(crate) async fn moved_mark(
     let is_intact = key.verify(&[b"member", old.as_bytes(), text.as_bytes()], &mark.value);
     let value = key.seal(&[b"member", new.as_bytes(), text.as_bytes()]);
     Ok(is_intact.then(|| text_of(&StoreMark { value, ..mark })))
-}
-
-/// Returns the undo history with the name `from`, encrypted for the name `to`. Returns `None` for any other secret.
-pub(crate) fn moved_history(
-    key: &StateKey,
-    [from, to]: [&str; 2],
-    value: &Document,
-) -> Result<Option<Document>, Fault> {
-    let cipher = key.cipher(b"undo");
-    let Some(history) = cipher.open(from, &value.read::<String>().unwrap_or_default()) else {
-        return Ok(None);
-    };
-    let sealed = cipher.seal(to, &history).map_err(invalid)?;
-    Document::of(&sealed)
-        .map(Some)
-        .map_err(|error| invalid(error.to_string()))
 }
