@@ -7,7 +7,7 @@ use configurator_core::graph::entry::{OnExisting, OnImmutable};
 use configurator_core::graph::health::health;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::graph::observation::Health;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::applied::keyed_hash;
 use super::digests::digest_of_entry;
@@ -60,12 +60,15 @@ impl LiveSet {
     fn job_entry(&self, key: &MemberKey) -> Option<JobEntry> {
         let set = self.desired.as_ref().filter(|_| is_job(key))?;
         let (entry, compiled) = set.entry_of(key)?;
+        let mut object = object_of(entry)?.to_value();
+        // A restore changes the uid of the owner.
+        json_patch::merge(&mut object, &json!({"metadata": {"ownerReferences": null}}));
         Some(JobEntry {
             nonce: self.members.get(key)?.member.as_ref()?.nonce.clone(),
             digest: compiled.digest.clone(),
             earlier_digests: compiled.earlier_digests.clone(),
             is_create_only: entry.on_existing == OnExisting::CreateOnly,
-            object: keyed_hash(&set.key, &object_of(entry)?.to_value().to_string()),
+            object: keyed_hash(&set.key, &object.to_string()),
         })
     }
 
