@@ -250,7 +250,7 @@ mod tests {
 
     #[test]
     fn the_stored_form_is_stable() {
-        expect![""].assert_eq(&String::from(owned(&[json!({"ports": [{"port": 80}]})])));
+        expect!["LzsYdr5LpREa"].assert_eq(&String::from(owned(&[json!({"ports": [{"port": 80}]})])));
     }
 
     #[test]
