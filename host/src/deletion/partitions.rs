@@ -197,7 +197,7 @@ impl Cleaner<'_> {
                 self.schedule(name, self.host.clock.now().after(WAIT_INTERVAL));
             } else if !facts.partitions.is_empty() && !self.records.open(&facts).await? {
                 let message = format!(
-                    "the server refused the annotation {MARK} on the Namespace {name}, so the host may not recognize it after a restore; the host needs the rule {{apiGroups: [\"\"], resources: [namespaces], resourceNames: [{name}], verbs: [patch]}}, which `configurator rbac` prints"
+                    "the server refused the annotation {MARK} on the Namespace {name}, so the host may not recognize it after a restore; the host needs the rule {{apiGroups: [\"\"], resources: [namespaces], resourceNames: [{name}], verbs: [patch]}}, which `configurator rbac` prints, and admission must allow the change"
                 );
                 warnings.insert((UNMARKED, uid), message);
             }

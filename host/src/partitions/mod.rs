@@ -66,6 +66,15 @@ impl PartitionGate {
         if !self.is_enabled || before == Some(Access::Open) {
             return Ok(Access::Open);
         }
+        if !self.is_running.load(Ordering::SeqCst) {
+            // The user of a preview may lack the permissions of a host.
+            let is_held = self
+                .records
+                .read(name)
+                .await
+                .is_ok_and(|facts| facts.is_held());
+            return Ok(if is_held { Access::Held } else { Access::Open });
+        }
         let access = match self.records.config.get(&key_of(name, uid, HOME)).await? {
             Some(_) => Access::Open,
             None => self.open(name, uid).await?,
@@ -92,10 +101,11 @@ impl PartitionGate {
         if facts.is_held() {
             return Ok(Access::Held);
         }
-        if self.is_running.load(Ordering::SeqCst) && !self.records.open(&facts).await? {
+        let marked = self.records.open(&facts).await;
+        if !matches!(marked, Ok(true)) {
             self.report(name);
         }
-        Ok(Access::Open)
+        marked.map(|_| Access::Open)
     }
 
     fn report(&self, name: &str) {

@@ -132,7 +132,8 @@ impl Records {
                 .await,
         ) {
             Ok(_) => Ok(true),
-            Err(kube::Error::Api(_)) => Ok(false),
+            // RBAC answers with 403. Admission may use any of these codes.
+            Err(kube::Error::Api(status)) if matches!(status.code, 400 | 403 | 422) => Ok(false),
             Err(error) => Err(fault_of(
                 &format!("annotate the namespace {name}"),
                 true,

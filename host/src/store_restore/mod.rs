@@ -51,7 +51,7 @@ pub enum OnConflict {
 }
 
 /// The changes that a restore needs in the stores.
-pub struct StoreRestore {
+pub(crate) struct StoreRestore {
     records: Records,
     /// The other cluster to which the config store belongs.
     previous_owner: Option<String>,
@@ -66,7 +66,7 @@ impl StoreRestore {
     ///
     /// # Errors
     /// Fails if a read fails, if the config store belongs to another cluster, or if the state key of the backup is ambiguous.
-    pub async fn plan(
+    pub(crate) async fn plan(
         client: &Client,
         config: Arc<dyn ConfigStore>,
         secrets: Arc<dyn SecretStore>,
@@ -115,8 +115,7 @@ impl StoreRestore {
     }
 
     /// Describes each change in one line.
-    #[must_use]
-    pub fn steps(&self) -> Vec<String> {
+    pub(crate) fn steps(&self) -> Vec<String> {
         let owner = self
             .previous_owner
             .iter()
@@ -126,8 +125,7 @@ impl StoreRestore {
     }
 
     /// Describes each namespace that cannot be carried over, with the remedy.
-    #[must_use]
-    pub fn obstacles(&self) -> Vec<String> {
+    pub(crate) fn obstacles(&self) -> Vec<String> {
         self.obstacles
             .iter()
             .map(|(name, message)| format!("namespace {name}: {message}"))
@@ -148,7 +146,7 @@ impl StoreRestore {
     ///
     /// # Errors
     /// Fails if a write fails, or a value has changed since the plan.
-    pub async fn copy(&self) -> Result<(), Fault> {
+    pub(crate) async fn copy(&self) -> Result<(), Fault> {
         if self.previous_owner.is_some() {
             let cluster = self.records.cluster().await?;
             self.records.put(OWNER_KEY.to_owned(), &cluster).await?;
@@ -164,7 +162,7 @@ impl StoreRestore {
     ///
     /// # Errors
     /// Fails if a write fails.
-    pub async fn release(&self) -> Result<(), Fault> {
+    pub(crate) async fn release(&self) -> Result<(), Fault> {
         for transfer in &self.transfers {
             transfer.release(&self.records).await?;
         }

@@ -7,13 +7,15 @@ use configurator_core::document::Document;
 use configurator_core::layers::Write;
 use configurator_core::request::ObjectRef;
 use configurator_host::resource::get;
+use configurator_host::restore::{self, Options, Report};
 use configurator_host::sinks::secretstore::{STATE_KEY, Secret};
-use configurator_host::store_restore::{Decisions, OnConflict, StoreRestore};
+use configurator_host::store_restore::{Decisions, OnConflict};
 use configurator_tests::controlplane::{ControlPlane, ControlPlaneOptions};
 use configurator_tests::world::{Servers, StoreLocation, World, apply, until};
 use k8s_openapi::api::core::v1::{self as core, Namespace};
 use k8s_openapi::api::events::v1::Event;
 use kube::api::{Api, DeleteParams, ListParams, ObjectMeta, PostParams};
+use kube::client::Body;
 use serde_json::json;
 
 use super::create_team;
@@ -21,10 +23,13 @@ use super::partitions::{cross_partition_configurator, object, storing_configurat
 use super::scopes::with_teams;
 
 async fn cluster_store() -> Result<Servers> {
-    Ok(StoreLocation::default()
-        .open()
+    let servers = StoreLocation::default().open().await?;
+    // A host installs the definitions that the command lists.
+    World::start_on(servers.clone(), |builder| builder)
         .await?
-        .with_cluster_store("kube-system"))
+        .stop()
+        .await?;
+    Ok(servers.with_cluster_store("kube-system"))
 }
 
 fn restored(metadata: ObjectMeta) -> ObjectMeta {
@@ -66,25 +71,26 @@ async fn restore_store(from: &Servers, to: &Servers, selector: &str) -> Result<(
     Ok(())
 }
 
-async fn plan(servers: &Servers, decide: impl FnOnce(&mut Decisions)) -> Result<StoreRestore> {
-    let mut decisions = Decisions::default();
-    decide(&mut decisions);
-    Ok(StoreRestore::plan(
-        &servers.cluster.client,
-        servers.config.clone(),
-        servers.secrets.clone(),
-        &decisions,
-    )
-    .await?)
+async fn run(
+    servers: &Servers,
+    is_dry_run: bool,
+    decide: impl FnOnce(&mut Decisions),
+) -> Result<Report> {
+    let mut options = Options::default();
+    options.is_dry_run = is_dry_run;
+    decide(&mut options.stores);
+    let (config, secrets) = (servers.config.clone(), servers.secrets.clone());
+    Ok(restore::carry_over(&servers.cluster.client, config, secrets, &options).await?)
+}
+
+async fn plan(servers: &Servers, decide: impl FnOnce(&mut Decisions)) -> Result<Report> {
+    run(servers, true, decide).await
 }
 
 async fn carry_over(servers: &Servers, decide: impl Fn(&mut Decisions)) -> Result<()> {
-    let planned = plan(servers, &decide).await?;
-    assert_eq!(planned.obstacles(), [""; 0]);
-    planned.copy().await?;
-    planned.release().await?;
+    assert_eq!(run(servers, false, &decide).await?.obstacles, [""; 0]);
     let again = plan(servers, &decide).await?;
-    assert_eq!([again.steps(), again.obstacles()].concat(), [""; 0]);
+    assert_eq!([again.stores, again.obstacles].concat(), [""; 0]);
     Ok(())
 }
 
@@ -162,15 +168,31 @@ async fn a_namespace_that_arrives_before_the_store_waits_for_its_secrets() -> Re
     until_status(&world, "team-a", "PartitionHeld").await?;
     until_status(&world, "", "may have been restored").await?;
     until_warned(&world, "PartitionHeld", "held").await?;
-    assert!(plan(&new, |_| {}).await?.obstacles()[0].contains("may not be restored yet"));
+    assert!(plan(&new, |_| {}).await?.obstacles[0].contains("may not be restored yet"));
+
+    // A neighbor uses both stores meanwhile.
+    world.apply(&storing_configurator(Some("team-b"))).await?;
+    world.apply(&object("team-b")).await?;
+    let neighbors = format!(
+        "namespaces/team-b/{}/shared",
+        uid_of(&world, "team-b").await?
+    );
+    until("the neighbor's secret", || world.has_secret(&neighbors)).await?;
+    assert_eq!(world.keys().await?.len(), 1);
+    assert_eq!(
+        world
+            .metric("configurator_sink_parked")
+            .matches("} 1")
+            .count(),
+        0
+    );
 
     restore_store(&old, &new, "").await?;
-    let interrupted = plan(&new, |_| {}).await?;
+    assert_eq!(plan(&new, |_| {}).await?.stores.len(), 1);
     assert_eq!(password(&world).await?, None);
-    interrupted.copy().await?;
     carry_over(&new, |_| {}).await?;
     until("the tenant runs", || async {
-        Ok(world.keys().await?.len() == 1)
+        Ok(world.keys().await?.len() == 2)
     })
     .await?;
     assert_eq!(password(&world).await?, expected);
@@ -190,7 +212,11 @@ async fn a_deleted_namespace_can_be_restored_on_real_stores() -> Result<()> {
     })
     .await?;
     let servers = plane.info().servers().await?;
-    servers.config.claim("another").await?;
+    World::start_on(servers.clone(), |builder| builder)
+        .await?
+        .stop()
+        .await?;
+    put(&servers, "owner", "another").await?;
     let refusal = plan(&servers, |_| {}).await.err().context("no refusal")?;
     assert!(refusal.to_string().contains("--take-over-store"));
     carry_over(&servers, |decisions| decisions.takes_over_store = true).await?;
@@ -235,7 +261,7 @@ async fn a_copied_annotation_gives_a_tenant_nothing() -> Result<()> {
     backup.metadata.name = Some("other".to_owned());
     restore_namespace(&servers, backup).await?;
     let planned = plan(&servers, |decisions| decisions.matches_namespaces = true).await?;
-    assert_eq!((planned.steps().len(), planned.obstacles().len()), (0, 1));
+    assert_eq!((planned.stores.len(), planned.obstacles.len()), (0, 1));
     carry_over(&servers, |decisions| {
         decisions.new_namespaces = ["other".to_owned()].into()
     })
@@ -306,9 +332,9 @@ async fn a_namespace_in_use_needs_decisions_and_gets_late_entries() -> Result<()
         let partition = create_shop(&servers).await?;
         let name = format!("{partition}/password");
         servers.secrets.create(&name, Document::of(&"new")?).await?;
-        assert!(plan(&servers, |_| {}).await?.obstacles()[0].contains("--partition shop/old"));
+        assert!(plan(&servers, |_| {}).await?.obstacles[0].contains("--partition shop/old"));
         let matched = plan(&servers, |decisions| decisions.matches_namespaces = true).await?;
-        assert!(matched.obstacles()[0].contains("other values for the secret \"password\""));
+        assert!(matched.obstacles[0].contains("other values for the secret \"password\""));
         let decide = |decisions: &mut Decisions| {
             decisions.partitions.insert("shop".into(), "old".into());
             decisions.on_conflict = choice;
@@ -332,20 +358,70 @@ async fn a_namespace_in_use_needs_decisions_and_gets_late_entries() -> Result<()
 }
 
 #[tokio::test]
-async fn a_new_namespace_keeps_nothing_of_an_interrupted_copy() -> Result<()> {
-    let servers = with_foreign_partition().await?;
-    let name = format!("{}/password", create_shop(&servers).await?);
-    plan(&servers, |decisions| decisions.matches_namespaces = true)
-        .await?
-        .copy()
+async fn an_interrupted_copy_is_completed_or_discarded() -> Result<()> {
+    for (new_namespaces, secrets) in [(vec![], 2), (vec!["shop".to_owned()], 0)] {
+        let servers = with_foreign_partition().await?;
+        let partition = create_shop(&servers).await?;
+        put(
+            &servers,
+            &(partition.replace("namespaces", "partitions") + "/source"),
+            "old",
+        )
         .await?;
-    assert!(servers.secrets.get(&name).await?.is_some());
-    carry_over(&servers, |decisions| {
-        decisions.new_namespaces = ["shop".to_owned()].into()
-    })
-    .await?;
-    carry_over(&servers, |_| {}).await?;
-    assert_eq!(servers.secrets.get(&name).await?, None);
+        for prefix in ["namespaces/shop/old", &partition] {
+            servers
+                .secrets
+                .create(&format!("{prefix}/first"), Document::of(&1)?)
+                .await?;
+        }
+        carry_over(&servers, |decisions| {
+            decisions.new_namespaces.extend(new_namespaces.clone())
+        })
+        .await?;
+        carry_over(&servers, |_| {}).await?;
+        let names = servers.secrets.list().await?;
+        assert_eq!(
+            names
+                .iter()
+                .filter(|name| name.starts_with(&partition))
+                .count(),
+            secrets
+        );
+    }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_tenant_runs_if_its_namespace_cannot_be_marked() -> Result<()> {
+    for code in [403_u16, 500] {
+        let mut servers = cluster_store().await?;
+        let direct = servers.cluster.client.clone();
+        let refusing = tower::service_fn(move |request: http::Request<Body>| {
+            let direct = direct.clone();
+            async move {
+                if !request
+                    .uri()
+                    .to_string()
+                    .contains("fieldManager=configurator-partitions")
+                {
+                    return direct.send(request).await;
+                }
+                let body = json!({"kind": "Status", "status": "Failure", "code": code}).to_string();
+                Ok(http::Response::builder()
+                    .status(code)
+                    .body(Body::from(body.into_bytes()))
+                    .unwrap())
+            }
+        });
+        servers.cluster.client = kube::Client::new(refusing, "default");
+        let world = with_teams(servers).await?;
+        first_password(&world).await?;
+        match code {
+            403 => until_warned(&world, "NamespaceUnmarked", "unmarked").await?,
+            _ => assert_eq!(world.metric_sum("configurator_partitions", "unmarked"), 0),
+        }
+        world.stop().await?;
+    }
     Ok(())
 }
 
@@ -382,7 +458,7 @@ async fn the_state_key_survives_a_restore_that_skips_it() -> Result<()> {
         assert_eq!(&new.secrets.get(STATE_KEY).await?.unwrap().value, expected);
         // A key that was replaced on purpose does not return.
         set_key(&old, "c").await?;
-        assert_eq!(plan(&old, |_| {}).await?.steps(), [""; 0]);
+        assert_eq!(plan(&old, |_| {}).await?.stores, [""; 0]);
     }
     Ok(())
 }
