@@ -58,6 +58,11 @@
   live: [Job migrate: *done, Deployment web: {}]
   entries: [migrate recreate, notify recreate <- migrate web, web <- migrate, "record Takeover [] adopt"]
 
+- name: a restore, which omits completed tasks, changes no entry of a takeover
+  objects: [Job migrate: {hook: *pre}, Deployment web: {}]
+  record: {revision: "2", event: Takeover}
+  entries: [migrate recreate, web <- migrate, "record Takeover [] adopt"]
+
 - name: hooks sort by weight, name and kind, and an invalid weight is zero
   objects:
     - ConfigMap ten: {hook: *pre, weight: "10"}

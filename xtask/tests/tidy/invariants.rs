@@ -436,7 +436,7 @@ fn depends_indirectly(edges: &[(&str, &str)], from: &str, to: &str) -> bool {
     direct.any(|&(_, next)| edges.contains(&(next, to)) || depends_indirectly(edges, next, to))
 }
 
-/// Checks the arrows of the diagram against lines such as `host/cluster: core files tasks`.
+/// Checks the arrows of the diagram against lines such as `host/cluster: core tasks`.
 fn check_diagram(graph: &str) {
     let mut edges = Vec::new();
     for line in graph.lines().filter(|line| line.starts_with("host")) {
@@ -487,7 +487,7 @@ fn crates_depend_on_each_other_as_the_diagram_shows() {
         host/background:
         host/build: files wasmtime
         host/cli: apiserver background build console core etcd files guest host schema simulator store vault yaml
-        host/cluster: core network tasks yaml
+        host/cluster: core files network tasks yaml
         host/console: core files guest host yaml
         host/core:
         host/etcd: core files network sinks store

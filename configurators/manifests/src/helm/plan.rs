@@ -52,8 +52,8 @@ impl Plan {
             wanted.extend(called.iter().map(|(_, workload)| workload));
             (witnesses, read(objects, &wanted)?)
         };
-        let revision = application.map(|application| &*application.spec.revision);
         let recorded = application.filter(|_| !tasks.is_empty() && facts.refusal.is_none());
+        let revision = recorded.map(|application| &*application.spec.revision);
         let evidence = &witnesses | &indexes(objects, is_upgrade_task);
         let event = match &facts.record {
             Some(record) if Some(&*record.revision) == revision => record.event,

@@ -10,15 +10,17 @@ use crate::source::REVISION;
 /// The variable that stamps a Pod, whose annotations are mutable.
 const VARIABLE: &str = "CONFIGURATOR_HOOK_REVISION";
 
-/// Stamps a task, unless that would repeat a run that had no stamp.
+/// Stamps a task, unless that would repeat a run that had no stamp. `revision` is absent for a release without a record.
 pub(super) fn apply(task: &mut Object, live: Option<&Value>, event: Event, revision: Option<&str>) {
+    // A task from before the takeover is absent after a restore.
+    let is_new = event != Event::Takeover || revision.is_none();
     let revision = revision.filter(|_| Hook::of(task).is_some_and(|hook| hook.upgrade.is_some()));
     // An absent Job that expires may have run.
     let expires = task
         .content
         .pointer("/spec/ttlSecondsAfterFinished")
         .is_some_and(Value::is_number);
-    if event == Event::Upgrade && revision.is_some() || !expires && live.is_none_or(is_stamped) {
+    if event == Event::Upgrade && revision.is_some() || !expires && live.map_or(is_new, is_stamped) {
         // The server refuses a task that lacks the fields.
         let _ = match &*task.kind {
             "Pod" => stamp_pod(&mut task.content, revision),
