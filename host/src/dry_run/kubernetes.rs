@@ -5,13 +5,16 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use configurator_core::authorization::AuthorizedOperation;
+use configurator_core::desired::hand_edits::HandEdits;
 use configurator_core::desired::marks;
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
+use configurator_core::field_manager::is_set_manager;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::kubernetes_call::KubernetesCall;
 use configurator_core::request::{KubernetesRequest, KubernetesVerb, SinkName, api_version};
 use configurator_core::result::SinkResponse;
+use configurator_schema::builtin_defaults;
 use kube::Client;
 use kube::api::ApiResource;
 use serde_json::{Value, json};
@@ -226,7 +229,9 @@ impl DryRunKubernetes {
         // The server applied the write to the stored object instead of the planned one.
         if let (Some(stored), Some(planned)) = (&before, &earlier)
             && stored.get("kind") == planned.get("kind")
-            && !diff_objects(Some(stored), planned, false).is_empty()
+            && (!diff_objects(Some(stored), planned, false).is_empty()
+                || marks::set_of(stored).is_none()
+                    && returned.as_ref().and_then(marks::set_of).is_some())
         {
             return Ok(predict(call, earlier, Approximation::EarlierWrite));
         }
@@ -449,7 +454,11 @@ fn predict(call: &KubernetesCall, before: Option<Value>, approximation: Approxim
             // An operation may depend on a server default. If the patch fails, the object stays unchanged.
             Ok(operations) => drop(json_patch::patch(&mut object, &operations)),
             Err(_) => {
-                json_patch::merge(&mut object, &serde_json::from_str(body).unwrap_or_default())
+                let body = serde_json::from_str(body).unwrap_or_default();
+                match predict_member(call.request(), &body, &object) {
+                    Some(applied) => object = applied,
+                    None => json_patch::merge(&mut object, &body),
+                }
             }
         }
         object
@@ -459,6 +468,17 @@ fn predict(call: &KubernetesCall, before: Option<Value>, approximation: Approxim
         after,
         approximate: Some(approximation),
     }
+}
+
+/// Predicts the apply of a set's entry, which also removes the fields that the set has just taken over. Returns `None` for other writes.
+fn predict_member(request: &KubernetesRequest, body: &Value, before: &Value) -> Option<Value> {
+    marks::set_of(body)?;
+    let mut managers =
+        objects_at(before, "/metadata/managedFields").map(|entry| text(entry, "/manager"));
+    let manager = managers.find(|manager| is_set_manager(manager))?;
+    let mut after = HandEdits::new(body, before, manager).applied_without(&[]);
+    builtin_defaults(&request.group, &request.version, &request.kind, &mut after);
+    Some(after)
 }
 
 fn response(object: Option<&Value>, changed: bool) -> Result<SinkResponse, Fault> {

@@ -225,7 +225,6 @@ impl<'a> Update<'a> {
             self.object.to_value(),
             &super::ignored_paths(self.declared),
             live,
-            &self.manager,
         );
         if **named != *SetsSpec::default().adopted_managers {
             deployers.clear();
@@ -244,10 +243,10 @@ impl<'a> Update<'a> {
         is_adopted: bool,
         is_drift: bool,
     ) -> Result<bool, Fault> {
-        attempt.live = self.read().await?;
         if self.is_unchanged(&attempt.live) {
             return Ok(true);
         }
+        attempt.live = self.read().await?;
         let rollback =
             ownership::reclaim_from_rollback(&attempt.live, &self.manager).filter(|_| !is_adopted);
         attempt.is_repair |= self.reassign(rollback, attempt).await?;
@@ -354,7 +353,7 @@ impl<'a> Update<'a> {
             return self.send(self.object, None, false).await;
         }
         let (body, force) = (self.body(attempt), attempt.conflict.is_some());
-        match body == self.object.to_value() {
+        match self.declared.ignored_paths.is_empty() && body == self.object.to_value() {
             true => self.send(self.object, None, force).await,
             // A forced copy of an outdated value would undo the write of an autoscaler.
             false => {

@@ -10,12 +10,13 @@ use crate::projection::Projection;
 
 /// Returns the managers that own the selector, the containers or the data keys of `desired`, outside subresources. If it has none of these,
 /// returns those that own most of its content, or else most of its labels and annotations. The `ignored` fields do not count.
+///
+/// The set counts like any manager, so that a repeated adoption finds no further deployer.
 #[must_use]
 pub fn earlier_deployers<'a>(
     mut desired: Value,
     ignored: &Projection,
     live: &'a Value,
-    set: &str,
 ) -> BTreeSet<&'a str> {
     ignored.erase(&mut desired);
     let mut fields = ManagedField::all(live);
@@ -28,7 +29,9 @@ pub fn earlier_deployers<'a>(
         *step = "f:data";
     }
     fields.retain(|field| {
-        field.is_leaf && field.is_foreign(set) && find(&desired, &field.steps).is_some()
+        field.is_leaf
+            && text(field.record, "/subresource").is_empty()
+            && find(&desired, &field.steps).is_some()
     });
     let deployers = BTreeSet::from_iter(
         fields
@@ -121,7 +124,7 @@ mod tests {
             let mut live = managed(desired.clone(), &[(manager, &[path])]);
             live["metadata"]["managedFields"][0]["operation"] = json!(operation);
             assert_eq!(
-                earlier_deployers(desired.clone(), &ignored, &live, "set").contains("tool"),
+                earlier_deployers(desired.clone(), &ignored, &live).contains("tool"),
                 expected,
                 "{operation} {path}"
             );
@@ -139,8 +142,19 @@ mod tests {
             ],
         );
         assert_eq!(
-            earlier_deployers(desired, &Projection::default(), &live, "set"),
+            earlier_deployers(desired.clone(), &Projection::default(), &live),
             ["tool"].into()
+        );
+        let retried = managed(
+            desired.clone(),
+            &[
+                ("set", &["spec rules", "spec tls"]),
+                ("operator", &["spec class"]),
+            ],
+        );
+        assert_eq!(
+            earlier_deployers(desired, &Projection::default(), &retried),
+            ["set"].into()
         );
     }
 }

@@ -12,8 +12,9 @@ const MAIN: &str = "/spec/template/spec/containers/0";
 const IMAGE: &str = "/spec/template/spec/containers/0/image";
 
 /// Returns a patch of the main container.
-fn main_with(fields: Value) -> Value {
-    json!({"spec": {"template": {"spec": {"containers": [merged(json!({"name": "main"}), fields)]}}}})
+fn main_with(mut fields: Value) -> Value {
+    fields["name"] = json!("main");
+    json!({"spec": {"template": {"spec": {"containers": [fields]}}}})
 }
 
 fn app(container: Value, replicas: Option<u32>) -> Value {

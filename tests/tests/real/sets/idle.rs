@@ -64,8 +64,8 @@ on_both!(
         }).await?;
         scene.until_runs(runs).await?;
         scene.until_idle(1).await?;
-        // Expect one read, one write that conflicts with the other manager, and one write that reclaims the field.
-        assert_eq!(scene.world.metric_sum("configurator_requests_total", ""), requests + 3);
+        // Expect a read, a read of the field managers, a write that conflicts with the other manager, and one that reclaims the field.
+        assert_eq!(scene.world.metric_sum("configurator_requests_total", ""), requests + 4);
         assert_eq!(scene.events("DriftRepaired").await?.len(), 1);
         scene.world.stop().await
     }

@@ -56,7 +56,7 @@ async fn check_order(scene: Scene) -> Result<()> {
         .check_plan(scene.request_with_entries(entries), expect![[r#"
             ConfigMap NS/web
               create  ConfigMap NS/slow (entry "slow")
-              adopt   ConfigMap NS/free (entry "free")
+              adopt   ConfigMap NS/free (entry "free"; approximate: it follows another write to the object)
               delete  ConfigMap NS/frozen (entry "frozen" changes an immutable field)
               create  ConfigMap NS/frozen (entry "frozen"; approximate: it follows another write to the object)
               wait    ConfigMap NS/slow (it must become ready)
@@ -300,7 +300,39 @@ on_both!(
     check_repeated_writes
 );
 
+async fn check_adoption_removals(scene: Scene) -> Result<()> {
+    scene.apply_until_ready(json!([entry("a", "1")])).await?;
+    let earlier = merged(
+        entry("free", "1")["object"].take(),
+        json!({"data": {"old": "x"}}),
+    );
+    let api = scene.api("v1", "ConfigMap").await?;
+    api.patch(
+        "free",
+        &PatchParams::apply("some-tool"),
+        &Patch::Apply(earlier),
+    )
+    .await?;
+    for text in ["1", "2"] {
+        let adopted = merged(entry("free", text), json!({"onExisting": "adopt"}));
+        let preview = scene
+            .world
+            .previewer
+            .plan(scene.request_with_entries(json!([adopted])))
+            .await?;
+        assert!(scene.render(&preview).contains("/data/old"), "{preview:?}");
+    }
+    scene.world.stop().await
+}
+on_both!(
+    a_plan_shows_what_an_adoption_removes,
+    check_adoption_removals
+);
+
 async fn check_adoption_conflict(scene: Scene) -> Result<()> {
+    scene
+        .configure(|object| object["spec"]["sets"] = json!({"adoptedManagers": ["kubectl"]}))
+        .await?;
     scene.apply_until_ready(json!([entry("a", "1")])).await?;
     let api = scene.api("v1", "ConfigMap").await?;
     for manager in ["kubectl", "autoscaler"] {
