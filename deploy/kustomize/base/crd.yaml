@@ -1805,8 +1805,8 @@ spec:
                 type: string
               sets:
                 description: |-
-                  Lets handlers return a desired set: the objects that should exist for the watched object. You cannot use sets with batches. Pods,
-                  Nodes and Namespaces cannot own a set, because the host adds no finalizers to them.
+                  Lets handlers return a desired set: the objects that should exist for the watched object. You cannot use sets with batches. Pods
+                  and Nodes cannot own a set, because the host adds no finalizers to them.
                 nullable: true
                 properties:
                   adoptedManagers:
@@ -1821,7 +1821,8 @@ spec:
                     description: |-
                       The field managers whose fields the set takes over when an object becomes a member through `on-existing: adopt`. `*` matches any
                       number of characters. The host removes fields that these managers have set and that the entry does not mention. Other managers keep
-                      their fields. Defaults to the managers of kubectl, Helm, and sets that have released the object.
+                      their fields. The default list also stands for any manager that owns the entry's selector, containers or data keys. Any other list is
+                      exact.
                     items:
                       type: string
                     maxItems: 64
@@ -2295,10 +2296,8 @@ spec:
               message: "sets are not valid with batches: a set belongs to one object"
               rule: "!has(self.sets) || !has(self.chain) || !has(self.chain.batch)"
             - fieldPath: .sets
-              message: >-
-                Pods, Nodes and Namespaces cannot own a set, because the host adds no
-                finalizers to them
-              rule: "!has(self.sets) || !(self.watch.apiVersion == 'v1' && self.watch.kind in ['Pod', 'Node', 'Namespace'])"
+              message: Pods and Nodes cannot own a set, because the host adds no finalizers to them
+              rule: "!has(self.sets) || !(self.watch.apiVersion == 'v1' && self.watch.kind in ['Pod', 'Node'])"
           status:
             description: The state of a Configurator, as its hosts report it.
             nullable: true
@@ -4706,8 +4705,8 @@ spec:
                 type: string
               sets:
                 description: |-
-                  Lets handlers return a desired set: the objects that should exist for the watched object. You cannot use sets with batches. Pods,
-                  Nodes and Namespaces cannot own a set, because the host adds no finalizers to them.
+                  Lets handlers return a desired set: the objects that should exist for the watched object. You cannot use sets with batches. Pods
+                  and Nodes cannot own a set, because the host adds no finalizers to them.
                 nullable: true
                 properties:
                   adoptedManagers:
@@ -4722,7 +4721,8 @@ spec:
                     description: |-
                       The field managers whose fields the set takes over when an object becomes a member through `on-existing: adopt`. `*` matches any
                       number of characters. The host removes fields that these managers have set and that the entry does not mention. Other managers keep
-                      their fields. Defaults to the managers of kubectl, Helm, and sets that have released the object.
+                      their fields. The default list also stands for any manager that owns the entry's selector, containers or data keys. Any other list is
+                      exact.
                     items:
                       type: string
                     maxItems: 64
@@ -5196,10 +5196,8 @@ spec:
               message: "sets are not valid with batches: a set belongs to one object"
               rule: "!has(self.sets) || !has(self.chain) || !has(self.chain.batch)"
             - fieldPath: .sets
-              message: >-
-                Pods, Nodes and Namespaces cannot own a set, because the host adds no
-                finalizers to them
-              rule: "!has(self.sets) || !(self.watch.apiVersion == 'v1' && self.watch.kind in ['Pod', 'Node', 'Namespace'])"
+              message: Pods and Nodes cannot own a set, because the host adds no finalizers to them
+              rule: "!has(self.sets) || !(self.watch.apiVersion == 'v1' && self.watch.kind in ['Pod', 'Node'])"
           status:
             description: The state of a Configurator, as its hosts report it.
             nullable: true
@@ -7385,7 +7383,7 @@ spec:
               state:
                 default: ""
                 description: |-
-                  The state of the set: Progressing, Ready, Failed, Unconfirmed, Suspended, Drifted, Deleting or Kept. Unconfirmed means that a large
+                  The state of the set: Progressing, Ready, Failed, Unconfirmed, Suspended, Drifted, Deleting or Kept. Unconfirmed means that a
                   prune needs your confirmation. Kept means that the termination policy blocks the deletion.
                 type: string
               waitingFor:
