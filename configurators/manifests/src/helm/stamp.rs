@@ -20,7 +20,8 @@ pub(super) fn apply(task: &mut Object, live: Option<&Value>, event: Event, revis
         .content
         .pointer("/spec/ttlSecondsAfterFinished")
         .is_some_and(Value::is_number);
-    if event == Event::Upgrade && revision.is_some() || !expires && live.map_or(is_new, is_stamped) {
+    if event == Event::Upgrade && revision.is_some() || !expires && live.map_or(is_new, is_stamped)
+    {
         // The server refuses a task that lacks the fields.
         let _ = match &*task.kind {
             "Pod" => stamp_pod(&mut task.content, revision),
