@@ -55,7 +55,8 @@ pub(crate) fn validate(
     }
 }
 
-fn admitting(server: &Inner, call: &Call) -> Option<Arc<dyn Webhooks>> {
+/// Returns the webhooks, if this write needs them.
+pub(crate) fn admitting(server: &Inner, call: &Call) -> Option<Arc<dyn Webhooks>> {
     let webhooks = server.webhooks.get()?;
     (call.path.subresource.is_none() && webhooks.admits(&call.resource.group, &call.resource.kind))
         .then_some(webhooks)

@@ -169,6 +169,8 @@ pub(crate) fn change(
         admission::prepare_update(server, resource, old, &mut desired)?;
     }
     create::set_defaults(resource, &mut desired);
+    // The writer owns the changes that it sent, and none that a webhook makes.
+    let unmutated = dynamic_admission::admitting(server, call).map(|_| desired.clone());
     create::mutate(server, call, &mut desired, Some(old))?;
     if &*resource.storage == crd::STORAGE {
         crd::prepare_update(server, old, &mut desired, call.now());
@@ -207,7 +209,14 @@ pub(crate) fn change(
                 sent_fields.unwrap_or_default(),
             );
         }
-        create::record_ownership(call, Some(old), &mut desired, part);
+        match unmutated {
+            None => create::record_ownership(call, Some(old), &mut desired, part),
+            Some(mut sent) => {
+                move_managed_fields(&mut desired, &mut sent);
+                create::record_ownership(call, Some(old), &mut sent, part);
+                move_managed_fields(&mut sent, &mut desired);
+            }
+        }
     } else {
         object::set_meta(
             &mut desired,
@@ -226,6 +235,11 @@ pub(crate) fn change(
         return Ok(WriteAction::Keep);
     }
     Ok(put_or_finish(resource, desired))
+}
+
+fn move_managed_fields(from: &mut Value, to: &mut Value) {
+    let fields = object::metadata_mut(from).remove("managedFields");
+    object::set_meta(to, "managedFields", fields.unwrap_or_default());
 }
 
 /// Returns the etcd key under which a Kubernetes server would store the object.

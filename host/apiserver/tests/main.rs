@@ -18,3 +18,4 @@ mod robustness;
 mod support;
 mod verbs;
 mod watch;
+mod webhooks;
