@@ -8,7 +8,7 @@ use configurator_host::objects::{api_for, if_exists, text};
 use configurator_host::sinks::secretstore::SecretStore;
 use configurator_tests::polling;
 use configurator_tests::world::WAIT_TIMEOUT;
-use kube::api::{ApiResource, ListParams, Patch, PatchParams, PostParams};
+use kube::api::{ApiResource, DynamicObject, ListParams, Patch, PatchParams, PostParams};
 use kube::{Client, Discovery};
 use serde_json::{Value, json};
 
@@ -57,10 +57,7 @@ impl Backup {
         resources.sort_by_key(|(resource, _)| (rank(resource), resource.plural.clone()));
         let mut items = Vec::new();
         for (resource, _) in resources {
-            for object in api_for(client.clone(), &resource, "")
-                .list(&ListParams::default())
-                .await?
-            {
+            for object in list(client, &resource).await? {
                 let mut object = json!(object);
                 object["apiVersion"] = json!(resource.api_version);
                 object["kind"] = json!(resource.kind);
@@ -188,6 +185,20 @@ pub async fn passwords(store: &dyn SecretStore) -> Result<BTreeSet<(String, Stri
         }
     }
     Ok(found)
+}
+
+/// Lists a resource. A real server refuses the first list of a custom resource while it fills its cache.
+async fn list(client: &Client, resource: &ApiResource) -> Result<Vec<DynamicObject>> {
+    let (api, mut objects) = (api_for(client.clone(), resource, ""), Vec::new());
+    let is_listed = async || {
+        match api.list(&ListParams::default()).await {
+            Err(kube::Error::Api(status)) if status.code == 429 => return Ok(false),
+            listed => objects = listed?.items,
+        }
+        Ok(true)
+    };
+    polling::until(&resource.plural, WAIT_TIMEOUT, is_listed).await?;
+    Ok(objects)
 }
 
 fn rank(resource: &ApiResource) -> usize {

@@ -25,8 +25,13 @@ const ONCE: usize = 6;
 #[derive(Clone, Copy, PartialEq)]
 enum Variant {
     Ordered,
-    Shuffled { seed: u64 },
+    Shuffled {
+        seed: u64,
+    },
+    /// The program of `3c31281c` makes the objects, and today's runs during the backup.
     Upgraded,
+    /// That program also runs during the backup, so the command must precede the hosts.
+    Released,
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -44,6 +49,11 @@ async fn a_shuffled_restore_under_running_hosts_loses_nothing() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn objects_of_a_release_are_restorable_after_the_upgrade() {
     play(Variant::Upgraded).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn objects_of_a_release_are_restorable_from_its_own_backup() {
+    play(Variant::Released).await;
 }
 
 async fn play(variant: Variant) {
@@ -68,14 +78,23 @@ async fn play(variant: Variant) {
         }
     }
     let restored = members(&scene).await;
-    if scene.hosts.is_empty() {
+    // In two variants, the tenant's Namespace does not name its earlier uid.
+    let command = match variant {
+        Variant::Ordered | Variant::Upgraded => RESTORE.to_owned(),
+        Variant::Shuffled { .. } | Variant::Released => format!("{RESTORE} --match-namespaces"),
+    };
+    if variant == Variant::Released {
+        eprintln!("{}", scene.shell(&command));
         scene.start().await;
+    } else {
+        if scene.hosts.is_empty() {
+            scene.start().await;
+        }
+        check_holds(&scene).await;
+        check_dry_run(&scene, &command).await;
+        assert_eq!(endpoint.count("/"), requests);
+        eprintln!("{}", scene.shell(&command));
     }
-    check_holds(&scene).await;
-    check_dry_run(&scene).await;
-    assert_eq!(endpoint.count("/"), requests);
-
-    eprintln!("{}", scene.shell(RESTORE));
     scene
         .until_requests("/register/", registrations + COUNT)
         .await;
@@ -99,7 +118,8 @@ async fn play(variant: Variant) {
     scene.start().await;
     scene.begin_rollout("3", COUNT).await;
     finish_rollout(&scene, "3").await;
-    scene.shell("kubectl exec $POD -- configurator undo shops default/a-shop-1 --to 1 --yes");
+    let undo = "kubectl exec $POD -- configurator undo shops default/a-shop-1 --to 1 --yes";
+    eprintln!("{}", scene.shell(undo));
     scene
         .until_fields(
             "/api/v1/configmaps?fieldSelector=metadata.name=a-shop-1-second",
@@ -128,7 +148,7 @@ async fn back_up(endpoint: &Endpoint, variant: Variant) -> (Backup, BTreeSet<(St
     let cluster = Cluster::private(&ControlPlaneOptions::CLUSTER).await;
     let mut scene = Scene::with_workloads(&cluster, endpoint.clone(), WORKLOADS);
     let current = scene.node.program.clone();
-    if variant == Variant::Upgraded {
+    if let Variant::Upgraded | Variant::Released = variant {
         scene.node.program = guests::cache()
             .unwrap()
             .join("released-3c31281c/configurator");
@@ -223,7 +243,7 @@ async fn check_holds(scene: &Scene<'_>) {
 }
 
 /// Checks that a dry run names each object, under an account that can only read.
-async fn check_dry_run(scene: &Scene<'_>) {
+async fn check_dry_run(scene: &Scene<'_>, command: &str) {
     scene.shell(
         "kubectl create serviceaccount reader
         kubectl create clusterrole reader --verb get,list --resource '*.*'
@@ -233,7 +253,7 @@ async fn check_dry_run(scene: &Scene<'_>) {
         .cluster
         .kubeconfig("default", &scene.cluster.token("default", "reader"));
     std::fs::write(scene.path("reader"), kubeconfig).unwrap();
-    let printed = scene.shell(&format!("KUBECONFIG=reader; {RESTORE} --dry-run"));
+    let printed = scene.shell(&format!("KUBECONFIG=reader; {command} --dry-run"));
     for name in scene.fields(super::THINGS, "/metadata/name").await {
         assert!(
             printed.contains(name.as_str().unwrap()),

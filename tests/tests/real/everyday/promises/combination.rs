@@ -83,6 +83,11 @@ impl Combination {
         self.dependencies || self.requeue || self.schedule != Schedule::None
     }
 
+    /// Returns whether the host keeps state for a Site. Otherwise, it runs a restored Site at once.
+    pub fn has_state(&self) -> bool {
+        self.set || self.endpoint || !self.finalizer
+    }
+
     pub fn kind(&self) -> (&'static str, &'static str) {
         let kind = if self.tenant {
             "Configurator"

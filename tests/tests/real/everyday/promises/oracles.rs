@@ -53,7 +53,7 @@ pub enum Promise {
     UnchangedEntryKeepsItsMember,
     /// What admission made of a write causes no repair and no Event, also after a restart.
     AdmissionIsNotDrift,
-    /// A condition reports restored objects until an administrator carries them over.
+    /// A condition and an alert report restored objects until an administrator carries them over.
     RestoreIsHeld,
     /// A restore repeats no effect, writes no workload, generates no secret and runs no cleanup.
     RestoreLosesNothing,
@@ -212,7 +212,7 @@ pub async fn check_missed_tick(scene: &mut Scene) -> Result<()> {
     Ok(())
 }
 
-async fn ticks_of_jobs(scene: &Scene, site: &str) -> Result<Vec<Timestamp>> {
+pub async fn ticks_of_jobs(scene: &Scene, site: &str) -> Result<Vec<Timestamp>> {
     let jobs = scene.generated(site, "job").await?.into_iter();
     jobs.map(|mut job| Ok(serde_json::from_value(job.data["data"]["tick"].take())?))
         .collect()

@@ -50,7 +50,10 @@ impl Restore {
         }
     }
 
-    pub async fn perform(self, scene: &mut Scene) -> Result<()> {
+    pub async fn perform(mut self, scene: &mut Scene) -> Result<()> {
+        if !scene.combination.has_state() {
+            self.hosts_start = Moment::AfterCommand;
+        }
         let journal = scene.journal.clone();
         let backup = self.back_up(scene).await?;
         let secrets = passwords(&*scene.stage.servers.secrets).await?;
@@ -87,6 +90,11 @@ impl Restore {
         let check = |holds, evidence: &str| {
             journal.check(Promise::RestoreLosesNothing, holds, || evidence.into())
         };
+        let is_silent = async || {
+            ensure!(!is_alerting(scene), "an alert outlasts the hold");
+            Ok(())
+        };
+        eventually(scene, Promise::RestoreIsHeld, is_silent).await;
         let found = children(scene).await?;
         for (name, child) in &restored {
             check(
@@ -110,6 +118,13 @@ impl Restore {
             check(
                 idempotency_keys(scene) == keys,
                 "a request has a new idempotency key",
+            );
+        }
+        if scene.combination.schedule == Schedule::Only {
+            let ticks = oracles::ticks_of_jobs(scene, scene.revisions[0].0).await?;
+            check(
+                BTreeSet::from_iter(&ticks).len() == ticks.len(),
+                "a tick has a second job",
             );
         }
 
@@ -191,7 +206,14 @@ async fn is_held(scene: &Scene) -> Result<()> {
         "the status is {}",
         configurator["status"]
     );
+    ensure!(is_alerting(scene), "no alert fires");
     Ok(())
+}
+
+fn is_alerting(scene: &Scene) -> bool {
+    scene.metric("configurator_objects_restored", "")
+        + scene.metric("configurator_partitions", "held")
+        > 0
 }
 
 /// Returns the uid and the content of each object that the handler has asked for.

@@ -326,6 +326,14 @@ impl Scene {
         Ok(objects.iter().map(|object| json!(object)).collect())
     }
 
+    /// Sums the series that contain `part` over all hosts.
+    pub fn metric(&self, name: &str, part: &str) -> u64 {
+        self.hosts
+            .iter()
+            .map(|(_, world)| world.metric_sum(name, part))
+            .sum()
+    }
+
     pub async fn configurator(&self) -> Result<Value> {
         self.stage
             .get(self.combination.kind(), &self.stage.namespace)
