@@ -236,7 +236,7 @@ impl LazyObject {
             .filter(|_| self.has_finalizer(finalizer) || configurator.has_namespace_sets());
         let is_cancelled = configurator.machine.is_some() && self.is_cancelled();
         let mut metadata = self.metadata.take().unwrap_or_default();
-        configurator_core::restore::hide_marks(&mut metadata);
+        configurator_core::restore::hide_marks(&mut metadata, &configurator.key);
         let generation = metadata
             .get("generation")
             .filter(|_| configurator.status_conditions)

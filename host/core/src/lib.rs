@@ -47,6 +47,7 @@ pub mod pipeline;
 pub mod plan;
 pub mod projection;
 pub mod queue;
+#[doc(hidden)]
 pub mod restore;
 pub mod retry;
 pub mod ring;

@@ -15,6 +15,9 @@ use crate::time::Timestamp;
 
 /// The value of the annotation with which a person declares an object new.
 pub const NEW: &str = "new";
+/// The label that Velero puts on each object that it restores.
+pub const RESTORE_LABEL: &str = "velero.io/restore-name";
+const BACKUP_LABEL: &str = "velero.io/backup-name";
 const DOMAIN: &str = "identity.configurator.dev/";
 
 /// The uids under which the host stores its records of an object.
@@ -79,9 +82,7 @@ impl Signs {
         match &self.claim {
             Claim::New => false,
             Claim::Marked(mark) => mark.identity != self.own || mark.is_carried,
-            Claim::Unmarked => {
-                self.was_handled || self.has_restore_label && self.keeps == Keeps::Machine
-            }
+            Claim::Unmarked => self.was_handled || self.has_restore_label,
         }
     }
 
@@ -223,14 +224,27 @@ pub fn annotation(ObjectRef { namespace, name }: &ObjectRef) -> String {
 }
 
 /// Removes the marks of all Configurators from metadata, so that they start no run and no handler copies them to a workload.
-pub fn hide_marks(metadata: &mut Value) {
+/// Also removes Velero's labels if the object was carried over for this Configurator.
+pub fn hide_marks(metadata: &mut Value, configurator: &ObjectRef) {
+    let mark = metadata
+        .get("annotations")
+        .and_then(|all| all.get(annotation(configurator))?.as_str());
+    if mark.is_some_and(|mark| mark.split(',').nth(2) == Some("carried")) {
+        hide(metadata, "labels", |name| {
+            [RESTORE_LABEL, BACKUP_LABEL].contains(&name)
+        });
+    }
+    hide(metadata, "annotations", |name| name.contains(DOMAIN));
+}
+
+fn hide(metadata: &mut Value, field: &str, is_hidden: impl Fn(&str) -> bool) {
     if let Value::Object(fields) = metadata
-        && let Some(Value::Object(annotations)) = fields.get_mut("annotations")
-        && !annotations.is_empty()
+        && let Some(Value::Object(texts)) = fields.get_mut(field)
+        && !texts.is_empty()
     {
-        annotations.retain(|name, _| !name.contains(DOMAIN));
-        if annotations.is_empty() {
-            fields.retain(|name, _| name != "annotations");
+        texts.retain(|name, _| !is_hidden(name));
+        if texts.is_empty() {
+            fields.retain(|name, _| name != field);
         }
     }
 }
@@ -371,6 +385,7 @@ mod tests {
                 Missing,
                 true,
             ),
+            ("before its first run", "", "label", Set, earlier(), true),
             ("never handled", "", "label", Machine, Missing, false),
             ("malformed", "../u,c0,first,,n/a", "", Set, Missing, false),
         ] {
@@ -387,8 +402,19 @@ mod tests {
 
     #[test]
     fn hidden_marks_leave_no_empty_map() {
-        let mut metadata = json!({"annotations": {"n.identity.configurator.dev/c": "new"}});
-        hide_marks(&mut metadata);
-        assert_eq!(metadata, json!({}));
+        let configurator = ObjectRef {
+            namespace: "n".into(),
+            name: "c".into(),
+        };
+        let labels = json!({RESTORE_LABEL: "r", BACKUP_LABEL: "b"});
+        for (mark, expected) in [
+            ("new", json!({"labels": labels})),
+            ("u,c,carried,,n/a", json!({})),
+        ] {
+            let mut metadata =
+                json!({"labels": labels, "annotations": {annotation(&configurator): mark}});
+            hide_marks(&mut metadata, &configurator);
+            assert_eq!(metadata, expected);
+        }
     }
 }

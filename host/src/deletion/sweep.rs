@@ -118,6 +118,8 @@ pub(crate) async fn sweep(host: Arc<HostContext>, is_thorough: bool) {
                     .await?;
             }
         }
+        let has_missing = !recorded.owners.is_subset(&existing.owners);
+        let is_restoring = has_missing && has_held_objects(&host).await?;
         for owner in &recorded.owners {
             let Ok(permit) = Shards::permit(host.shards.as_ref(), owner) else {
                 continue;
@@ -127,6 +129,7 @@ pub(crate) async fn sweep(host: Arc<HostContext>, is_thorough: bool) {
             match (existing.owners.contains(owner), retired.get(owner)) {
                 (true, None) => {}
                 (true, Some(_)) => records.resume(fences).await?,
+                (false, _) if is_restoring => {}
                 (false, None) => retire(&host, owner).await?,
                 (false, Some(since)) => {
                     if host.clock.now() >= since.after(host.settings.state_retention) {
@@ -140,6 +143,26 @@ pub(crate) async fn sweep(host: Arc<HostContext>, is_thorough: bool) {
     if let Err(fault) = sweeping.await {
         tracing::warn!(%fault, "the data of deleted Configurators could not be removed; the host retries at its next start");
     }
+}
+
+/// Returns whether any host holds restored objects, which may need the records of a missing Configurator.
+async fn has_held_objects(host: &HostContext) -> Result<bool, Fault> {
+    for kind in [
+        ApiResource::erase::<ClusterConfigurator>(&()),
+        ApiResource::erase::<Configurator>(&()),
+    ] {
+        let listed = objects::api_for(host.client.clone(), &kind, "")
+            .list(&ListParams::default())
+            .await;
+        let listed = listed.map_err(|error| fault_of("the Configurators", false, &error))?;
+        let mut failures = listed
+            .iter()
+            .flat_map(|found| objects::items(&found.data, "/status/failures"));
+        if failures.any(|failure| objects::text(failure, "/kind") == crate::report::RESTORED) {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 async fn list_configurators(host: &HostContext) -> Result<Names, Fault> {

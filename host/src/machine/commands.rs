@@ -218,9 +218,9 @@ pub(crate) async fn report_outcome(
     patch_status(client, &command.key, &body).await;
 }
 
-/// Refuses the unfinished Commands for a restored object, unless they state its current uid. A restored Command has lost its status, and
+/// Deletes the unfinished Commands for a restored object, unless they state its current uid. A restored Command has lost its status, and
 /// would take effect again.
-pub(crate) async fn refuse_restored(
+pub(crate) async fn delete_restored(
     client: &Client,
     configurator: &ObjectRef,
     object: &ObjectRef,
@@ -229,9 +229,6 @@ pub(crate) async fn refuse_restored(
     let api: Api<Stored<Command>> =
         Api::namespaced(client.clone(), companion_namespace(&object.namespace));
     let failed = |error| fault_of("the Commands", true, &error);
-    let message = "the object was restored from a backup, and may have executed this Command before; create the Command again if you still need it";
-    let patch =
-        Patch::Merge(json!({"status": {"phase": CommandPhase::Refused, "message": message}}));
     for Stored(command) in api
         .list(&kube::api::ListParams::default())
         .await
@@ -243,10 +240,10 @@ pub(crate) async fn refuse_restored(
             && target.uid.as_deref() != Some(uid)
             && finished(&command).is_none()
         {
-            let patched = api
-                .patch_status(&command.name_any(), &PatchParams::default(), &patch)
+            let deleted = api
+                .delete(&command.name_any(), &DeleteParams::default())
                 .await;
-            crate::objects::if_exists(patched).map_err(failed)?;
+            crate::objects::if_exists(deleted).map_err(failed)?;
         }
     }
     Ok(())

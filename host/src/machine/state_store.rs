@@ -578,7 +578,7 @@ impl StateStore {
             metadata.remove("managedFields");
         }
         if let Some(metadata) = object.get_mut("metadata") {
-            configurator_core::restore::hide_marks(metadata);
+            configurator_core::restore::hide_marks(metadata, &configurator.key);
         }
         configurator.watch.fields.apply(&mut object);
         Document::of(&object).map_err(|error| {

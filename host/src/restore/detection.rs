@@ -7,7 +7,7 @@ use configurator_core::configurator::Configurator;
 use configurator_core::fault::Fault;
 use configurator_core::field_manager;
 use configurator_core::request::ObjectRef;
-use configurator_core::restore::{Claim, Identity, Keeps, Records, Signs, Verdict};
+use configurator_core::restore::{Claim, Identity, Keeps, RESTORE_LABEL, Records, Signs, Verdict};
 use kube::Client;
 use parking_lot::Mutex;
 
@@ -22,8 +22,8 @@ use crate::sets::InventoryStore;
 use crate::sinks::configstore::ConfigStore;
 use crate::watched::LazyObject;
 
-/// The label that Velero puts on each object that it restores.
-const RESTORE_LABEL: &str = "velero.io/restore-name";
+/// The identities under which each name has records.
+type Namesakes = HashMap<ObjectRef, Vec<Identity>>;
 
 /// Detects the restored objects of one Configurator.
 pub(crate) struct Detector {
@@ -35,8 +35,8 @@ pub(crate) struct Detector {
     pub(super) inventories: Option<InventoryStore>,
     states: Option<StateRecords>,
     keeps: Keeps,
-    /// The identities that the last search by name has found. They save a search for each further object of a backup without marks.
-    namesakes: Mutex<HashMap<ObjectRef, Vec<Identity>>>,
+    /// The namespace and the result of the last search by name. They save a search for each further object of a backup without marks.
+    namesakes: Mutex<Option<(String, Namesakes)>>,
 }
 
 impl Detector {
@@ -140,17 +140,13 @@ impl Detector {
         object: &ObjectRef,
         own: &Identity,
     ) -> Result<Option<Identity>, Fault> {
-        let take = || {
-            self.namesakes
-                .lock()
-                .remove(object)?
-                .into_iter()
-                .find(|found| found != own)
-        };
-        if let Some(found) = take() {
-            return Ok(Some(found));
+        let find = |all: &Namesakes| all.get(object)?.iter().find(|found| *found != own).cloned();
+        if let Some((namespace, all)) = &*self.namesakes.lock()
+            && *namespace == object.namespace
+        {
+            return Ok(find(all));
         }
-        let mut found = HashMap::<ObjectRef, Vec<Identity>>::new();
+        let mut found = Namesakes::new();
         if let Some(inventories) = &self.inventories {
             for (key, identity) in inventories.owners(&object.namespace).await? {
                 found.entry(key).or_default().push(identity);
@@ -164,12 +160,13 @@ impl Detector {
                     .push(self.origins.current(&uid));
             }
         }
-        *self.namesakes.lock() = found;
-        Ok(take())
+        let namesake = find(&found);
+        *self.namesakes.lock() = Some((object.namespace.clone(), found));
+        Ok(namesake)
     }
 
     /// Discards the result of the last search, which becomes outdated.
     pub(crate) fn forget_namesakes(&self) {
-        *self.namesakes.lock() = HashMap::new();
+        *self.namesakes.lock() = None;
     }
 }

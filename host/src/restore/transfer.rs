@@ -7,6 +7,7 @@ use configurator_core::machine::state::State;
 use configurator_core::partition::{NAMESPACES, strip_partition};
 use configurator_core::restore::{self, Claim, Identity, Keeps, Signs, Verdict};
 use kube::api::ApiResource;
+use serde_json::json;
 
 use super::{Detector, Outcome, Restore, invalid, matches};
 use crate::cluster::faults::fault_of;
@@ -288,14 +289,19 @@ impl<'a> Transfer<'a> {
         }
         if let Some(states) = self.states {
             states.carry(&key, &previous.uid, uid, state).await?;
-            commands::refuse_restored(self.restore.client, &configurator.key, &key, uid).await?;
+            commands::delete_restored(self.restore.client, &configurator.key, &key, uid).await?;
         }
         if restore::is_sealed(configurator) {
-            let observed = self
-                .object
-                .clone()
-                .observe(configurator, "")
-                .map_err(invalid)?;
+            // Hosts will see the object with its new mark.
+            let marks = &self.detector.marks;
+            let mark = marks.text(&key, uid).await?;
+            let mut marked = json!(self.object);
+            json_patch::merge(
+                &mut marked,
+                &json!({"metadata": {"annotations": {&marks.annotation: mark}}}),
+            );
+            let marked: LazyObject = serde_json::from_str(&marked.to_string()).map_err(invalid)?;
+            let observed = marked.observe(configurator, "").map_err(invalid)?;
             Effects::carry(
                 &**config,
                 &previous,
@@ -305,7 +311,9 @@ impl<'a> Transfer<'a> {
             .await?;
         }
         let deletion = &configurator.deletion;
-        if deletion.detection == DeletionDetection::Ledger && deletion.is_handled() {
+        if (deletion.detection == DeletionDetection::Ledger || configurator.has_namespace_sets())
+            && deletion.is_handled()
+        {
             Ledger::new(config.clone(), &configurator.uid)
                 .carry(&key, &previous.uid, uid)
                 .await?;

@@ -286,6 +286,7 @@ impl LiveSet {
         if source == ReadSource::Write {
             seen.settled = Some(content);
         }
+        self.take_in_restored(key, object);
         let has_completed = self.observe_job(key, object);
         let is_unwatched = key.partition().is_none()
             && marks::configurator_of(object) != Some(&self.stored.configurator)

@@ -37,6 +37,7 @@ mod recreation;
 mod refusals;
 mod registry;
 mod requests;
+mod restored;
 mod snapshot;
 mod status;
 mod stores;

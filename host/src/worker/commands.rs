@@ -110,11 +110,10 @@ impl Worker {
         }
     }
 
-    /// Reads the pending Commands of an object again, because `configurator restore` may just have refused them.
+    /// Reads the pending Commands of an object again, because `configurator restore` may just have deleted them.
     pub(super) fn reread_commands(&mut self, key: &ObjectRef) {
-        if !self.commands.pending.take(key).is_empty() {
-            self.relist_commands();
-        }
+        self.commands.pending.take(key);
+        self.relist_commands();
     }
 
     pub(super) fn relist_commands(&mut self) {

@@ -200,7 +200,12 @@ impl Worker {
     /// Applies an event, unless its object may have been restored.
     fn screen_event(&mut self, scope: &str, event: Event<LazyObject>) {
         match &event {
-            Event::Init => self.holds.begin_listing(scope),
+            Event::Init => {
+                if let Some(detector) = &self.parts.context.restores {
+                    detector.forget_namesakes();
+                }
+                self.holds.begin_listing(scope);
+            }
             Event::InitDone => self.holds.end_listing(scope),
             Event::Delete(object) => self.holds.on_deleted(&object.key()),
             Event::InitApply(object) | Event::Apply(object) => {
@@ -226,7 +231,7 @@ impl Worker {
 
     fn admit(&mut self, scope: &str, event: Event<LazyObject>, was_examined: bool) {
         let was_held = matches!(&event, Event::InitApply(object) | Event::Apply(object) if self.clear(object, was_examined));
-        // The ledger has a new record of the object, or one of a predecessor whose cleanup must come first.
+        // The ledger has a new record of the object, or one of a predecessor whose cleanup is now due.
         if was_held && self.parts.context.ledger.is_some() && matches!(event, Event::Apply(_)) {
             return self.list();
         }

@@ -39,7 +39,7 @@ impl Site {
         spec["module"] = json!({"file": "scripted.wasm"});
         spec["statusConditions"] = json!(true);
         spec["capabilities"] = json!({
-            "kubernetes": [{"apiGroups": [""], "resources": ["configmaps"], "namespaces": ["*"], "verbs": ["get", "apply", "delete", "watch"]}],
+            "kubernetes": [{"apiGroups": ["", "batch"], "resources": ["configmaps", "jobs"], "namespaces": ["*"], "verbs": ["get", "apply", "delete", "watch"]}],
             "secretstore": [{"names": ["*"], "verbs": ["get", "create", "update", "delete"]}],
             "http": [{"hosts": [self.endpoint.authority()], "methods": ["POST"]}],
         });
@@ -80,6 +80,7 @@ impl Site {
         let (group, version) = match kind {
             "Thing" => ("example.org", "v1"),
             "ConfigMap" => ("", "v1"),
+            "Job" => ("batch", "v1"),
             _ => ("configurator.dev", "v1alpha1"),
         };
         let resource = ApiResource::from_gvk(&GroupVersionKind::gvk(group, version, kind));
@@ -306,20 +307,20 @@ async fn a_flow_continues_from_each_location_and_repeats_no_command() -> Result<
             .patch_status("one", &PatchParams::default(), &Patch::Merge(status))
             .await?;
         let machine = site.machine().await?;
-        let restart = machine.create_command("one", "Restart", json!({})).await?;
+        let restart = machine
+            .create_command(
+                "one",
+                "Restart",
+                json!({"target": {"kind": "Thing", "name": "one"}}),
+            )
+            .await?;
         site.carry("Carried([\"machine in the phase Work\"])", |_| {})
             .await?;
         machine
             .command("one", "Signal", json!({"signal": {"name": "go"}}))
             .await?;
         site.until_reason("one", "Succeeded").await?;
-        assert!(
-            machine
-                .command_outcome(&restart)
-                .await?
-                .unwrap()
-                .contains("restored")
-        );
+        assert!(machine.commands().get_opt(&restart).await?.is_none());
         assert_eq!(site.endpoint.keys().len(), 2, "{location}");
         world.stop().await?;
     }
@@ -389,7 +390,9 @@ async fn a_chain_keeps_its_keys_and_cleans_up_only_after_a_real_deletion() -> Re
     }))
     .await?;
     for kinds in [&["Thing"][..], &["Thing", CONFIGURATOR]] {
-        site.restore(site.lose(kinds).await?).await?;
+        let mut backup = site.lose(kinds).await?;
+        backup[0]["metadata"]["labels"] = json!({"velero.io/restore-name": "r"});
+        site.restore(backup).await?;
         let world = site.start().await?;
         site.until_reason("one", "Restored").await?;
         world.settled(&["things"]).await?;
@@ -402,6 +405,67 @@ async fn a_chain_keeps_its_keys_and_cleans_up_only_after_a_real_deletion() -> Re
     site.restore(vec![thing()]).await?;
     let world = site.start().await?;
     site.until_reason("one", "Succeeded").await?;
-    assert_eq!(site.endpoint.effects(), ["hello", "bye", "hello"]);
+    world.settled(&["things"]).await?;
+    let mut effects = site.endpoint.effects();
+    effects.sort();
+    assert_eq!(effects, ["bye", "hello", "hello"]);
+    world.stop().await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn members_that_the_inventory_lacks_are_taken_in_without_a_write() -> Result<()> {
+    let site = Site::new().await?;
+    site.prepare(site.set()).await?;
+    site.lose(&["ObjectSet"]).await?;
+    site.restore(site.lose(&["ConfigMap", "Thing", CONFIGURATOR]).await?)
+        .await?;
+    let members = async || {
+        anyhow::Ok((
+            site.all("ConfigMap").await?,
+            site.servers.secrets.get("one").await?,
+        ))
+    };
+    let before = members().await?;
+    site.carry("Carried", accept_all).await?;
+    let world = site.start().await?;
+    site.until_reason("one", "Succeeded").await?;
+    assert_eq!(members().await?, before);
+    assert!(site.all("ObjectSet").await?[0]["spec"]["members"][1]["uid"].is_string());
+    world.stop().await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_new_owner_reference_replaces_no_member_and_repeats_no_job() -> Result<()> {
+    let site = Site::new().await?;
+    let metadata = json!({"name": "one", "ownerReferences": [{"apiVersion": "example.org/v1", "kind": "Thing", "name": "one", "uid": "{uid}"}]});
+    let pod =
+        json!({"restartPolicy": "Never", "containers": [{"name": "main", "image": "migrate"}]});
+    let mut spec = site.set();
+    spec["parameters"]["root"]["desired"]["entries"] = json!([
+        {"name": "page", "object": {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata}},
+        {"name": "job", "object": {"apiVersion": "batch/v1", "kind": "Job", "metadata": metadata, "spec": {"template": {"spec": pod}}}},
+    ]);
+    site.prepare(spec).await?;
+    let complete =
+        Patch::Merge(json!({"status": {"conditions": [{"type": "Complete", "status": "True"}]}}));
+    site.api("Job")
+        .patch_status("one", &PatchParams::default(), &complete)
+        .await?;
+    let world = site.start().await?;
+    site.until_reason("one", "Succeeded").await?;
+    world.stop().await?;
+    site.lose(&["Job"]).await?;
+    site.restore(
+        site.lose(&["ConfigMap", "ObjectSet", "Thing", CONFIGURATOR])
+            .await?,
+    )
+    .await?;
+    let before = site.api("ConfigMap").get("one").await?.metadata;
+    site.carry("Carried", |_| {}).await?;
+    let world = site.start().await?;
+    site.until_reason("one", "Succeeded").await?;
+    let after = site.api("ConfigMap").get("one").await?.metadata;
+    assert!(after.uid == before.uid && after.owner_references.is_some());
+    assert!(site.all("Job").await?.is_empty());
     world.stop().await
 }

@@ -159,6 +159,11 @@ fn metrics_count_runs_calls_and_requests() -> Result<()> {
         configurator_objects{configurator_namespace="",configurator="pod-config",state="queued"} 0
         configurator_objects{configurator_namespace="",configurator="pod-config",state="running"} 0
         configurator_objects{configurator_namespace="",configurator="pod-config",state="waiting"} 0
+        # TYPE configurator_partitions gauge
+        configurator_partitions{state="expiring"} 0
+        configurator_partitions{state="held"} 0
+        configurator_partitions{state="unclaimed"} 0
+        configurator_partitions{state="unmarked"} 0
         # TYPE configurator_queue_wait_seconds histogram
         configurator_queue_wait_seconds_count{configurator_namespace="",configurator="pod-config"} 2
         # TYPE configurator_read_cache_hits counter
@@ -200,6 +205,8 @@ fn metrics_count_runs_calls_and_requests() -> Result<()> {
         configurator_shards 0
         # TYPE configurator_shards_lost counter
         configurator_shards_lost_total 0
+        # TYPE configurator_state_key_at_risk gauge
+        configurator_state_key_at_risk 0
         # TYPE configurator_watch_restarts counter
         configurator_watch_restarts_total 0
         # TYPE process_cpu_seconds counter

@@ -169,6 +169,7 @@ fn only_the_listed_files_branch_on_the_kind_of_a_fault() {
             host/src/configurator/status/obstacles.rs
             host/src/executor/graph.rs
             host/src/idempotency.rs
+            host/src/partitions/records.rs
             host/src/preview/runner.rs
             host/src/recording/scenario.rs
             host/src/reseal.rs
@@ -180,6 +181,7 @@ fn only_the_listed_files_branch_on_the_kind_of_a_fault() {
             host/src/sets/stores/actions.rs
             host/src/sets/stores/mod.rs
             host/src/sets/turn.rs
+            host/src/store_restore/state_key.rs
             host/src/tenancy/permissions.rs
             host/src/testplane/support/faulty_sink.rs
             host/src/worker/failures.rs

@@ -74,6 +74,7 @@ impl Run {
 
     /// Works like [`enter_leaf`](Self::enter_leaf), but derives the id and the seeds from the uids that the object had before any restore.
     #[must_use]
+    #[doc(hidden)]
     pub fn enter_leaf_as(
         origin: &Identity,
         start: RunStart,

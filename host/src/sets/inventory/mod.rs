@@ -97,6 +97,8 @@ pub(crate) struct StoredInventory {
     pub(crate) receipts: receipts::Receipts,
     /// The uid of the Configurator in the labels of the members.
     pub(crate) configurator: String,
+    /// True if the owner was carried over from a backup.
+    pub(crate) is_restored: bool,
     /// The pages. An inventory always has at least one page.
     pages: Vec<Page>,
     distribution: Pages,
@@ -167,6 +169,7 @@ impl InventoryStore {
             completions: completions::Completions::default(),
             receipts: receipts::Receipts::default(),
             configurator: self.origins.of(&owner.uid).configurator,
+            is_restored: self.origins.get(&owner.uid).is_some(),
             distribution: Pages::default(),
             status: None,
         }

@@ -152,7 +152,7 @@ impl InventoryStore {
             count = count.max(usize::try_from(spec.pages).unwrap_or(1));
             // A backup reads the pages and their records at different moments.
             let note = if spec.sequence < recorded {
-                "; it is older than its record, and may lack the newest members"
+                "; it is older than its record, and takes in newer members that have an entry"
             } else {
                 ""
             };

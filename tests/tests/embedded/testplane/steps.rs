@@ -402,7 +402,7 @@ steps:
     let host_entries = BTreeSet::from_iter(host_entries.map(|entry| {
         ["/manager", "/operation", "/subresource"].map(|pointer| text(entry, pointer))
     }));
-    expect![[r#"{["ccfgr/integration-test/state", "Apply", "status"], ["ccfgr/integration-test/status", "Apply", "status"]}"#]].assert_eq(&format!("{host_entries:?}"));
+    expect![[r#"{["ccfgr/integration-test/state", "Apply", "status"], ["ccfgr/integration-test/status", "Apply", "status"], ["configurator-host", "Update", ""]}"#]].assert_eq(&format!("{host_entries:?}"));
 }
 
 #[tokio::test(start_paused = true)]

@@ -196,8 +196,11 @@ async fn requests_for(spec: &Value, names: &[&str]) -> Result<Vec<(usize, usize)
     let world = site.start().await?;
     let mut counts = Vec::new();
     for version in 1..=2 {
-        for name in names {
-            site.apply(name, version).await?;
+        // Each measurement takes the same time, so that the periodic checks of the state key cancel out.
+        for index in 0..2 {
+            if let Some(name) = names.get(index) {
+                site.apply(name, version).await?;
+            }
             settle(&world).await?;
         }
         counts.push(site.wire.take_counts());
@@ -206,8 +209,10 @@ async fn requests_for(spec: &Value, names: &[&str]) -> Result<Vec<(usize, usize)
     world.stop().await?;
     let world = site.start().await?;
     counts.push(site.wire.take_counts());
-    for name in names {
-        site.delete(name).await?;
+    for index in 0..2 {
+        if let Some(name) = names.get(index) {
+            site.delete(name).await?;
+        }
         settle(&world).await?;
     }
     counts.push(site.wire.take_counts());
