@@ -5,6 +5,7 @@
 //! deleted, and needs no graph. Both functions are pure. The host executes the actions, observes the result and calls the function again.
 //! Every action is idempotent, so a host can stop between any two actions without losing anything.
 
+#[doc(hidden)]
 pub mod containers;
 mod contradiction;
 pub mod deletion;

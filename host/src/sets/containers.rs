@@ -32,7 +32,7 @@ use super::status::UNCONFIRMED;
 use super::stores::StoreRequests;
 use super::turn::Goal;
 use crate::cluster::faults::fault_of;
-use crate::events::HostEvent;
+use crate::events::{HostEvent, Subject};
 use crate::objects::{self, text};
 use crate::resource::object_set::{ObjectSet, ObjectSetStatus, OnDeleteSpec};
 use crate::shards::Permit;
@@ -41,6 +41,8 @@ const PREFIX: &str = "retained/";
 
 /// The interval at which the host checks a container on hold, because no watch shows its contents.
 const CHECK_INTERVAL: Duration = Duration::from_secs(20);
+/// The interval for a container whose lists the server refuses.
+const REFUSED_CHECK_INTERVAL: Duration = Duration::from_mins(10);
 /// The number of containers that share one interval. With more, the checks could keep an attempt from ending.
 const CHECKS_PER_INTERVAL: usize = 10;
 
@@ -140,6 +142,7 @@ impl MemberActions<'_> {
         // Read the other sets first, because a set records a retained member before it drops that member.
         let others = self.members_of_other_sets(&extent).await?;
         let mut facts = Facts {
+            is_namespace: matches!(extent, Extent::Namespace(_)),
             occasion,
             is_confirmed: marks::confirms(&owner, &value),
             survivor: self
@@ -157,11 +160,19 @@ impl MemberActions<'_> {
         let reason = |obstacle| format!("{container} is kept, because {obstacle}");
         Ok(Some(match decide(&facts) {
             Verdict::Delete => return Ok(None),
+            Verdict::DeleteUnchecked(obstacle) => {
+                self.warn(
+                    "ContainerUnchecked",
+                    format!("{container} is deleted with everything in it, although {obstacle}"),
+                );
+                return Ok(None);
+            }
             Verdict::Release(obstacle) => ActionOutcome::Kept(reason(obstacle)),
             Verdict::Hold(obstacle) => {
                 // The new annotation must not withdraw the confirmation of a large prune.
                 let earlier = marks::confirms(&owner, change).then(|| change.to_owned());
                 ActionOutcome::Held(Hold {
+                    lacks_permission: !facts.contents.forbidden.is_empty(),
                     reason: reason(obstacle),
                     values: earlier.into_iter().chain([value]).collect(),
                 })
@@ -176,6 +187,23 @@ impl MemberActions<'_> {
                 ActionOutcome::Rejected(invalid(format!("{}; {remedy}", reason(obstacle))))
             }
         }))
+    }
+
+    /// Publishes a warning about the owner, or notes it in a preview.
+    pub(super) fn warn(self, reason: &'static str, message: String) {
+        let message = self.redactor.redact(&message);
+        if let Some(journal) = self.journal {
+            journal.note(message);
+        } else if let Some(owner) = self.run.members().first() {
+            self.publisher.publish(
+                HostEvent::warning(
+                    Subject::watched(self.run.configurator(), &owner.key, &owner.uid),
+                    reason,
+                    message,
+                )
+                .distinct(),
+            );
+        }
     }
 
     /// Returns the first member of any set that is in a container and must stay.
@@ -333,7 +361,7 @@ impl SetRun<'_> {
         if let Some(member) = &mut set.members.get_mut(key).member {
             member.facts.on_delete = OnDelete::Retain;
         }
-        self.warn("ContainerKept", reason);
+        self.actions().warn("ContainerKept", reason);
     }
 
     /// Leaves a container alone until its next check.
@@ -345,29 +373,20 @@ impl SetRun<'_> {
             .iter()
             .filter(|(key, _)| key.is_container())
             .count();
+        let interval = match hold.lacks_permission {
+            true => REFUSED_CHECK_INTERVAL,
+            false => CHECK_INTERVAL,
+        };
         let intervals = u32::try_from(containers.div_ceil(CHECKS_PER_INTERVAL)).unwrap_or(1);
-        set.members.set_hold(
-            key,
-            hold,
-            self.clock.now().after(CHECK_INTERVAL * intervals),
-        );
+        set.members
+            .set_hold(key, hold, self.clock.now().after(interval * intervals));
     }
 
     /// Publishes an Event if the status asks for a new confirmation.
     pub(super) fn report_unconfirmed(self, set: &LiveSet, status: &ObjectSetStatus) {
         if status.state == UNCONFIRMED && status.waiting_for != set.waiting_for() {
-            self.warn("PruneUnconfirmed", status.waiting_for.clone());
-        }
-    }
-
-    /// Publishes a warning about the owner, or notes it in a preview.
-    pub(super) fn warn(self, reason: &'static str, message: String) {
-        let message = self.redactor.redact(&message);
-        if let Some(journal) = self.journal {
-            journal.note(message);
-        } else if let Some(owner) = self.run.members().first() {
-            self.publisher
-                .publish(HostEvent::warning(self.subject(owner), reason, message).distinct());
+            self.actions()
+                .warn("PruneUnconfirmed", status.waiting_for.clone());
         }
     }
 }

@@ -138,7 +138,7 @@ impl SetRun<'_> {
             {
                 SetOutcome::Failed(failure) => {
                     let name = self.sets.inventories.name_of(&owner);
-                    self.warn("CleanupFailed", format!("the Namespace is gone, so annotate the ObjectSet {name} to skip `pre-terminate` or to abandon the set; the host retries: {}", failure.fault));
+                    self.actions().warn("CleanupFailed", format!("the Namespace is gone, so annotate the ObjectSet {name} to skip `pre-terminate` or to abandon the set; the host retries: {}", failure.fault));
                     SetOutcome::Waiting {
                         wake_at: Some(retry_at),
                     }

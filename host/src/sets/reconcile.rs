@@ -93,6 +93,8 @@ impl<'a> SetRun<'a> {
             metrics: self.metrics,
             clock: self.clock,
             stores: &self.sets.stores,
+            publisher: self.publisher,
+            journal: self.journal,
             cache: self.sets.cache.as_ref(),
         }
     }

@@ -350,8 +350,9 @@ impl SetRun<'_> {
         }
     }
 
-    /// Adds the owner, the revisions and the conditions to a status.
+    /// Adds the owner, the revisions and the conditions to a status, and reports a new request for a confirmation.
     fn complete(self, set: &LiveSet, status: &mut ObjectSetStatus) {
+        self.report_unconfirmed(set, status);
         let generation = self.run.members().first().and_then(generation_of);
         status::complete(
             status,
@@ -370,7 +371,6 @@ impl SetRun<'_> {
         members: MemberCounts,
     ) -> Result<(), Fault> {
         self.wait_for_permit().await;
-        self.report_unconfirmed(set, &status);
         let counts = SetCounts {
             state: status.state.clone(),
             members,

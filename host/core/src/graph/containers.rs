@@ -13,6 +13,8 @@ const MAX_NAMED_KINDS: usize = 5;
 /// The facts about a container that a set is about to delete.
 #[derive(Debug, Clone)]
 pub struct Facts {
+    /// True for a Namespace, and false for a definition.
+    pub is_namespace: bool,
     /// The reason for the deletion.
     pub occasion: Occasion,
     /// True if the owner carries the [`confirmation`] of this deletion.
@@ -72,6 +74,8 @@ pub enum Fate {
 pub enum Verdict {
     /// The host deletes the container.
     Delete,
+    /// The host deletes the container, and warns that it could not check all contents.
+    DeleteUnchecked(Obstacle),
     /// The container leaves the set and stays.
     Release(Obstacle),
     /// The container stays a member until a person confirms its deletion, or the obstacle goes.
@@ -100,6 +104,8 @@ pub struct Hold {
     pub reason: String,
     /// The values that the owner's annotation must list.
     pub values: Vec<String>,
+    /// True if the hold would outlast the objects, because the host may not list all contents.
+    pub lacks_permission: bool,
 }
 
 /// Decides about a container. No confirmation overrides a [`Survivor`], and the end of a set waits for no confirmation.
@@ -113,6 +119,10 @@ pub fn decide(facts: &Facts) -> Verdict {
         return Verdict::Delete;
     };
     match (facts.occasion, &obstacle) {
+        // No printed role can list a whole Namespace.
+        (Occasion::Termination(_), Obstacle::Forbidden(_)) if facts.is_namespace => {
+            Verdict::DeleteUnchecked(obstacle)
+        }
         // A release is final, and the next list may succeed.
         (Occasion::Termination(_), Obstacle::Unlisted(_))
         | (Occasion::Recreation, Obstacle::Survivor(_)) => Verdict::Fail(obstacle),
@@ -163,10 +173,10 @@ impl Contents {
         let kinds = BTreeSet::from_iter(foreign.map(|(_, key)| key.group_kind().1.to_owned()));
         if !kinds.is_empty() {
             Some(Obstacle::Foreign(kinds))
-        } else if !self.forbidden.is_empty() {
-            Some(Obstacle::Forbidden(self.forbidden.clone()))
+        } else if !self.unlisted.is_empty() {
+            Some(Obstacle::Unlisted(self.unlisted.clone()))
         } else {
-            (!self.unlisted.is_empty()).then(|| Obstacle::Unlisted(self.unlisted.clone()))
+            (!self.forbidden.is_empty()).then(|| Obstacle::Forbidden(self.forbidden.clone()))
         }
     }
 

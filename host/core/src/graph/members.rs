@@ -94,6 +94,7 @@ impl Members {
 
     /// Returns the hold of a container. A hold lasts as long as the rejection that came with it.
     #[must_use]
+    #[doc(hidden)]
     pub fn hold(&self, key: &MemberKey) -> Option<&Hold> {
         let hold = self.holds.get(key)?;
         let rejection = self.get(key)?.observation.rejection.as_ref()?;
@@ -101,6 +102,7 @@ impl Members {
     }
 
     /// Records that the deletion of a container awaits its confirmation. The host checks the container again at `until`.
+    #[doc(hidden)]
     pub fn set_hold(&mut self, key: &MemberKey, hold: Hold, until: Timestamp) {
         self.get_mut(key).observation.rejection = Some(Rejection {
             kind: RejectionKind::RetryAt(until),
@@ -110,6 +112,7 @@ impl Members {
     }
 
     /// Ends all holds, so that the host checks their containers again.
+    #[doc(hidden)]
     pub fn clear_holds(&mut self) {
         for key in std::mem::take(&mut self.holds).keys() {
             if let Some(known) = self.known.get_mut(key) {

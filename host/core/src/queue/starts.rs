@@ -22,12 +22,14 @@ impl<R> Queue<R> {
         let is_suspended = self.configurator.suspend;
         let deletes_though_suspended =
             self.configurator.deletion.detection == DeletionDetection::Finalizer;
+        // The end of a listing can reveal a deleted namesake, whose set must end first.
+        let awaits_listing = !self.listing.is_empty() && self.configurator.has_namespace_sets();
         while let Some(suspects) = self.free_slot(now) {
             let is_held = self.is_held() || !self.may_start(now);
             let permitted = PermittedWork {
                 suspects,
                 deletions: !is_held && (!is_suspended || deletes_though_suspended),
-                phases: !is_held && !is_suspended,
+                phases: !is_held && !is_suspended && !awaits_listing,
             };
             match self.waiting.next(permitted) {
                 Some(NextWork::Ready(ticket)) => self.resume_run(ticket, now),

@@ -1,10 +1,16 @@
 //! A Namespace or a CustomResourceDefinition does not take other people's objects along.
 
+use std::sync::atomic::{AtomicUsize, Ordering};
+
 use anyhow::Result;
 use configurator_core::desired::marks::CONFIRM_PRUNE;
-use kube::api::DeleteParams;
+use configurator_tests::configurator::scripted;
+use http::{Request, Response};
+use kube::api::{DeleteParams, ListParams};
+use kube::client::Body;
 use serde_json::{Value, json};
 
+use super::stage::{Stage, object};
 use super::{buckets, member, pass};
 use crate::sets::previewing::merged;
 use crate::sets::scene::{CONFIG_MAP, Scene, entry, entry_after, on_both};
@@ -135,6 +141,75 @@ async fn a_definition_whose_objects_cannot_be_listed_is_held() -> Result<()> {
         .until_reason("web", "could not list its contents (buckets.held.example)")
         .await?;
     scene.world.stop().await
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_forbidden_list_holds_a_prune_but_not_the_end_of_a_set() -> Result<()> {
+    static REFUSALS: AtomicUsize = AtomicUsize::new(0);
+    let mut stage = Stage::open(None, "default").await?;
+    let client = stage.client.clone();
+    let service = tower::service_fn(move |request: Request<Body>| {
+        let client = client.clone();
+        async move {
+            if !request.uri().path().ends_with("/closed/secrets") {
+                return client.send(request).await;
+            }
+            REFUSALS.fetch_add(1, Ordering::Relaxed);
+            Ok(Response::builder().status(403).body(Body::empty()).unwrap())
+        }
+    });
+    stage.servers.cluster = kube::Client::new(service, "default").into();
+    let world = stage.start_host(|builder| builder).await?;
+    let watch = json!({"apiVersion": "v1", "kind": "ConfigMap"});
+    let rule = json!({"apiGroups": [""], "resources": ["namespaces"], "namespaces": ["*"], "verbs": ["get", "apply", "delete", "watch"]});
+    let configurator = scripted(
+        "keeper",
+        watch,
+        json!({"desiredAt": "/data/set"}),
+        json!({"kubernetes": [rule]}),
+    );
+    world
+        .apply(&merged(configurator, json!({"spec": {"sets": {}}})))
+        .await?;
+    world.settled(&["keeper"]).await?;
+    for name in ["closed", "open"] {
+        let set = json!({"entries": [member(NAMESPACE, name, json!({}))]});
+        stage
+            .apply(object(
+                CONFIG_MAP,
+                "web",
+                json!({"data": {"set": set.to_string()}}),
+            ))
+            .await?;
+        pass(100).await;
+    }
+    assert_ne!(stage.get(NAMESPACE, "closed").await?, Value::Null);
+    assert_eq!(REFUSALS.load(Ordering::Relaxed), 1);
+
+    stage
+        .api(CONFIG_MAP)
+        .await?
+        .delete("web", &DeleteParams::default())
+        .await?;
+    pass(10).await;
+    assert_eq!(stage.get(NAMESPACE, "closed").await?, Value::Null);
+    let events = stage
+        .api(("v1", "Event"))
+        .await?
+        .list(&ListParams::default())
+        .await?;
+    for reason in ["PruneUnconfirmed", "ContainerUnchecked"] {
+        let event = events
+            .iter()
+            .find(|event| event.data["reason"] == reason)
+            .unwrap();
+        assert!(
+            event.data["message"]
+                .to_string()
+                .contains("`list` for its contents (secrets)")
+        );
+    }
+    world.stop().await
 }
 
 on_both!(
