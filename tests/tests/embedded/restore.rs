@@ -436,6 +436,11 @@ async fn members_that_the_inventory_lacks_are_taken_in_without_a_write() -> Resu
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_new_owner_reference_replaces_no_member_and_repeats_no_job() -> Result<()> {
+    restore_without_job(true).await?;
+    restore_without_job(false).await
+}
+
+async fn restore_without_job(has_seen_completion: bool) -> Result<()> {
     let site = Site::new().await?;
     let metadata = json!({"name": "one", "ownerReferences": [{"apiVersion": "example.org/v1", "kind": "Thing", "name": "one", "uid": "{uid}"}]});
     let pod =
@@ -451,9 +456,11 @@ async fn a_new_owner_reference_replaces_no_member_and_repeats_no_job() -> Result
     site.api("Job")
         .patch_status("one", &PatchParams::default(), &complete)
         .await?;
-    let world = site.start().await?;
-    site.until_reason("one", "Succeeded").await?;
-    world.stop().await?;
+    if has_seen_completion {
+        let world = site.start().await?;
+        site.until_reason("one", "Succeeded").await?;
+        world.stop().await?;
+    }
     site.lose(&["Job"]).await?;
     site.restore(
         site.lose(&["ConfigMap", "ObjectSet", "Thing", CONFIGURATOR])

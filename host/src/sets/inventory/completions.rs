@@ -10,7 +10,7 @@ use crate::resource::object_set::ObjectSet;
 
 const ANNOTATION: &str = "configurator.dev/completed";
 /// The substitute for a digest under a lost state key. It stands for the next entry that the host sees.
-const UNKNOWN: &str = "unknown";
+pub(super) const UNKNOWN: &str = "unknown";
 
 /// The digest of the entry that each Job has completed, by the nonce of the member.
 #[derive(Debug, Clone, Default)]

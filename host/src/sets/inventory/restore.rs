@@ -7,16 +7,20 @@ use configurator_core::layers::Write;
 use configurator_core::request::ObjectRef;
 use configurator_core::restore::Identity;
 use futures::TryStreamExt as _;
+use k8s_openapi::api::batch::v1::Job;
 use kube::ResourceExt as _;
-use kube::api::ApiResource;
+use kube::api::{Api, ApiResource};
 
+use super::completions::{Completions, UNKNOWN};
 use super::page::Page;
+use super::receipts::Receipts;
 use super::{InventoryStore, name_for};
 use crate::cluster::faults::fault_of;
 use crate::identity::OriginRecord;
 use crate::informers::{self, Watch};
 use crate::resource::key_of;
 use crate::resource::object_set::{MemberSpec, ObjectSet, ObjectSetSpec, SetOwner, StoreSpec};
+use crate::sets::jobs::is_job;
 use crate::watched::LazyObject;
 
 /// The annotation with the origin of a restored owner, in case the host's records are lost. The name of the page proves it.
@@ -134,7 +138,7 @@ impl InventoryStore {
                 .read_recorded(&self.sequence_key(&before, index))
                 .await?;
             index += 1;
-            let Some(found) = self.get(&page.object_set).await? else {
+            let Some(mut found) = self.get(&page.object_set).await? else {
                 inventory.missing.push(page.object_set);
                 continue;
             };
@@ -164,9 +168,45 @@ impl InventoryStore {
             page.recorded = self.read_recorded(&page.sequence_key).await?;
             page.resource_version = found.resource_version();
             page.uid = found.uid().unwrap_or_default();
+            self.complete_omitted_jobs(&mut found, &mut inventory.summary)
+                .await?;
             inventory.pages.push((page, found));
         }
         Ok(Ok((!inventory.pages.is_empty()).then_some(inventory)))
+    }
+
+    /// Records the Jobs that existed but were not restored as completed, because backup tools omit exactly those. The page lacks the
+    /// completion if the backup has read it earlier than the Job, or an earlier release wrote it.
+    async fn complete_omitted_jobs(
+        &self,
+        page: &mut ObjectSet,
+        summary: &mut Vec<String>,
+    ) -> Result<(), Fault> {
+        let (mut completions, mut receipts) = (Completions::default(), Receipts::default());
+        completions.read(&page.metadata);
+        receipts.read(&page.metadata);
+        for member in &page.spec.members {
+            let (key, nonce) = (member.key(), &member.nonce);
+            if !is_job(&key)
+                || member.uid.is_none()
+                || completions.has(nonce)
+                || receipts.get(nonce).completed.is_some()
+            {
+                continue;
+            }
+            let found = Api::<Job>::namespaced(self.client.clone(), &member.namespace)
+                .get_metadata_opt(&member.name)
+                .await;
+            if found
+                .map_err(|error| fault_of(&key.to_string(), false, &error))?
+                .is_none()
+            {
+                completions.set(nonce, Some(UNKNOWN));
+                summary.push(format!("{key} was not restored, and counts as completed"));
+            }
+        }
+        completions.write(page);
+        Ok(())
     }
 
     /// Writes and records the pages for the owner's current uid, unless they have changed.
