@@ -77,7 +77,7 @@ spec:
                       failedWhen: {type: string, minLength: 1, maxLength: 4096, description: A CEL expression over `object`. The object has failed while it is true.}
                       timeoutSeconds: {type: integer, minimum: 1, maximum: 86400, description: "The time that an object may take to become ready. Default: no limit."}
                       onExisting: {type: string, enum: [Refuse, Adopt, CreateOnly], description: "The policy for an object that already exists. Default: Refuse."}
-                      onConflict: {type: string, enum: [Fail, Force], description: "The policy for a field that another field manager owns. Default: Fail."}
+                      onConflict: {type: string, enum: [Fail, Force], description: "The policy for a field that another field manager owns, and that the set never owned. Default: Fail."}
                       onImmutable: {type: string, enum: [Fail, Recreate], description: "The policy for a change to an immutable field. Default: Fail."}
                       onDelete: {type: string, enum: [WithOwner, Retain, OnlyUnderWipeOut], description: "The deletion policy of the object. Default: WithOwner."}
                       ignoredPaths:

@@ -135,6 +135,8 @@ pub(super) enum ActionOutcome {
     Kept(String),
     /// The member is a container whose deletion needs a confirmation.
     Held(configurator_core::graph::containers::Hold),
+    /// The server refused an update, and the host may replace the member. The string is the Pod template for the receipt.
+    Replaceable(Fault, Option<String>),
     /// The server refused the action.
     Rejected(Fault),
 }

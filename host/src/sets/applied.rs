@@ -92,7 +92,7 @@ impl LiveSet {
         let mut has_drifted = false;
         self.stored.receipts.update(&member.nonce, |receipt| {
             receipt.fields.add(&desired);
-            receipt.replicas = None;
+            (receipt.replicas, receipt.template) = (None, None);
             match source {
                 ReadSource::Write => {
                     receipt.admitted = found
@@ -101,26 +101,22 @@ impl LiveSet {
                         .collect()
                 }
                 ReadSource::Read => {
-                    has_drifted = found.iter().any(|deviation| {
-                        deviation.matters() && !receipt.admits(&set.key, deviation)
-                    })
+                    has_drifted = found
+                        .iter()
+                        .any(|deviation| !receipt.admits(&set.key, deviation))
                 }
             }
         });
         has_drifted
     }
 
-    /// Records the count of replicas of a member that the host is about to replace. Returns whether the inventory must be saved first.
-    pub(super) fn record_replicas(&mut self, key: &MemberKey) -> bool {
-        let count = self.seen.get(key).and_then(|seen| seen.replicas);
-        let member = self
+    pub(super) fn edit_receipt(&mut self, key: &MemberKey, edit: impl FnOnce(&mut Receipt)) {
+        if let Some(member) = self
             .members
             .get(key)
-            .and_then(|known| known.member.as_ref());
-        member.is_some_and(|member| {
-            self.stored
-                .receipts
-                .update(&member.nonce, |receipt| receipt.replicas = count)
-        })
+            .and_then(|known| known.member.as_ref())
+        {
+            self.stored.receipts.update(&member.nonce, edit);
+        }
     }
 }

@@ -51,9 +51,22 @@ impl Update<'_> {
                     request
                 }))
             };
-            if let Some(culprits) = self.fewest(suspects, without).await? {
-                return Ok(edits.reclaim(&culprits));
+            let Some(mut pending) = self.fewest(suspects, without).await? else {
+                continue;
+            };
+            // A part of an addition may be enough, such as one of several limits.
+            let mut culprits = Vec::new();
+            while let Some(addition) = pending.pop() {
+                let others = [&culprits[..], &pending].concat();
+                let parts = self.fewest(edits.parts(&addition), |parts| {
+                    without(&[&others, parts].concat())
+                });
+                match parts.await? {
+                    Some(parts) => pending.extend(parts),
+                    None => culprits.push(addition),
+                }
             }
+            return Ok(edits.reclaim(&culprits));
         }
         Ok(None)
     }
@@ -85,7 +98,7 @@ impl Update<'_> {
         mut items: Vec<T>,
         request: impl Fn(&[T]) -> Result<Built, Fault>,
     ) -> Result<Option<Vec<T>>, Fault> {
-        if !self.is_accepted(request(&items)?).await? {
+        if items.is_empty() || !self.is_accepted(request(&items)?).await? {
             return Ok(None);
         }
         // Later ranges come first, so that a removal moves no pending range.

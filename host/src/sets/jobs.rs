@@ -21,6 +21,11 @@ pub(super) fn is_job(key: &MemberKey) -> bool {
     key.group_kind() == ("batch", "Job")
 }
 
+/// Returns whether a member can complete. This module treats a Pod like a Job.
+pub(super) fn can_complete(key: &MemberKey) -> bool {
+    is_job(key) || key.group_kind() == ("", "Pod")
+}
+
 /// A member that is a Job, and its current entry.
 struct JobEntry {
     nonce: String,
@@ -58,7 +63,7 @@ impl CompiledSet {
 
 impl LiveSet {
     fn job_entry(&self, key: &MemberKey) -> Option<JobEntry> {
-        let set = self.desired.as_ref().filter(|_| is_job(key))?;
+        let set = self.desired.as_ref().filter(|_| can_complete(key))?;
         let (entry, compiled) = set.entry_of(key)?;
         let mut object = object_of(entry)?.to_value();
         // A restore changes the uid of the owner.
@@ -82,7 +87,10 @@ impl LiveSet {
         };
         let expires = field::at(object, "/spec/ttlSecondsAfterFinished").is_some();
         self.has_expiring_jobs |= expires;
-        let is_complete = health(object, false) == Health::Ready;
+        let is_complete = match is_job(key) {
+            true => health(object, false) == Health::Ready,
+            false => field::text(object, "/status/phase") == "Succeeded",
+        };
         let digest = marks::digest_of(object);
         let is_current = job.is_create_only
             || self.completion_of(&job).is_some()

@@ -245,7 +245,7 @@ impl LiveSet {
             .graph
             .entries()
             .iter()
-            .filter(|entry| super::jobs::is_job(&entry.key))
+            .filter(|entry| super::jobs::can_complete(&entry.key))
         {
             self.update_done(&entry.key);
         }

@@ -7,6 +7,7 @@ use configurator_core::graph::entry::OnExisting;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::graph::observation::{Health, Presence, RejectionKind};
 use configurator_core::graph::plan::Action;
+use configurator_core::request::PropagationPolicy;
 
 use super::actions::{ActionOutcome, PreparedAction, PreparedStep};
 use super::live::LiveSet;
@@ -36,6 +37,11 @@ impl SetRun<'_> {
             if planned.actions.is_empty() && !end_waits(set, &written, journal) {
                 let (outcome, status) = outcome_and_status(&planned.state, &set.members);
                 if let AttemptEnd::Waiting(_) = outcome {
+                    if status.state == super::status::UNCONFIRMED {
+                        return Ok(AttemptEnd::Failed(super::reconcile::invalid(
+                            status.waiting_for,
+                        )));
+                    }
                     journal.note(format!("the set stops here: {}", status.waiting_for));
                 }
                 return Ok(outcome);
@@ -115,6 +121,11 @@ fn reason_for(prepared: &PreparedAction, set: &LiveSet, goal: Goal<'_>) -> Strin
     match (goal, entry.map(|(entry, _)| &entry.name), &prepared.step) {
         (Goal::Empty(policy, _), ..) => format!("the set ends with the policy {policy:?}"),
         (_, None, _) => "the set no longer has its entry".to_owned(),
+        (_, Some(name), PreparedStep::Delete { purpose, .. })
+            if purpose.propagation(&prepared.key) == PropagationPolicy::Orphan =>
+        {
+            format!("entry {name:?} changes an immutable field; the Pods and claims stay")
+        }
         (_, Some(name), PreparedStep::Delete { .. }) => {
             format!("entry {name:?} changes an immutable field")
         }

@@ -22,6 +22,8 @@ use super::updates::Update;
 use crate::cluster::faults::fault_of;
 use crate::objects::{WrittenObject, items};
 
+const TEMPLATE_CIPHER: &[u8] = b"inherited template";
+
 impl Entry {
     /// Returns the object that creates the member. A replacement keeps a count of replicas that the entry omits or ignores.
     pub(super) fn created(&self) -> Result<Document, Fault> {
@@ -30,12 +32,29 @@ impl Entry {
             return Ok(object.clone());
         };
         let mut object = object.to_value();
+        if let Some((inherited, template)) = self
+            .inherited_template()
+            .zip(object.pointer_mut("/spec/template"))
+        {
+            *template = inherited;
+        }
         let (count, mut ignored) = (json!({"spec": {"replicas": count}}), json!({}));
         super::ignored_paths(entry).copy(&count, &mut ignored);
         if omits_replicas(&object) || ignored == count {
             json_patch::merge(&mut object, &count);
         }
         document(&object)
+    }
+
+    /// Returns the Pod template in the receipt, if the host chose it for this entry.
+    fn inherited_template(&self) -> Option<Value> {
+        serde_json::from_slice(
+            &self
+                .key
+                .cipher(TEMPLATE_CIPHER)
+                .open(&self.digest, self.receipt.template.as_ref()?)?,
+        )
+        .ok()
     }
 }
 
@@ -62,13 +81,14 @@ impl MemberActions<'_> {
 
 impl Update<'_> {
     /// Fails if a replacement would destroy data, or if the server would not create it. `refusal` is the response to the update.
+    /// Returns the encrypted Pod template that the replacement inherits, if any.
     pub(super) async fn check_replacement(
         &self,
         live: &Value,
         refusal: &Fault,
-    ) -> Result<(), Fault> {
+    ) -> Result<Option<String>, Fault> {
         let key = self.member.0;
-        let mut object = self.marked(&self.entry.created()?, Target::Absent)?;
+        let mut object = self.marked(self.entry.object()?.1, Target::Absent)?;
         let successor = Successor {
             created: &object,
             applied: &self.desired(live),
@@ -81,6 +101,18 @@ impl Update<'_> {
                 refusal.message
             )));
         }
+        let template = successor.inherited_template(key, live);
+        if let Some((inherited, template)) =
+            template.clone().zip(object.pointer_mut("/spec/template"))
+        {
+            *template = inherited;
+        }
+        let seal = |template: Value| {
+            self.entry
+                .key
+                .cipher(TEMPLATE_CIPHER)
+                .seal(&self.entry.digest, template.to_string().as_bytes())
+        };
         if let Some(version) = object.pointer_mut("/metadata/resourceVersion") {
             version.take();
         }
@@ -105,7 +137,7 @@ impl Update<'_> {
                     invalid(fault.message)
                 })
             }
-            _ => Ok(()),
+            _ => template.map(seal).transpose().map_err(invalid),
         }
     }
 }

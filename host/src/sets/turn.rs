@@ -123,12 +123,14 @@ impl SetRun<'_> {
                     ..
                 } = prepared.step
                 {
-                    must_save |= set.record_replicas(&prepared.key);
+                    let count = set.seen.get(&prepared.key).and_then(|seen| seen.replicas);
+                    set.edit_receipt(&prepared.key, |receipt| receipt.replicas = count);
+                    must_save |= set.stored.receipts.is_unsaved;
                 }
                 set.members.get_mut(&prepared.key).observation.is_busy = true;
                 Some(actions.perform(prepared, starts.wait()))
             }));
-            // A member must be in the inventory before the host creates it, and its count of replicas before the host replaces it. The host
+            // A member must be in the inventory before the host creates it, and its receipt before the host replaces it. The host
             // writes all other inventory changes at the end of the attempt.
             if std::mem::take(&mut must_save) {
                 // A Job can complete and expire before the attempt ends.
@@ -296,6 +298,10 @@ impl SetRun<'_> {
             }
             ActionOutcome::Kept(reason) => return self.keep_container(set, key, reason),
             ActionOutcome::Held(hold) => return self.hold_container(set, key, hold),
+            ActionOutcome::Replaceable(fault, template) => {
+                set.edit_receipt(key, |receipt| receipt.template = template);
+                Some(fault)
+            }
             ActionOutcome::Rejected(fault) => Some(fault),
         };
         let is_rejected = rejection.is_some();

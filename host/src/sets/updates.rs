@@ -125,10 +125,9 @@ impl<'a> Update<'a> {
             attempt.live = self.read().await?;
         }
         if self.is_unchanged(&attempt.live) {
-            let has_drifted = self
+            let has_drifted = !self
                 .drift(&self.desired(&attempt.live), &attempt.live)
-                .iter()
-                .any(Deviation::matters);
+                .is_empty();
             if !has_drifted && self.has_marks(&attempt.live)? {
                 return Ok(ActionOutcome::Observed(
                     object_in(&document(&attempt.live)?).map(Box::new),
@@ -179,7 +178,8 @@ impl<'a> Update<'a> {
                     return self.repair_what_is_mutable(&attempt).await;
                 }
                 if self.declared.on_immutable == OnImmutable::Recreate {
-                    self.check_replacement(&attempt.live, &fault).await?;
+                    let template = self.check_replacement(&attempt.live, &fault).await?;
+                    return Ok(ActionOutcome::Replaceable(fault, template));
                 }
                 Err(fault)
             }
@@ -315,11 +315,7 @@ impl<'a> Update<'a> {
             .iter()
             .flatten()
             .for_each(|deviation| deviation.keep(&mut body, live));
-        let kept = immutable
-            .unwrap_or(drift)
-            .into_iter()
-            .filter(Deviation::matters);
-        let kept = Vec::from_iter(kept.map(|deviation| deviation.pointer()));
+        let kept = Vec::from_iter(immutable.unwrap_or(drift).iter().map(Deviation::pointer));
         match self.send(&document(&body)?, Some(live), true).await {
             Ok(Some(object)) if !kept.is_empty() => {
                 Ok(ActionOutcome::Unrepaired(Box::new(object), kept))

@@ -9,6 +9,8 @@ use serde_json::Value;
 
 use super::difference::difference;
 use super::field_paths::{children, identity, is_applied_by, position, records};
+use crate::field::text;
+use crate::request::group_of;
 
 #[derive(Debug, Clone, Copy)]
 enum Step<'a> {
@@ -40,20 +42,24 @@ pub struct Deviation<'a> {
 #[must_use]
 pub fn deviations<'a>(desired: &'a Value, live: &'a Value) -> Vec<Deviation<'a>> {
     let mut all = Vec::new();
-    compare(desired, live, &mut Vec::new(), &mut all);
+    let group = group_of(text(desired, "/apiVersion"));
+    let is_custom = group.contains('.') && !group.ends_with(".k8s.io");
+    compare(desired, live, is_custom, &mut Vec::new(), &mut all);
     all
 }
 
+/// Selectors and lists without keys are usually atomic, and so is any list of a custom kind unless its schema says otherwise.
 fn compare<'a>(
     wanted: &'a Value,
     found: &'a Value,
+    is_custom: bool,
     path: &mut Vec<Step<'a>>,
     all: &mut Vec<Deviation<'a>>,
 ) {
-    let is_atomic = matches!(path.last(), Some(Step::Field("nodeSelector" | "selector")));
+    let is_atomic = matches!(path.last(), Some(Step::Field(name)) if *name == "selector" || name.ends_with("Selector"));
     let mut descend = |step: Step<'a>, wanted: &'a Value, found: &'a Value| {
         path.push(step);
-        compare(wanted, found, path, all);
+        compare(wanted, found, is_custom, path, all);
         path.pop();
     };
     let kind = match (wanted, found) {
@@ -79,7 +85,10 @@ fn compare<'a>(
             } else if items.len() < others.len() {
                 Some(Kind::MoreItems)
             } else {
-                (items.iter().any(|item| identity(item).is_none()) && wanted != found)
+                (items
+                    .iter()
+                    .any(|item| is_custom || identity(item).is_none())
+                    && wanted != found)
                     .then_some(Kind::Inexact)
             }
         }
@@ -125,12 +134,6 @@ enum Share {
 }
 
 impl Deviation<'_> {
-    /// Returns whether the deviation needs a write, unless it is admitted.
-    #[must_use]
-    pub fn matters(&self) -> bool {
-        self.kind != Kind::Inexact
-    }
-
     /// Returns the JSON pointer to the entry's value.
     #[must_use]
     pub fn pointer(&self) -> String {
@@ -224,6 +227,18 @@ mod tests {
         for (wanted, found, owned, expected) in [
             (json!("0.5"), json!("500m"), "x", Some(json!("500m"))),
             (json!(1), json!(2), "other", None),
+            (
+                json!({"podSelector": {}}),
+                json!({"podSelector": {"a": 1}}),
+                "x other",
+                None,
+            ),
+            (
+                json!([{"verbs": []}]),
+                json!([{"verbs": [], "resourceNames": ["a"]}]),
+                "other",
+                None,
+            ),
             (json!({"cpu": 1}), json!({}), "x cpu", Some(json!({}))),
             (json!({"cpu": 1}), json!({}), "x", None),
             (
@@ -266,11 +281,7 @@ mod tests {
                 ),
             );
             let all = deviations(&desired, &live);
-            assert_eq!(
-                all.iter().any(Deviation::matters),
-                difference(&desired, &live).is_some(),
-                "{live}"
-            );
+
             let mut body = desired.clone();
             all.iter()
                 .for_each(|deviation| deviation.keep(&mut body, &live));

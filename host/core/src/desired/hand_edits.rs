@@ -77,6 +77,18 @@ impl<'a> HandEdits<'a> {
             .collect()
     }
 
+    /// Returns the fields of an addition. A list item has none, because it is of no use in part.
+    #[must_use]
+    pub fn parts(&self, Addition(path): &Addition<'a>) -> Vec<Addition<'a>> {
+        let is_field = path.last().is_some_and(|step| step.starts_with("f:"));
+        let below = self.fields.iter().filter(|field| {
+            is_field && field.is_foreign(self.set) && field.steps.starts_with(path)
+        });
+        let parts =
+            below.filter_map(|field| Some(Addition(field.steps.get(..=path.len())?.to_vec())));
+        BTreeSet::from_iter(parts).into_iter().collect()
+    }
+
     /// Predicts the result of the apply if these additions were gone.
     #[must_use]
     pub fn applied_without(&self, additions: &[Addition<'a>]) -> Value {

@@ -250,7 +250,8 @@ mod tests {
 
     #[test]
     fn the_stored_form_is_stable() {
-        expect!["LzsYdr5LpREa"].assert_eq(&String::from(owned(&[json!({"ports": [{"port": 80}]})])));
+        expect!["LzsYdr5LpREa"]
+            .assert_eq(&String::from(owned(&[json!({"ports": [{"port": 80}]})])));
     }
 
     #[test]

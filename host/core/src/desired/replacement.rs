@@ -1,8 +1,10 @@
 //! Decides whether and how the host may delete a member of a [desired set](crate::desired), given what the deletion takes along.
 
-use serde_json::Value;
+use std::collections::BTreeSet;
 
-use super::field_paths::{ManagedField, find};
+use serde_json::{Value, json};
+
+use super::field_paths::{ManagedField, children, find, position, records};
 use crate::field::{at, text};
 use crate::graph::deletion::TerminationPolicy;
 use crate::graph::member::MemberKey;
@@ -62,6 +64,11 @@ pub enum Loss {
         "the new selector does not match its Pods; first add the new labels to the Pod template alone, or delete it yourself"
     )]
     Pods,
+    /// The new StatefulSet would try forever to add a volume to the running Pods.
+    #[error(
+        "its Pods cannot get the volume of a new claim template; delete it with `--cascade=orphan`, and then delete its Pods one by one"
+    )]
+    Volumes,
     /// The claims of a StatefulSet would go.
     #[error(
         "its claims would go with it, although the termination policy is KeepVolumes; set its `persistentVolumeClaimRetentionPolicy.whenDeleted` to `Retain`, or delete it yourself"
@@ -116,7 +123,11 @@ impl Purpose {
             }
             (Cascade::PodsAndClaims, Some(successor)) => {
                 let has_pods = at(live, "/spec/replicas").is_none_or(|count| count != 0);
-                (has_pods && !successor.selects_pods).then_some(Loss::Pods)
+                let adds_claim = !claim_names(successor.created).is_subset(&claim_names(live));
+                (!successor.selects_pods)
+                    .then_some(Loss::Pods)
+                    .or(adds_claim.then_some(Loss::Volumes))
+                    .filter(|_| has_pods)
             }
             (Cascade::Storage, _) => match key.group_kind().1 {
                 "PersistentVolumeClaim" => {
@@ -150,7 +161,77 @@ pub struct Successor<'a> {
     pub set: &'a str,
 }
 
+fn claim_names(workload: &Value) -> BTreeSet<&str> {
+    let claims = at(workload, "/spec/volumeClaimTemplates").and_then(Value::as_array);
+    claims
+        .into_iter()
+        .flatten()
+        .map(|claim| text(claim, "/metadata/name"))
+        .collect()
+}
+
+/// Adds the parts of `live` that these field sets own and that `desired` lacks. List items keep their places.
+fn inherit(desired: &mut Value, live: &Value, sets: &[&Value]) {
+    let steps = BTreeSet::from_iter(
+        sets.iter()
+            .flat_map(|set| children(set))
+            .map(|(step, _)| step),
+    );
+    let place = |step: &str| position(live.as_array()?, step);
+    let mut steps = Vec::from_iter(
+        steps
+            .into_iter()
+            .filter_map(|step| Some((place(step), step, find(live, &[step])?))),
+    );
+    steps.sort_by_key(|(place, ..)| *place);
+    for (place, step, found) in steps {
+        let below = Vec::from_iter(sets.iter().filter_map(|set| set.get(step)));
+        let is_whole = below.iter().all(|set| children(set).next().is_none());
+        match (&mut *desired, step.strip_prefix("f:")) {
+            (Value::Object(fields), Some(name)) => {
+                let field = fields.entry(name).or_insert(Value::Null);
+                if field.is_null() {
+                    *field = match found {
+                        _ if is_whole => found.clone(),
+                        Value::Array(_) => json!([]),
+                        _ => json!({}),
+                    };
+                }
+                inherit(field, found, &below);
+            }
+            (Value::Array(items), None) => {
+                match position(items, step).and_then(|index| items.get_mut(index)) {
+                    Some(item) => inherit(item, found, &below),
+                    // Others may own a field of an item that the entry has dropped.
+                    None if is_whole || below.iter().any(|set| set.get(".").is_some()) => {
+                        items.insert(place.unwrap_or(0).min(items.len()), found.clone())
+                    }
+                    None => {}
+                }
+            }
+            _ => {}
+        }
+    }
+}
+
 impl Successor<'_> {
+    /// Returns the Pod template under which a new StatefulSet does not roll its Pods: the entry's, with the ignored values and the fields of
+    /// other managers. Returns `None` if the entry's own template will do.
+    #[must_use]
+    pub fn inherited_template(&self, key: &MemberKey, live: &Value) -> Option<Value> {
+        const TEMPLATE: &str = "/spec/template";
+        let mut template = at(self.applied, TEMPLATE)
+            .filter(|_| Cascade::of(key) == Cascade::PodsAndClaims)?
+            .clone();
+        let others = records(live)
+            .iter()
+            .filter(|record| text(record, "/manager") != self.set);
+        let sets =
+            Vec::from_iter(others.filter_map(|record| at(record, "/fieldsV1/f:spec/f:template")));
+        inherit(&mut template, at(live, TEMPLATE)?, &sets);
+        (Some(&template) != at(self.created, TEMPLATE)).then_some(template)
+    }
+
     fn lost_key<'v>(&self, live: &'v Value) -> Option<&'v str> {
         ManagedField::all(live).into_iter().find_map(|field| {
             let ["f:data" | "f:binaryData", key] = field.steps[..] else {
@@ -189,7 +270,6 @@ impl Rehearsal {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
 
     use super::super::field_paths::managed;
     use super::*;

@@ -266,7 +266,10 @@ fn stateful_set(object: &Value) -> Health {
         return shortfall(updated, desired, "updated")
             .unwrap_or_else(|| Health::Waiting("the update is not complete".to_owned()));
     }
-    Health::Ready
+    // A recreated StatefulSet has only one revision, although its Pods have an older one.
+    shortfall(updated, desired, "updated")
+        .filter(|_| !text(object, "/status/updateRevision").is_empty())
+        .unwrap_or(Health::Ready)
 }
 
 fn daemon_set(object: &Value) -> Health {

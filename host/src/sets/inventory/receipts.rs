@@ -29,6 +29,9 @@ pub(crate) struct Receipt {
     /// The count that the member had when the host deleted it to replace it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) replicas: Option<u64>,
+    /// The encrypted Pod template of that replacement, unless it is the entry's.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) template: Option<String>,
 }
 
 /// A Job that has completed.
@@ -113,6 +116,7 @@ impl Receipts {
                 receipt.fields = OwnedFields::Any;
                 if is_large(receipt) {
                     receipt.admitted.clear();
+                    receipt.template = None;
                 }
             }
         }

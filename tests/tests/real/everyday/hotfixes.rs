@@ -306,3 +306,54 @@ on_both!(
         scene.world.stop().await
     }
 );
+
+on_both!(
+    one_invalid_limit_does_not_remove_the_others,
+    async |scene: Scene| {
+        scene
+            .release(app(
+                json!({"image": "app:1", "resources": {"requests": {"memory": "1Gi"}}}),
+                Some(0),
+            ))
+            .await?;
+        let resources =
+            json!({"requests": {"memory": "1Mi"}, "limits": {"memory": "2Mi", "cpu": "1"}});
+        scene
+            .edit(
+                "person",
+                DEPLOYMENT,
+                "app",
+                main_with(json!({"resources": resources})),
+            )
+            .await?;
+        let repaired = json!({"requests": {"memory": "1Gi"}, "limits": {"cpu": "1"}});
+        scene
+            .until_field(DEPLOYMENT, "app", &format!("{MAIN}/resources"), repaired)
+            .await?;
+        scene.world.stop().await
+    }
+);
+
+on_both!(
+    an_addition_to_an_atomic_field_is_drift,
+    async |scene: Scene| {
+        scene.allow_all().await?;
+        let kind = ("networking.k8s.io/v1", "NetworkPolicy");
+        let spec = json!({"podSelector": {}, "ingress": [{"from": [{"podSelector": {}}]}], "policyTypes": ["Ingress"]});
+        scene
+            .apply_until_ready(json!([member(kind, "closed", json!({"spec": spec}))]))
+            .await?;
+        for edit in [
+            json!({"podSelector": {"matchLabels": {"a": "b"}}}),
+            json!({"ingress": [{"from": [{"podSelector": {}, "namespaceSelector": {}}]}]}),
+        ] {
+            scene
+                .patch_externally(kind.0, kind.1, "closed", json!({"spec": edit}))
+                .await?;
+            scene
+                .until_field(kind, "closed", "/spec", spec.clone())
+                .await?;
+        }
+        scene.world.stop().await
+    }
+);

@@ -37,7 +37,17 @@ on_both!(
                 json!({"spec": {"replicas": 3}}),
             )
             .await?;
-        let uid = scene.existing(STATEFUL_SET, "db").await?["metadata"]["uid"].take();
+        let template = json!({"metadata": {"annotations": {"restartedAt": "1"}}, "spec": {"containers": [{"name": "proxy", "image": "proxy:1"}, {"name": "main", "env": [{"name": "A", "value": "1"}]}]}});
+        scene
+            .edit(
+                "injector",
+                STATEFUL_SET,
+                "db",
+                json!({"spec": {"template": template}}),
+            )
+            .await?;
+        let before = scene.existing(STATEFUL_SET, "db").await?;
+        let uid = &before["metadata"]["uid"];
         let metadata = json!({"namespace": scene.name, "ownerReferences": [{"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "db", "uid": uid, "blockOwnerDeletion": true}]});
         scene
             .world
@@ -59,6 +69,7 @@ on_both!(
             )
             .await?;
         assert_eq!(after["spec"]["replicas"], 3);
+        assert_eq!(after["spec"]["template"], before["spec"]["template"]);
         let claim = scene.existing(CLAIM, "disk").await?;
         assert_eq!(
             json!([
@@ -67,6 +78,10 @@ on_both!(
             ]),
             json!([null, null])
         );
+        let mut renamed = database("2Gi");
+        renamed["object"]["spec"]["volumeClaimTemplates"][0]["metadata"]["name"] = json!("logs");
+        scene.owner("web", json!([renamed])).await?;
+        scene.until_reason("web", "a new claim template").await?;
         let labels = json!({"tier": "data"});
         let spec = json!({"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}}});
         scene

@@ -197,6 +197,7 @@ fn stateful_set_health_follows_the_update_strategy() {
             variant(json!({"replicas": 3}), 3, 3, 3, "new"),
             variant(partition.clone(), 3, 3, 1, "newer"),
             variant(partition, 3, 3, 2, "newer"),
+            variant(json!({"replicas": 3}), 3, 3, 0, "new"),
         ]),
         expect![[r#"
             ready
@@ -208,6 +209,7 @@ fn stateful_set_health_follows_the_update_strategy() {
             ready
             waiting: 1 of 2 replicas are updated
             ready
+            waiting: 0 of 3 replicas are updated
         "#]],
     );
 }
