@@ -82,11 +82,15 @@ fn hash_object(
         if is_skipped(level, name) {
             continue;
         }
-        let owned_children = if owned.is_empty() {
+        let mut owned_children = if owned.is_empty() {
             Vec::new()
         } else {
             children(owned, &format!("f:{name}"))
         };
+        // The manager that created one of these maps keeps an empty field set when it loses its last key.
+        if level == Level::Metadata && matches!(&**name, "annotations" | "labels") {
+            owned_children.retain(|fields| !fields.is_empty());
+        }
         if !has_unowned_part(value, &owned_children) {
             continue;
         }
@@ -249,6 +253,20 @@ mod tests {
                 changed,
                 "ccfgr/other",
                 json!({"f:spec": {"f:replicas": {}}}),
+            ),
+            false,
+        );
+    }
+
+    #[test]
+    fn the_creator_of_the_annotations_does_not_own_those_of_others() {
+        let mut changed = base();
+        changed["metadata"]["annotations"] = json!({"theirs": "1"});
+        check(
+            &with_managed_fields(
+                changed,
+                "ccfgr/c",
+                json!({"f:metadata": {"f:annotations": {}}}),
             ),
             false,
         );

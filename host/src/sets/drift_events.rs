@@ -10,14 +10,11 @@ use crate::events::HostEvent;
 impl SetRun<'_> {
     /// Reports drift that only a replacement could repair.
     pub(super) fn report_unrepaired(self, key: &MemberKey, fields: &[String]) {
-        let message = self.redactor.redact(&format!("{key} differs from its entry at {}, which the server does not let the host change; to have it created again, delete it", fields.join(", ")));
-        match (self.journal, self.run.members().first()) {
-            (Some(journal), _) => journal.note(message),
-            (None, Some(owner)) => self
-                .publisher
-                .publish(HostEvent::warning(self.subject(owner), "DriftKept", message).distinct()),
-            (None, None) => {}
-        }
+        let fields = fields.join(", ");
+        let message = format!(
+            "{key} differs from its entry at {fields}, which the server does not let the host change; to have it created again, delete it"
+        );
+        self.actions().warn("DriftKept", message);
     }
 
     /// Reports that the host corrected a member, and names the field manager from which it took fields back.
