@@ -7,6 +7,7 @@ use std::collections::{BTreeSet, HashSet};
 
 use configurator_core::desired::marks::CONFIGURATOR;
 use configurator_core::fault::Fault;
+use configurator_core::request::ObjectRef;
 use kube::api::{
     Api, ApiResource, DeleteParams, DynamicObject, ListParams, ObjectMeta, PartialObjectMeta,
 };
@@ -97,11 +98,12 @@ pub struct Holder {
     /// The kind, in the form of [`KINDS_ANNOTATION`].
     pub kind: String,
     /// The namespace and name.
-    pub key: configurator_core::request::ObjectRef,
+    pub key: ObjectRef,
     /// The object, or `None` if only its inventory is left.
     object: Option<(ApiResource, ObjectMeta)>,
     pages: Vec<ObjectSet>,
-    finalizer: String,
+    /// The finalizers to remove, in the order of the object.
+    finalizers: Vec<String>,
 }
 
 impl Holder {
@@ -114,11 +116,47 @@ impl Holder {
         configurator: &Configurator,
         namespace: &str,
     ) -> Result<Vec<Self>, Fault> {
-        let finalizer = finalizer_name(&configurator.key());
+        Self::search(client, configurator, namespace, false).await
+    }
+
+    /// Finds the holders in a namespace that is being deleted.
+    pub(crate) async fn find_in_terminating(
+        client: &Client,
+        configurator: &Configurator,
+        namespace: &str,
+    ) -> Result<Vec<Self>, Fault> {
+        Self::search(client, configurator, namespace, true).await
+    }
+
+    /// A restore brings inventories and finalizers of a Configurator with this name and another uid or namespace. They count only if their
+    /// deletion is certain, because `configurator restore` may still need them.
+    async fn search(
+        client: &Client,
+        configurator: &Configurator,
+        namespace: &str,
+        is_terminating: bool,
+    ) -> Result<Vec<Self>, Fault> {
+        let (key, uid) = (configurator.key(), configurator.uid());
+        let is_doomed = |object: &ObjectMeta| is_terminating || object.deletion_timestamp.is_some();
+        let finalizer = finalizer_name(&key);
+        let finalizers_of = |object: &ObjectMeta| {
+            let mut names = object.finalizers.clone().unwrap_or_default();
+            names.retain(|name| {
+                *name == finalizer || is_doomed(object) && is_of_namesake(name, &key)
+            });
+            names
+        };
         // List the inventories first, so that an owner which the later lists omit is really gone.
-        let mut pages = inventories(client, configurator, namespace, ListParams::default())
+        let mut pages = object_sets(client, configurator, namespace, ListParams::default())
             .await
             .map_err(|error| fault_of("the ObjectSets", false, &error))?;
+        pages.retain(|page| {
+            let named = &page.spec.configurator;
+            let is_namesake =
+                named.name == key.name && named.namespace.is_empty() == key.namespace.is_empty();
+            page.labels().get(CONFIGURATOR) == uid.as_ref()
+                || is_namesake && is_doomed(&page.metadata)
+        });
         let owners =
             HashSet::<String>::from_iter(pages.iter().map(|page| page.spec.owner.uid.clone()));
         let kind_of =
@@ -128,11 +166,7 @@ impl Holder {
             .unwrap_or_else(|| [kind_name(&watch.api_version, &watch.kind)].into());
         kinds.extend(pages.iter().map(kind_of));
         let is_holder = |object: &ObjectMeta| {
-            object
-                .finalizers
-                .iter()
-                .flatten()
-                .any(|name| *name == finalizer)
+            !finalizers_of(object).is_empty()
                 || object.uid.as_ref().is_some_and(|uid| owners.contains(uid))
         };
         let mut holders = Vec::new();
@@ -154,20 +188,20 @@ impl Holder {
                             object.metadata.uid.as_ref() == Some(&page.spec.owner.uid)
                         })
                         .collect(),
+                    finalizers: finalizers_of(&object.metadata),
                     object: Some((resource.clone(), object.metadata)),
-                    finalizer: finalizer.clone(),
                 });
             }
         }
         holders.extend(pages.into_iter().map(|page| Self {
             kind: kind_of(&page),
-            key: configurator_core::request::ObjectRef {
+            key: ObjectRef {
                 namespace: page.spec.owner.namespace.clone(),
                 name: page.spec.owner.name.clone(),
             },
             object: None,
             pages: vec![page],
-            finalizer: finalizer.clone(),
+            finalizers: Vec::new(),
         }));
         Ok(holders)
     }
@@ -194,6 +228,11 @@ impl Holder {
                 .iter()
                 .flat_map(|page| &page.status)
                 .all(|status| status.state != "Deleting")
+    }
+
+    /// Returns whether the object has only the finalizers of another namespace, for which no cleanup runs.
+    pub(crate) fn is_copy(&self, configurator: &ObjectRef) -> bool {
+        !self.has_set() && !self.finalizers.contains(&finalizer_name(configurator))
     }
 
     /// Returns the members of the object's set, except those in the namespace `except`.
@@ -235,11 +274,23 @@ impl Holder {
             )
             .await?;
         }
-        match &self.object {
-            Some((kind, object)) => remove_finalizer(client, kind, object, &self.finalizer).await,
-            None => Ok(()),
+        if let Some((kind, object)) = &self.object {
+            // Start with the last, so that the others keep their positions.
+            for finalizer in self.finalizers.iter().rev() {
+                remove_finalizer(client, kind, object, finalizer).await?;
+            }
         }
+        Ok(())
     }
+}
+
+/// Returns whether a tenant's Configurator would have this finalizer in some namespace.
+fn is_of_namesake(finalizer: &str, configurator: &ObjectRef) -> bool {
+    let namesake = ObjectRef {
+        namespace: finalizer.split('.').next().unwrap_or_default().to_owned(),
+        name: configurator.name.clone(),
+    };
+    !configurator.namespace.is_empty() && finalizer == finalizer_name(&namesake)
 }
 
 /// Lists the pages of a Configurator's inventories in a namespace, or in the whole cluster if `namespace` is empty.
@@ -249,17 +300,21 @@ pub(crate) async fn inventories(
     namespace: &str,
     params: ListParams,
 ) -> kube::Result<Vec<ObjectSet>> {
+    let selector = format!("{CONFIGURATOR}={}", configurator.uid().unwrap_or_default());
+    object_sets(client, configurator, namespace, params.labels(&selector)).await
+}
+
+async fn object_sets(
+    client: &Client,
+    configurator: &Configurator,
+    namespace: &str,
+    params: ListParams,
+) -> kube::Result<Vec<ObjectSet>> {
     let api: Api<ObjectSet> = match namespace {
         "" => Api::all(client.clone()),
         namespace => Api::namespaced(client.clone(), namespace),
     };
-    match api
-        .list(&params.labels(&format!(
-            "{CONFIGURATOR}={}",
-            configurator.uid().unwrap_or_default()
-        )))
-        .await
-    {
+    match api.list(&params).await {
         // A host that is not set up for sets may lack both the kind and the permission to list it.
         Err(kube::Error::Api(status))
             if configurator.spec.sets.is_none() && matches!(status.code, 403 | 404) =>

@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use configurator_core::fault::Fault;
 use configurator_core::layers::Write;
@@ -14,6 +15,7 @@ use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
+use crate::seal::HostKey;
 use crate::sinks::configstore::{ConfigStore, Fence};
 
 /// The prefix of the keys `origins/{uid of the configurator}/{uid}`. Only restored objects have one.
@@ -24,6 +26,8 @@ pub(crate) struct Origins {
     store: Arc<dyn ConfigStore>,
     configurator: String,
     known: Mutex<HashMap<String, OriginRecord>>,
+    /// True if a record was learned after the last refresh of the state key.
+    has_news: AtomicBool,
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -45,6 +49,7 @@ impl Origins {
             store,
             configurator: configurator_uid.to_owned(),
             known: Mutex::default(),
+            has_news: AtomicBool::new(false),
         })
     }
 
@@ -76,7 +81,18 @@ impl Origins {
 
     /// Uses a record from now on, without storing it.
     pub(crate) fn assume(&self, uid: &str, record: OriginRecord) {
-        self.known.lock().insert(uid.to_owned(), record);
+        if self.known.lock().insert(uid.to_owned(), record).is_none() {
+            self.has_news.store(true, Ordering::SeqCst);
+        }
+    }
+
+    /// Switches to the state key that came with the newly learned records. A worker calls this after each load, one call at a time.
+    pub(crate) async fn refresh_key(&self, key: &HostKey) -> Result<(), Fault> {
+        if self.has_news.load(Ordering::SeqCst) {
+            key.refresh().await?;
+            self.has_news.store(false, Ordering::SeqCst);
+        }
+        Ok(())
     }
 
     /// Learns all complete records.

@@ -11,6 +11,7 @@ use configurator_core::handler::Signal;
 use configurator_core::machine::command::{Command as MachineCommand, Requester, Verb};
 use configurator_core::machine::tree::RecoverFrom;
 use configurator_core::request::ObjectRef;
+use configurator_core::restore::RESTORE_LABEL;
 use configurator_core::time::Timestamp;
 use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
@@ -118,6 +119,14 @@ pub(crate) fn finished(command: &Command) -> Option<FinishedCommand> {
                 .map(|seconds| Duration::from_secs(seconds.into())),
         }),
     }
+}
+
+/// Returns whether a Command comes from a backup: it has Velero's label, or the field manager of a status that it has lost.
+pub(crate) fn is_restored(command: &Command) -> bool {
+    let mut managers = command.managed_fields().iter();
+    command.labels().contains_key(RESTORE_LABEL)
+        || command.status.is_none()
+            && managers.any(|entry| entry.subresource.as_deref() == Some("status"))
 }
 
 /// Returns the uid of a Command's target, if the Command states it or a host has looked it up.

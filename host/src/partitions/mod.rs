@@ -3,6 +3,7 @@
 //! [`configurator_core::partition::succession`] decides. `deletion/partitions.rs` reports and removes old partitions, and `store_restore`
 //! carries them over.
 
+pub(crate) mod cluster;
 pub(crate) mod records;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -16,7 +17,7 @@ use configurator_core::partition::{Partition, is_namespace};
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
-use self::records::{HOME, Records, key_of};
+use self::records::{HOME, Records, SOURCE, key_of};
 use crate::cluster::faults::fault_of;
 use crate::seal::HostKey;
 use crate::sinks::partitions::{Partitions, namespace_uid};
@@ -79,7 +80,10 @@ impl PartitionGate {
             Some(_) => Access::Open,
             None => self.open(name, uid).await?,
         };
-        if (before, access) == (Some(Access::Held), Access::Open) {
+        let source = key_of(name, uid, SOURCE);
+        if access == Access::Open
+            && (before.is_some() || self.records.config.get(&source).await?.is_some())
+        {
             // The carry-over may have brought back the state key of the backup.
             self.key.refresh().await?;
         }

@@ -160,7 +160,10 @@ impl RunContext {
         let params = PatchParams::apply(&manager);
         let write = self.cache.begin_write(&self.resource, key, Some(key));
         let mut written = objects::apply_status(&api, &key.name, &params, &body).await;
-        if matches!(&written, Err(kube::Error::Api(status)) if may_force(&status.message)) {
+        if let Err(kube::Error::Api(refusal)) = &written
+            && (may_force(&refusal.message)
+                || refusal.code == 409 && self.lacks_status(member).await)
+        {
             self.writes.fields.record_forced(key);
             written = objects::apply_status(&api, &key.name, &params.force(), &body).await;
         }
@@ -178,6 +181,12 @@ impl RunContext {
             }
             Err(error) => Err(fault_of(&format!("the status of {key}"), true, &error)),
         }
+    }
+
+    /// Returns whether the object has no status. A restore can keep the field managers of a status that it drops.
+    async fn lacks_status(&self, member: &RunMember) -> bool {
+        let live = Box::pin(self.read_watched(&member.key, &member.uid)).await;
+        matches!(live, Ok(Some(live)) if live.data.get("status").is_none())
     }
 
     /// Checks that the API serves the status of the watched kind. A server names the object in its 404 even if it does not.

@@ -178,6 +178,10 @@ impl Worker {
             verb: command.spec.verb,
             is_verified,
         };
+        if commands::is_restored(command) {
+            let reason = "the Command was restored from a backup, and may already have taken effect; if you still need it, create a new one";
+            return self.refuse(command_ref, reason.to_owned());
+        }
         if let Some(error) = spec_error(command) {
             return self.refuse(command_ref, error.to_owned());
         }

@@ -24,6 +24,9 @@ use crate::resource;
 use crate::sinks::partitions::namespace_uid;
 use crate::tenancy::policies::NamespacePolicy;
 
+/// The reason of a refusal that `configurator restore` ends.
+pub(super) const PARTITION_HELD: &str = "PartitionHeld";
+
 /// A Configurator whose policies and ServiceAccount allow fetching its module.
 pub(super) struct CheckedConfigurator {
     pub(super) configurator: Configurator,
@@ -55,7 +58,9 @@ pub(super) async fn check(
     check_configurators(host, &policy, resource).await?;
     check_account(host, &configurator, &resource.spec).await?;
     check_sets(host, resource).await?;
-    if !key.namespace.is_empty() {
+    if key.namespace.is_empty() {
+        check_restored(host, resource, &configurator).await?;
+    } else {
         let uid = namespace_uid(&host.client, &key.namespace).await;
         let uid = uid.map_err(|error| {
             Refusal::temporary(
@@ -96,12 +101,35 @@ pub(super) async fn check(
     })
 }
 
+/// Checks that a ClusterConfigurator does not wait for the secrets of a backup.
+async fn check_restored(
+    host: &HostContext,
+    resource: &resource::Configurator,
+    configurator: &Configurator,
+) -> Result<(), Refusal> {
+    let gate = &host.stores.partitions;
+    match gate.cluster_access(resource, configurator).await {
+        Ok(Access::Open) => Ok(()),
+        Ok(Access::Held) => Err(Refusal::denied(
+            PARTITION_HELD,
+            partitions::cluster::HELD_MESSAGE.to_owned(),
+        )),
+        Err(fault) => Err(Refusal::temporary(
+            "CheckFailed",
+            format!(
+                "cannot check whether the restore has ended; the host retries: {}",
+                fault.message
+            ),
+        )),
+    }
+}
+
 /// Checks that a namespace does not wait for the keys and secrets of a backup.
 async fn check_partition(host: &HostContext, namespace: &str, uid: &str) -> Result<(), Refusal> {
     match host.stores.partitions.access(namespace, uid).await {
         Ok(Access::Open) => Ok(()),
         Ok(Access::Held) => Err(Refusal::denied(
-            "PartitionHeld",
+            PARTITION_HELD,
             partitions::held_message(namespace),
         )),
         Err(fault) => Err(Refusal::temporary(

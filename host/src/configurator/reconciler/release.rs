@@ -16,6 +16,7 @@ use serde_json::json;
 use super::Reconciler;
 use super::remaining_sets::remaining_set;
 use crate::cluster::impersonation::acting_as;
+use crate::declaration;
 use crate::deletion::finalizer::Finalizer;
 use crate::deletion::holders::{self, Holder, KINDS_ANNOTATION, OWN_FINALIZER, kind_name};
 use crate::objects;
@@ -84,6 +85,16 @@ impl Reconciler {
             tracing::warn!(configurator = %resource.key(), %error, "cannot add the finalizer to the Configurator; the host retries");
             self.loads
                 .schedule_recheck(self.host.clock.now().after(RELEASE_RETRY_DELAY));
+        }
+    }
+
+    /// Guards a held Configurator. It may never have run, but restored objects bring its finalizer along.
+    pub(super) async fn guard_restored(&mut self, resource: &resource::Configurator) {
+        let has_finalizer = declaration::check(resource, &self.shared_flows())
+            .is_ok_and(|checked| checked.deletion.detection == DeletionDetection::Finalizer);
+        if has_finalizer {
+            let watch = &resource.spec.watch;
+            self.guard(kind_name(&watch.api_version, &watch.kind)).await;
         }
     }
 
@@ -169,7 +180,7 @@ impl Reconciler {
             self.report_remaining_sets(resource, found);
         } else if has_own_finalizer(resource)
             && super::terminating::is_terminating(&host, &namespace).await
-            && let Some(holder) = Holder::find(&host.client, resource, &namespace)
+            && let Some(holder) = Holder::find_in_terminating(&host.client, resource, &namespace)
                 .await
                 .unwrap_or_default()
                 .first()

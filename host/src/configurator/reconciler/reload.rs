@@ -8,7 +8,7 @@ use configurator_core::time::Timestamp;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 
-use super::check::check;
+use super::check::{PARTITION_HELD, check};
 use super::load::{LoadedConfigurator, load};
 use super::quotas::QUOTA_EXCEEDED;
 use super::{Reconciler, source};
@@ -158,6 +158,9 @@ impl Reconciler {
                 if refusal.is_denial && refusal.reason != QUOTA_EXCEEDED {
                     let usage = &self.host.tenancy.quota_usage;
                     usage.set_objects(&key, &resource.metadata, 0);
+                }
+                if refusal.reason == PARTITION_HELD {
+                    Box::pin(self.guard_restored(&resource)).await;
                 }
                 if refusal.may_change {
                     let previous = self.observed.refusal.as_ref();

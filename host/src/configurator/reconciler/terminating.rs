@@ -161,12 +161,19 @@ async fn release_if_stuck(
     was_stuck: &mut bool,
 ) -> bool {
     let key = resource.key();
-    let holders = Holder::find(&host.client, resource, namespace).await;
+    let holders = Holder::find_in_terminating(&host.client, resource, namespace).await;
     let cause = match &holders {
         Ok(holders) if holders.is_empty() => return false,
         Err(fault) if fault.kind.is_outage() => None,
         Ok(holders) if holders.iter().all(Holder::is_forgotten) => {
             Some("the owner lost its finalizer and is gone".to_owned())
+        }
+        Ok(holders)
+            if holders
+                .iter()
+                .all(|holder| holder.is_forgotten() || holder.is_copy(&key)) =>
+        {
+            Some("it was restored from another namespace".to_owned())
         }
         _ => obstacle.await,
     };
