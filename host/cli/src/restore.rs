@@ -102,6 +102,9 @@ async fn run(args: &RestoreArgs) -> Result<()> {
             }
         }
     }
+    for state in &report.unclaimed {
+        outln!("{WAITING}unclaimed{WAITING:#} {}", Escaped(state));
+    }
     outln!("{verb}: {carried}, waiting: {waiting}, failed: {failed}");
     ensure!(
         failed == 0,

@@ -593,6 +593,7 @@ impl HostBuilder {
         let requesters = Arc::new(Requesters::new(retrying_client.clone(), clock.clone()));
         let run_rates = RunRates::new(shards.clone());
         let context = Arc::new(HostContext {
+            arrivals: Arc::default(),
             webhooks: self
                 .webhooks
                 .map(|caller| Webhooks::new(caller, retrying_client.clone(), clock.clone())),

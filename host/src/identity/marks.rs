@@ -8,7 +8,7 @@ use configurator_core::configurator::Configurator;
 use configurator_core::fault::Fault;
 use configurator_core::field_manager;
 use configurator_core::request::ObjectRef;
-use configurator_core::restore::{self, Mark};
+use configurator_core::restore::{self, Identity, Mark};
 use configurator_core::time::Timestamp;
 use kube::api::{Api, DynamicObject, Patch, PatchParams};
 use parking_lot::Mutex;
@@ -50,10 +50,21 @@ impl Marks {
 
     /// Returns the mark that an object should have.
     pub(crate) async fn text(&self, object: &ObjectRef, uid: &str) -> Result<String, Fault> {
+        let is_carried = self.origins.get(uid).is_some();
+        self.text_for(object, self.origins.current(uid), is_carried)
+            .await
+    }
+
+    pub(crate) async fn text_for(
+        &self,
+        object: &ObjectRef,
+        identity: Identity,
+        is_carried: bool,
+    ) -> Result<String, Fault> {
         let mut mark = Mark {
             object: object.clone(),
-            identity: self.origins.current(uid),
-            is_carried: self.origins.get(uid).is_some(),
+            identity,
+            is_carried,
             seal: String::new(),
         };
         if let Some(key) = &self.key {

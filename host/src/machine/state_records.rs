@@ -45,7 +45,10 @@ pub(crate) struct Entry {
     seal: String,
     /// The uid of the Configurator that wrote the entry. Empty in entries of earlier releases.
     #[serde(default, skip_serializing_if = "String::is_empty")]
-    configurator: String,
+    pub(crate) configurator: String,
+    /// The identity of the cluster in which the entry was written. Empty if it is unknown.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    cluster: String,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) position: Option<Position>,
     /// The serialized entry, as stored.
@@ -73,6 +76,7 @@ impl Entry {
             revision,
             seal,
             configurator: String::new(),
+            cluster: String::new(),
             position: None,
             text: String::new(),
         }
@@ -90,13 +94,24 @@ impl Entry {
     }
 
     /// Adds the facts that a restore needs.
-    pub(crate) fn written_by(self, configurator: &str, position: Option<Position>) -> Self {
+    pub(crate) fn written_by(
+        self,
+        configurator: &str,
+        cluster: Option<&String>,
+        position: Option<Position>,
+    ) -> Self {
         Self {
             configurator: configurator.to_owned(),
+            cluster: cluster.unwrap_or(&self.cluster).clone(),
             position,
             ..self
         }
         .with_text()
+    }
+
+    /// Returns whether the entry was written in this cluster, if both clusters are known.
+    pub(crate) fn is_from(&self, cluster: &str) -> Option<bool> {
+        (!cluster.is_empty() && !self.cluster.is_empty()).then(|| self.cluster == cluster)
     }
 
     pub(crate) fn object(&self) -> ObjectRef {
@@ -232,14 +247,18 @@ impl StateRecords {
         &self,
         writer: Option<&str>,
     ) -> Result<Vec<(ObjectRef, String)>, Fault> {
+        let entries = self.entries().await?.into_iter();
+        let written =
+            entries.filter(|(_, entry)| writer.is_none_or(|writer| writer == entry.configurator));
+        Ok(written.map(|(uid, entry)| (entry.object(), uid)).collect())
+    }
+
+    /// Returns all entries, with the uids of their objects.
+    pub(crate) async fn entries(&self) -> Result<Vec<(String, Entry)>, Fault> {
         let prefix = self.revision_key("");
         let keys = self.config.scan(&prefix).await?.into_iter();
         let objects = keys.filter_map(|(key, entry)| {
-            let uid = key.strip_prefix(&prefix)?.to_owned();
-            let entry = Entry::parse(entry)?;
-            writer
-                .is_none_or(|writer| writer == entry.configurator)
-                .then(|| (entry.object(), uid))
+            Some((key.strip_prefix(&prefix)?.to_owned(), Entry::parse(entry)?))
         });
         Ok(objects.collect())
     }

@@ -68,6 +68,7 @@ pub(crate) struct StateStore {
     location: StateLocation,
     configurator: ObjectRef,
     configurator_uid: String,
+    cluster: Arc<OnceCell<String>>,
     records: StateRecords,
     key: Arc<HostKey>,
     cache: ReadCache,
@@ -164,10 +165,16 @@ impl StateStore {
             location: mode.location.clone(),
             configurator: configurator.key.clone(),
             configurator_uid: configurator.uid.clone(),
+            cluster: Arc::default(),
             records: StateRecords::new(config, &configurator.key),
             key,
             cache: ReadCache::default(),
         })
+    }
+
+    /// Makes the records name this cluster, once it is known.
+    pub(crate) fn with_cluster(self, cluster: Arc<OnceCell<String>>) -> Self {
+        Self { cluster, ..self }
     }
 
     /// Makes the writes of states visible to the reads of this cache.
@@ -414,9 +421,11 @@ impl StateStore {
         let Some(current) = &handle.recorded else {
             return Ok(SaveOutcome::Conflict);
         };
-        let entry = current
-            .successor(revision, &seal)
-            .written_by(&self.configurator_uid, handle.position.clone());
+        let entry = current.successor(revision, &seal).written_by(
+            &self.configurator_uid,
+            self.cluster.get(),
+            handle.position.clone(),
+        );
         let current_state = json!({"phase": memento.phase, "memento": text});
         let mut writes = vec![
             self.records.offload_write(&handle.uid, revision, memento),
@@ -447,8 +456,11 @@ impl StateStore {
         handle: &mut StateHandle,
         fences: &[Fence],
     ) -> Result<Entry, Fault> {
-        let entry =
-            Entry::initial(&handle.key, handle.revision)?.written_by(&self.configurator_uid, None);
+        let entry = Entry::initial(&handle.key, handle.revision)?.written_by(
+            &self.configurator_uid,
+            self.cluster.get(),
+            None,
+        );
         self.replace_entry(handle, entry.clone(), fences).await?;
         handle.needs_new_base = false;
         Ok(entry)
@@ -471,7 +483,11 @@ impl StateStore {
         }
         let entry = recorded
             .successor(handle.revision, &handle.seal)
-            .written_by(&self.configurator_uid, handle.position.clone());
+            .written_by(
+                &self.configurator_uid,
+                self.cluster.get(),
+                handle.position.clone(),
+            );
         self.replace_entry(handle, entry, fences).await
     }
 

@@ -242,7 +242,8 @@ impl<'a> Runner<'a> {
         );
         let object: LazyObject =
             serde_json::from_str(&owner.object.to_string()).map_err(StopReason::failed)?;
-        let Some(detector) = detector.filter(|detector| detector.signs(&object).need_records())
+        let Some(detector) =
+            detector.filter(|detector| detector.may_hold(&owner.key(), &detector.signs(&object)))
         else {
             return Ok(());
         };

@@ -10,7 +10,10 @@ use configurator_core::request::ObjectRef;
 use configurator_core::restore::{Claim, Identity, Keeps, RESTORE_LABEL, Records, Signs, Verdict};
 use kube::Client;
 use parking_lot::Mutex;
+use tokio::sync::OnceCell;
 
+use super::Arrivals;
+use super::unclaimed::{Unclaimed, is_fresh};
 use crate::deletion::finalizer::finalizer_name;
 use crate::idempotency::Effects;
 use crate::identity::{Marks, Origins};
@@ -33,7 +36,12 @@ pub(crate) struct Detector {
     pub(super) config: Arc<dyn ConfigStore>,
     pub(super) origins: Arc<Origins>,
     pub(super) inventories: Option<InventoryStore>,
-    states: Option<StateRecords>,
+    pub(super) states: Option<StateRecords>,
+    pub(super) client: Client,
+    /// The identity of the cluster, after the first search for the records of machines.
+    pub(crate) cluster: Arc<OnceCell<String>>,
+    pub(super) arrivals: Arc<Arrivals>,
+    pub(super) unclaimed: Mutex<Unclaimed>,
     keeps: Keeps,
     /// The namespace and the result of the last search by name. They save a search for each further object of a backup without marks.
     namesakes: Mutex<Option<(String, Namesakes)>>,
@@ -64,11 +72,20 @@ impl Detector {
             inventories: configurator.sets.is_some().then(inventories),
             states: configurator.machine.is_some().then(states),
             namesakes: Mutex::default(),
+            client: client.clone(),
+            cluster: Arc::default(),
+            arrivals: Arc::default(),
+            unclaimed: Mutex::default(),
             key,
             configurator,
             config,
             origins,
         })
+    }
+
+    /// Makes the detector search again whenever a restore has advanced.
+    pub(crate) fn with_arrivals(self, arrivals: Arc<Arrivals>) -> Self {
+        Self { arrivals, ..self }
     }
 
     pub(crate) fn signs(&self, object: &LazyObject) -> Signs {
@@ -92,6 +109,15 @@ impl Detector {
         signs: &Signs,
     ) -> Result<Verdict, Fault> {
         let own = &signs.own;
+        let unclaimed = match is_fresh(signs) {
+            true => Some(self.unclaimed(object, own).await?),
+            false => None,
+        };
+        // An earlier object with the name of a fresh one may have been handled.
+        let signs = &Signs {
+            was_handled: signs.was_handled || unclaimed.is_some(),
+            ..signs.clone()
+        };
         // A transfer writes the origin first, so this order never takes a part of its records for all.
         let has_own = self.has_records(own).await?;
         let earlier = match (self.origins.load_one(&own.uid).await?, &signs.claim) {
@@ -116,12 +142,15 @@ impl Detector {
                 .namesake(object, own)
                 .await?
                 .map(|_| mark.identity.clone()),
-            (None, _) => self.namesake(object, own).await?,
+            (None, _) => match unclaimed {
+                Some(mut all) => all.pop(),
+                None => self.namesake(object, own).await?,
+            },
         };
         Ok(signs.verdict(earlier.map_or(Records::Missing, Records::Earlier)))
     }
 
-    async fn has_records(&self, identity: &Identity) -> Result<bool, Fault> {
+    pub(super) async fn has_records(&self, identity: &Identity) -> Result<bool, Fault> {
         let Identity { configurator, uid } = identity;
         match (&self.states, &self.inventories) {
             (Some(states), _) => Ok(states.entry(uid).await?.is_some()),

@@ -2,8 +2,11 @@
 //!
 //! Hosts hold a restored object, and write none of its records. [`carry_over`] can therefore work while they run.
 
+mod arrivals;
 mod detection;
+mod remains;
 mod transfer;
+mod unclaimed;
 
 use std::sync::Arc;
 
@@ -16,12 +19,16 @@ use kube::Client;
 use kube::core::GroupVersionKind;
 use kube::discovery::{self, Scope};
 
+pub(crate) use self::arrivals::Arrivals;
 pub(crate) use self::detection::Detector;
+use self::remains::Seen;
 use self::transfer::Transfer;
 use crate::cluster::faults::fault_of;
 use crate::identity::Origins;
 use crate::informers::{self, Watch};
 use crate::machine::state_store::StateStore;
+use crate::partitions::cluster::Clearance;
+use crate::resource::segment_of;
 use crate::seal::{HostKey, StateKey, random};
 use crate::sinks::configstore::ConfigStore;
 use crate::sinks::secretstore::SecretStore;
@@ -62,6 +69,8 @@ pub struct Report {
     pub obstacles: Vec<String>,
     /// The restored objects, by name.
     pub objects: Vec<(String, Outcome)>,
+    /// The restored inventories and records of machines that no object has claimed or waits for, each with the remedy.
+    pub unclaimed: Vec<String>,
 }
 
 /// The result for one object.
@@ -110,7 +119,7 @@ pub fn carry_over<'a>(
         let mut report = Report {
             stores: stores.steps(),
             obstacles: stores.obstacles(),
-            objects: Vec::new(),
+            ..Report::default()
         };
         if !options.is_dry_run {
             stores.copy().await?;
@@ -130,31 +139,71 @@ pub fn carry_over<'a>(
             stores,
             options,
         };
+        let mut seen = Seen::default();
         for (found, checked) in reseal::configurators(client).await? {
             let name = format!("{}:*", found.key());
+            seen.configurators
+                .insert(segment_of(&found.key()), found.key().to_string());
             match checked {
                 Ok(configurator) => {
-                    if let Err(fault) = restore.carry_objects(configurator, &mut report).await {
+                    if let Some(clearance) = Clearance::of(&found, &configurator) {
+                        restore.clear(&name, clearance, &mut report).await?;
+                    }
+                    if let Err(fault) = restore
+                        .carry_objects(configurator, &mut report, &mut seen)
+                        .await
+                    {
                         report.objects.push((name, fault.into()));
                     }
                 }
-                Err(problem) => report.obstacles.push(format!("{name}: {problem}")),
+                Err(problem) => {
+                    report.obstacles.push(format!("{name}: {problem}"));
+                    seen.reported.insert(name);
+                }
             }
         }
         if !options.is_dry_run {
             restore.stores.release().await?;
         }
+        seen.reported
+            .extend(report.objects.iter().map(|(name, _)| name.clone()));
+        report.unclaimed = restore.remains(&seen).await?;
         Ok(report)
     })
 }
 
 impl Restore<'_> {
+    /// Ends the hold of a ClusterConfigurator whose objects have no marks.
+    async fn clear(
+        &self,
+        name: &str,
+        clearance: Clearance,
+        report: &mut Report,
+    ) -> Result<(), Fault> {
+        if self.is_selected(name) && !clearance.exists(&*self.config).await? {
+            report.stores.push(format!(
+                "{name}: continue with the secrets that the store has now"
+            ));
+            if !self.options.is_dry_run {
+                clearance.write(&*self.config).await?;
+            }
+        }
+        Ok(())
+    }
+
+    fn is_selected(&self, name: &str) -> bool {
+        let Options { only, skip, .. } = self.options;
+        (only.is_empty() || matches(only, name)) && !matches(skip, name)
+    }
+
     /// Examines all objects of the watched kind, because one that is no longer selected keeps its state.
     async fn carry_objects(
         &self,
         configurator: Configurator,
         report: &mut Report,
+        seen: &mut Seen,
     ) -> Result<(), Fault> {
+        seen.uids.insert(configurator.uid.clone());
         let configurator = Arc::new(configurator);
         let origins = Origins::new(self.config.clone(), &configurator.uid);
         let Some(detector) = Detector::new(
@@ -176,6 +225,7 @@ impl Restore<'_> {
             Err(error) if !objects::is_missing(&error) => return Err(failed(error)),
             _ => return Ok(()),
         };
+        detector.search_unclaimed().await?;
         // Finish the list first, because its continuation expires.
         let mut pages =
             Watch::<LazyObject>::new(informers::api(self.client, &resource, namespace)).pages();
@@ -183,10 +233,10 @@ impl Restore<'_> {
         while let Some(page) = pages.try_next().await.map_err(failed)? {
             for object in page.items {
                 let name = format!("{}:{}", configurator.key, object.key());
-                let Options { only, skip, .. } = self.options;
-                let is_selected =
-                    (only.is_empty() || matches(only, &name)) && !matches(skip, &name);
-                if is_selected && detector.signs(&object).need_records() {
+                seen.uids.insert(object.uid().to_owned());
+                if self.is_selected(&name)
+                    && detector.may_hold(&object.key(), &detector.signs(&object))
+                {
                     candidates.push((name, object));
                 }
             }
@@ -198,6 +248,7 @@ impl Restore<'_> {
             self.config.clone(),
             self.key.clone(),
         );
+        let states = states.map(|states| states.with_cluster(detector.cluster.clone()));
         for chunk in candidates.chunks(CONCURRENCY) {
             let transfers = Vec::from_iter(chunk.iter().map(|(name, object)| {
                 Transfer {

@@ -9,6 +9,7 @@ use configurator_core::restore::{self, Claim, Identity, Keeps, Signs, Verdict};
 use kube::api::ApiResource;
 use serde_json::json;
 
+use super::unclaimed::is_fresh;
 use super::{Detector, Outcome, Restore, invalid, matches};
 use crate::cluster::faults::fault_of;
 use crate::deletion::finalizer::finalizer_name;
@@ -67,13 +68,61 @@ impl<'a> Transfer<'a> {
             ));
         }
         let mut parts = Vec::new();
+        if signs.claim == Claim::Unmarked {
+            self.match_by_name(&signs, &mut parts).await?;
+        }
         let mut record = self.origin(&signs, previous, &mut parts).await?;
         let inventory = self.inventory(&signs, &mut record, &mut parts).await?;
         let state = self.state(&record.previous, &mut parts).await?;
         if !restore.options.is_dry_run {
+            if is_fresh(&signs) {
+                // Only a mark keeps the object held if the transfer is interrupted.
+                let earlier = detector
+                    .marks
+                    .text_for(&key, record.previous.clone(), false);
+                self.write_mark(&earlier.await?).await?;
+            }
             self.write(record, inventory, state).await?;
         }
         Ok(Some(parts))
+    }
+
+    /// Keeps an object without a mark held, unless it may get the state with its name. A name does not prove the same tenant.
+    async fn match_by_name(self, signs: &Signs, parts: &mut Vec<String>) -> Result<(), Outcome> {
+        let (
+            Restore {
+                options, stores, ..
+            },
+            key,
+        ) = (self.restore, self.object.key());
+        let is_namespace = self.resource.group.is_empty() && self.resource.kind == "Namespace";
+        let namespace = if is_namespace {
+            &key.name
+        } else {
+            &key.namespace
+        };
+        let problem = if options.stores.new_namespaces.contains(namespace)
+            || stores.was_started_anew(namespace).await?
+        {
+            "its namespace is new, so it gets no restored state".to_owned()
+        } else if !is_fresh(signs) {
+            return Ok(());
+        } else if self.detector.unclaimed(&key, &signs.own).await?.len() > 1 {
+            "several earlier objects with its name have left state; replace it with the object from the backup".to_owned()
+        } else if options.stores.matches_namespaces || matches(&options.accept, self.name) {
+            parts.push("created afresh, and matched by its name".to_owned());
+            return Ok(());
+        } else {
+            format!(
+                "it was created afresh, but restored state has its name; if it has the same tenant, pass --match-namespaces or --accept '{}'",
+                self.name
+            )
+        };
+        Err(Outcome::Waiting(format!(
+            "{problem}. To start it as a new object, set its annotation {} to `{}`",
+            self.detector.marks.annotation,
+            restore::NEW
+        )))
     }
 
     /// Keeps the object held, unless the administrator has accepted its losses.
@@ -145,6 +194,7 @@ impl<'a> Transfer<'a> {
                 .object
                 .has_finalizer(&finalizer_name(&self.detector.configurator.key));
             if signs.keeps == Keeps::Set && has_finalizer
+                || self.detector.configurator.has_namespace_sets()
                 || inventories.is_recorded(&record.previous.uid).await?
             {
                 self.accept("its ObjectSet is missing", parts)?;
@@ -153,7 +203,7 @@ impl<'a> Transfer<'a> {
             let is_proven = match (&signs.claim, self.states) {
                 (Claim::Marked(mark), _) if self.detector.marks.verify(mark).await? => true,
                 (_, Some(states)) => {
-                    record.previous.configurator == signs.own.configurator
+                    (record.previous.configurator == signs.own.configurator || is_fresh(signs))
                         && states
                             .is_recorded_for(&record.object, &record.previous.uid)
                             .await?
@@ -235,7 +285,7 @@ impl<'a> Transfer<'a> {
             (RestoredState::Unrecorded(state), _)
                 if chosen.is_none() || matches(&self.restore.options.accept, self.name) =>
             {
-                self.accept(&format!("its state in the phase {} has a valid seal, but is newer than the host's records", state.phase), parts)?;
+                self.accept(&format!("its state in the phase {} has a valid seal, but the host's record of it is missing or older", state.phase), parts)?;
                 *state
             }
             (_, Some((_, phase))) => {
@@ -320,16 +370,26 @@ impl<'a> Transfer<'a> {
         }
         record.is_complete = true;
         origins.write(uid, &record).await?;
+        if let Some(states) = self.states
+            && previous.uid != uid
+        {
+            // The record would count as unclaimed, and hold the next object with this name.
+            states.records().forget(&previous.uid, &[]).await?;
+        }
         self.mark().await
     }
 
     /// Writes the new mark, which makes running hosts examine the object again.
     async fn mark(self) -> Result<(), Fault> {
+        let (marks, key) = (&self.detector.marks, self.object.key());
+        self.write_mark(&marks.text(&key, self.object.uid()).await?)
+            .await
+    }
+
+    async fn write_mark(self, text: &str) -> Result<(), Fault> {
         let (marks, key, uid) = (&self.detector.marks, self.object.key(), self.object.uid());
         let api = objects::api_for(self.restore.client.clone(), self.resource, &key.namespace);
-        let written = marks
-            .write(&api, &key.name, uid, &marks.text(&key, uid).await?)
-            .await;
+        let written = marks.write(&api, &key.name, uid, text).await;
         objects::if_exists(written)
             .map(drop)
             .map_err(|error| fault_of(&format!("the annotation of {key}"), true, &error))

@@ -142,6 +142,18 @@ impl StoreRestore {
         self.obstacles.contains_key(namespace)
     }
 
+    /// Returns whether a namespace has got none of its earlier partitions, and all of them are closed.
+    pub(crate) async fn was_started_anew(&self, namespace: &str) -> Result<bool, Fault> {
+        if namespace.is_empty() {
+            return Ok(false);
+        }
+        let mut facts = self.records.read(namespace).await?;
+        let own = facts.uid.and_then(|uid| facts.partitions.remove(&uid));
+        Ok(own.is_none_or(|own| own.source.is_none())
+            && !facts.partitions.is_empty()
+            && facts.partitions.values().all(|earlier| earlier.is_closed))
+    }
+
     /// Makes the changes. The namespaces stay held.
     ///
     /// # Errors

@@ -93,7 +93,9 @@ impl Worker {
         }
         let signs = detector.signs(object);
         let is_held = self.holds.contains(&key);
-        if !signs.need_records() || context.origins.get(uid).is_some() && !is_held {
+        if !is_held && (!detector.may_hold(&key, &signs) || context.origins.get(uid).is_some())
+            || signs.claim == Claim::New
+        {
             return None;
         }
         let (origins, is_sealed) = (
@@ -106,8 +108,7 @@ impl Worker {
         Some(Box::pin(async move {
             let verdict = detector.verdict(&key, &signs).await?;
             if is_sealed && origins.get(&signs.own.uid).is_some() {
-                // The restore may have brought back an earlier state key.
-                detector.key.refresh().await?;
+                origins.refresh_key(&detector.key).await?;
             }
             Ok(verdict)
         }))

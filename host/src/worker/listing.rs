@@ -209,6 +209,9 @@ impl Worker {
             Event::InitDone => self.holds.end_listing(scope),
             Event::Delete(object) => self.holds.on_deleted(&object.key()),
             Event::InitApply(object) | Event::Apply(object) => {
+                if self.queue.known(&object.key()).is_none() {
+                    self.parts.context.arrivals.observe(object);
+                }
                 let Some(verdict) = self.examine(object) else {
                     return self.admit(scope, event, false);
                 };
@@ -231,6 +234,9 @@ impl Worker {
 
     fn admit(&mut self, scope: &str, event: Event<LazyObject>, was_examined: bool) {
         let was_held = matches!(&event, Event::InitApply(object) | Event::Apply(object) if self.clear(object, was_examined));
+        if was_held {
+            self.parts.context.arrivals.advance();
+        }
         // The ledger has a new record of the object, or one of a predecessor whose cleanup is now due.
         if was_held && self.parts.context.ledger.is_some() && matches!(event, Event::Apply(_)) {
             return self.list();
@@ -251,6 +257,15 @@ impl Worker {
         match result {
             Ok(Verdict::Run) => self.admit(scope, event, true),
             Ok(Verdict::Hold(_)) => {
+                let context = &self.parts.context;
+                // An object that is held only for its name shows nothing new.
+                if context
+                    .restores
+                    .as_ref()
+                    .is_some_and(|detector| detector.signs(object).need_records())
+                {
+                    context.arrivals.advance();
+                }
                 if self.hold(object) {
                     self.listing.request_later(self.now());
                 }
@@ -378,8 +393,6 @@ impl Worker {
         let name = format!("the worker of {}", self.parts.configurator.key);
         let heartbeat = self.parts.tasks.liveness().heartbeat(name);
         let configurator = self.parts.configurator.clone();
-        let has_origins =
-            self.parts.context.restores.is_some() && restore::is_sealed(&self.parts.configurator);
         let (context, seed) = (self.parts.context.clone(), self.parts.seed);
         self.listing.read = Some(Box::pin(async move {
             if failures > 0 {
@@ -387,8 +400,15 @@ impl Worker {
                 context.clock.sleep(wait).await;
             }
             let read = async {
-                if has_origins && scope.is_none() {
+                if let Some(detector) = &context.restores
+                    && restore::is_sealed(&configurator)
+                    && scope.is_none()
+                {
                     context.origins.load().await?;
+                    context.origins.refresh_key(&detector.key).await?;
+                }
+                if let Some(detector) = &context.restores {
+                    detector.search_unclaimed().await?;
                 }
                 if let Some(ticks) = context
                     .ticks

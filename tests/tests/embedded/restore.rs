@@ -1,5 +1,8 @@
 //! Objects that return from a backup with new uids wait, and continue after `carry_over`.
 
+mod held;
+mod unclaimed;
+
 use anyhow::Result;
 use configurator_host::restore::{Options, Outcome, carry_over};
 use configurator_tests::configurator;
@@ -35,11 +38,13 @@ impl Site {
 
     /// Runs a host until it has handled the Thing `one`.
     async fn prepare(&self, mut spec: Value) -> Result<()> {
-        spec["watch"] = json!({"apiVersion": "example.org/v1", "kind": "Thing"});
+        if spec["watch"].is_null() {
+            spec["watch"] = json!({"apiVersion": "example.org/v1", "kind": "Thing"});
+            spec["statusConditions"] = json!(true);
+        }
         spec["module"] = json!({"file": "scripted.wasm"});
-        spec["statusConditions"] = json!(true);
         spec["capabilities"] = json!({
-            "kubernetes": [{"apiGroups": ["", "batch"], "resources": ["configmaps", "jobs"], "namespaces": ["*"], "verbs": ["get", "apply", "delete", "watch"]}],
+            "kubernetes": [{"apiGroups": ["", "batch"], "resources": ["configmaps", "jobs", "pods"], "namespaces": ["*"], "verbs": ["get", "apply", "delete", "watch"]}],
             "secretstore": [{"names": ["*"], "verbs": ["get", "create", "update", "delete"]}],
             "http": [{"hosts": [self.endpoint.authority()], "methods": ["POST"]}],
         });
@@ -79,12 +84,16 @@ impl Site {
     fn api(&self, kind: &str) -> Api<DynamicObject> {
         let (group, version) = match kind {
             "Thing" => ("example.org", "v1"),
-            "ConfigMap" => ("", "v1"),
+            "ConfigMap" | "Namespace" | "Pod" => ("", "v1"),
             "Job" => ("batch", "v1"),
             _ => ("configurator.dev", "v1alpha1"),
         };
         let resource = ApiResource::from_gvk(&GroupVersionKind::gvk(group, version, kind));
-        let namespace = if kind == CONFIGURATOR { "" } else { "default" };
+        let namespace = if [CONFIGURATOR, "Namespace"].contains(&kind) {
+            ""
+        } else {
+            "default"
+        };
         configurator_host::objects::api_for(
             self.servers.cluster.client.clone(),
             &resource,

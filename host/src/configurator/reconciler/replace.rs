@@ -145,7 +145,11 @@ impl Reconciler {
             host.stores.config_store.clone(),
             host.stores.state_key.clone(),
         );
-        let store = store.map(|store| store.with_cache(cache.clone()));
+        let cluster = detector
+            .as_ref()
+            .map(|detector| detector.cluster.clone())
+            .unwrap_or_default();
+        let store = store.map(|store| store.with_cache(cache.clone()).with_cluster(cluster));
         let recorder = recorder(host, &configurator);
         let pinned_modules = PinnedModules::new(host, declared, recorder.clone());
         let rolled_back = self.observed.rolled_back.as_ref();
@@ -175,7 +179,8 @@ impl Reconciler {
             origins,
             restores: detector
                 .filter(|_| host.settings.detects_restores)
-                .map(Arc::new),
+                .map(|detector| Arc::new(detector.with_arrivals(host.arrivals.clone()))),
+            arrivals: host.arrivals.clone(),
             awaits_restore_until: created.after(host.settings.state_retention),
             ledger,
             finalizer,

@@ -66,14 +66,40 @@ impl InventoryStore {
             .collect())
     }
 
+    /// Returns the owner, its uids and the name of each inventory that an earlier Configurator with this name wrote. Checks no seal.
+    pub(crate) async fn of_earlier_configurators(
+        &self,
+    ) -> Result<Vec<(ObjectRef, Identity, ObjectRef)>, Fault> {
+        let selector = format!("{CONFIGURATOR}!={}", self.configurator.uid);
+        let heads = self
+            .select_heads(&self.configurator.namespace, &selector)
+            .await?;
+        Ok(heads
+            .iter()
+            .map(|head| (owner_of(&head.spec), identity_of(&head.spec), key_of(head)))
+            .collect())
+    }
+
+    /// Returns whether a page exists and has these uids.
+    pub(crate) async fn belongs_to(
+        &self,
+        name: &ObjectRef,
+        identity: &Identity,
+    ) -> Result<bool, Fault> {
+        let page = self.get(name).await?;
+        Ok(page.is_some_and(|page| {
+            page.metadata.deletion_timestamp.is_none() && identity_of(&page.spec) == *identity
+        }))
+    }
+
     /// Lists the first pages of all Configurators that have had this name, without their members.
     async fn heads(&self, namespace: &str) -> Result<Vec<ObjectSet>, Fault> {
-        let api = informers::api(
-            &self.client,
-            &ApiResource::erase::<ObjectSet>(&()),
-            companion_namespace(namespace),
-        );
-        let mut listing = Watch::<LazyObject>::new(api).pages();
+        self.select_heads(companion_namespace(namespace), "").await
+    }
+
+    async fn select_heads(&self, scope: &str, selector: &str) -> Result<Vec<ObjectSet>, Fault> {
+        let api = informers::api(&self.client, &ApiResource::erase::<ObjectSet>(&()), scope);
+        let mut listing = Watch::<LazyObject>::new(api).labels(selector).pages();
         let mut heads = Vec::new();
         let failed = |error| fault_of("the ObjectSets", false, &error);
         while let Some(listed) = listing.try_next().await.map_err(failed)? {
