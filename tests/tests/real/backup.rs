@@ -178,7 +178,7 @@ pub async fn passwords(store: &dyn SecretStore) -> Result<BTreeSet<(String, Stri
     let mut found = BTreeSet::new();
     for path in store.list().await? {
         let name = path.rsplit('/').next().unwrap_or_default();
-        if name.ends_with("-password")
+        if !path.contains("configurator.dev/")
             && let Some(secret) = store.get(&path).await?
         {
             found.insert((name.to_owned(), secret.value.as_str().to_owned()));

@@ -47,6 +47,12 @@ impl Endpoint {
             .sum()
     }
 
+    /// Forgets the requests whose path starts with `prefix`.
+    pub fn forget(&self, prefix: &str) {
+        self.keys
+            .send_modify(|keys| keys.retain(|path, _| !path.starts_with(prefix)));
+    }
+
     /// Checks that no `once` step has repeated, and that every other repeated request has kept its key.
     pub fn check(&self) {
         for (path, keys) in &*self.keys.borrow() {

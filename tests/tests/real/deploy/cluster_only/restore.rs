@@ -59,6 +59,10 @@ async fn objects_of_a_release_are_restorable_from_its_own_backup() {
 async fn play(variant: Variant) {
     let endpoint = Endpoint::start().await;
     let (mut backup, secrets) = back_up(&endpoint, variant).await;
+    if variant == Variant::Released {
+        // That release left no trace on the objects of a plain chain, so they get new idempotency keys.
+        endpoint.forget("/register/");
+    }
     let requests = endpoint.count("/");
     let registrations = endpoint.count("/register/");
 
@@ -118,8 +122,7 @@ async fn play(variant: Variant) {
     scene.start().await;
     scene.begin_rollout("3", COUNT).await;
     finish_rollout(&scene, "3").await;
-    let undo = "kubectl exec $POD -- configurator undo shops default/a-shop-1 --to 1 --yes";
-    eprintln!("{}", scene.shell(undo));
+    scene.shell("kubectl exec $POD -- configurator undo shops default/a-shop-1 --to 1 --yes");
     scene
         .until_fields(
             "/api/v1/configmaps?fieldSelector=metadata.name=a-shop-1-second",
@@ -177,7 +180,7 @@ async fn back_up(endpoint: &Endpoint, variant: Variant) -> (Backup, BTreeSet<(St
     let backup = Backup::take(&cluster.client).await.unwrap();
     scene.stop("KILL");
     let secrets = passwords(&scene).await;
-    assert_eq!(secrets.len(), COUNT + 1);
+    assert_eq!(secrets.len(), 2 * COUNT + 1);
     (backup, secrets)
 }
 

@@ -52,7 +52,7 @@ impl Combination {
     /// Draws admission and restores only for the embedded API, because the seeds share a real server.
     pub fn draw(dice: &Dice, is_embedded: bool) -> Self {
         let form = dice.pick(&[Form::StraightLine, Form::Phases, Form::Batch]);
-        Self {
+        let mut combination = Self {
             form,
             cache: !dice.one_in(3),
             dependencies: !dice.one_in(3),
@@ -74,8 +74,12 @@ impl Combination {
             catch_up: dice.one_in(2),
             stable_numbers: dice.one_in(6),
             admission: (is_embedded && !dice.one_in(4)).then(|| Policy::draw(dice)),
-            restore: (is_embedded && dice.one_in(3)).then(|| Restore::draw(dice)),
+            restore: None,
+        };
+        if is_embedded && dice.one_in(if combination.set { 2 } else { 6 }) {
+            combination.restore = Some(Restore::draw(dice));
         }
+        combination
     }
 
     /// Returns whether a change of something that the handler reads leads to a run, sooner or later.

@@ -60,6 +60,13 @@ pub async fn play(scene: &mut Scene) -> Result<()> {
     scene.calm().await
 }
 
+/// Suspends the set for a hotfix, and then publishes a release.
+pub async fn hotfix(scene: &mut Scene) -> Result<()> {
+    Intervention::Hotfix(Edit::PatchImage, Guard::Suspension, Some(Release::Image))
+        .perform(scene)
+        .await
+}
+
 impl Intervention {
     fn draw(dice: &Dice) -> Self {
         let release = dice.pick(&[

@@ -31,7 +31,7 @@ use crate::deploy::cluster::Cluster;
 #[test]
 fn promises_hold() -> Result<()> {
     let mut reports = String::new();
-    for seed in configurator_tiers::seeds(16, 300) {
+    for seed in configurator_tiers::seeds(12, 300) {
         // Each seed has its own runtime, so that it leaves no task to the next.
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()

@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 
 use super::combination::Schedule;
 use super::dice::Dice;
+use super::interventions;
 use super::oracles::{self, Promise, condition, eventually};
 use super::scene::Scene;
 use super::workloads::{self, JOB, MIGRATION};
@@ -128,7 +129,9 @@ impl Restore {
             );
         }
 
-        scene.workloads.image += 1;
+        if scene.combination.set {
+            interventions::hotfix(scene).await?;
+        }
         release(scene).await
     }
 
