@@ -13,7 +13,7 @@ pub struct DecisionArgs {
     /// Give a namespace the keys and secrets that it had under this uid. Repeatable.
     #[arg(long, value_name = "NAME/UID", value_parser = partition)]
     partition: Vec<(String, String)>,
-    /// Match partitions by name to the Namespaces that the restore did not create, or that no host had marked.
+    /// Match partitions and state by name to the Namespaces and objects that the restore did not create, or that no host had marked.
     #[arg(long)]
     match_namespaces: bool,
     /// Resolve a key or secret that already has another value in the restored namespace.
