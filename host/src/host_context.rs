@@ -36,7 +36,7 @@ use crate::tenancy::Tenancy;
 /// The state that all Configurators of a host share.
 pub(crate) struct HostContext {
     pub(crate) client: Client,
-    pub(crate) arrivals: Arc<crate::restore::Arrivals>,
+    pub(crate) arrivals: Arc<crate::identity::Arrivals>,
     pub(crate) cache_budgets: Arc<crate::cache::CacheBudgets>,
     pub(crate) clock: SharedClock,
     pub(crate) stores: HostStores,

@@ -12,11 +12,10 @@ use kube::Client;
 use parking_lot::Mutex;
 use tokio::sync::OnceCell;
 
-use super::Arrivals;
 use super::unclaimed::{Unclaimed, is_fresh};
 use crate::deletion::finalizer::finalizer_name;
 use crate::idempotency::Effects;
-use crate::identity::{Marks, Origins};
+use crate::identity::{Arrivals, Marks, Origins};
 use crate::ledger::Ledger;
 use crate::machine::state_records::StateRecords;
 use crate::objects::text;

@@ -2,7 +2,6 @@
 //!
 //! Hosts hold a restored object, and write none of its records. [`carry_over`] can therefore work while they run.
 
-mod arrivals;
 mod detection;
 mod remains;
 mod transfer;
@@ -19,7 +18,6 @@ use kube::Client;
 use kube::core::GroupVersionKind;
 use kube::discovery::{self, Scope};
 
-pub(crate) use self::arrivals::Arrivals;
 pub(crate) use self::detection::Detector;
 use self::remains::Seen;
 use self::transfer::Transfer;

@@ -173,6 +173,7 @@ fn only_the_listed_files_branch_on_the_kind_of_a_fault() {
             host/src/preview/runner.rs
             host/src/recording/scenario.rs
             host/src/reseal.rs
+            host/src/restore/unclaimed.rs
             host/src/sets/abandonment.rs
             host/src/sets/actions.rs
             host/src/sets/permissions.rs

@@ -64,7 +64,7 @@ pub struct RunContext {
     /// Marks objects, and detects restored ones. Present if the objects have state.
     pub(crate) restores: Option<Arc<crate::restore::Detector>>,
     /// The signs of a restore that any worker of the host has seen.
-    pub(crate) arrivals: Arc<crate::restore::Arrivals>,
+    pub(crate) arrivals: Arc<crate::identity::Arrivals>,
     /// The time until which the states of an earlier Configurator with this name wait for their objects to be restored.
     pub(crate) awaits_restore_until: configurator_core::time::Timestamp,
     /// Delays the deletion of handled objects. Present with `deletion.by: Finalizer`.

@@ -18,7 +18,7 @@ pub(crate) struct Arrivals {
 }
 
 impl Arrivals {
-    pub(super) fn count(&self) -> u64 {
+    pub(crate) fn count(&self) -> u64 {
         self.count.load(Ordering::SeqCst)
     }
 
