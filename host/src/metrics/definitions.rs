@@ -55,7 +55,7 @@ define! {
     LoopingObjects: Gauge "looping_objects" []
         "Objects that keep changing because of their own runs.";
     RestoredObjects: Gauge "objects_restored" []
-        "Restored objects that wait for `configurator restore`. They also count as failed. Absent while there are none.";
+        "Restored objects that wait for `configurator restore`. They also count as failed.";
     QueueWait: ShortHistogram "queue_wait_seconds" []
         "Time from when an object is due until its run starts. Includes the delay of a batch, but not the backoff of a retry.";
     Runs: Counter "runs" ["outcome"]

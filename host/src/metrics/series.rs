@@ -80,10 +80,7 @@ impl Series {
     }
 
     pub(crate) fn restored(&self, held: usize) {
-        match held {
-            0 => self.table().remove(&[Metric::RestoredObjects]),
-            _ => self.table().set(Metric::RestoredObjects, &[], held),
-        }
+        self.table().set(Metric::RestoredObjects, &[], held);
     }
 
     /// Removes the gauges that only a running worker keeps current.

@@ -159,6 +159,8 @@ fn metrics_count_runs_calls_and_requests() -> Result<()> {
         configurator_objects{configurator_namespace="",configurator="pod-config",state="queued"} 0
         configurator_objects{configurator_namespace="",configurator="pod-config",state="running"} 0
         configurator_objects{configurator_namespace="",configurator="pod-config",state="waiting"} 0
+        # TYPE configurator_objects_restored gauge
+        configurator_objects_restored{configurator_namespace="",configurator="pod-config"} 0
         # TYPE configurator_partitions gauge
         configurator_partitions{state="expiring"} 0
         configurator_partitions{state="held"} 0
