@@ -375,7 +375,7 @@ async fn local_errors_are_reported_with_a_remedy() -> Result<()> {
         &server,
         large,
         expect![[r"
-            error: large.wasm has 134217729 bytes; the limit is 134217728
+            error: cannot read large.wasm: the file has more than 134217728 bytes
         "]],
     )?;
     // A key is not a certificate.
