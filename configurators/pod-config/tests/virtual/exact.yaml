@@ -16,7 +16,8 @@ spec:
       timeoutSeconds: 31
       expectations:
         allOf:
-          - {function: RequestsMade, params: {configurator: pod-config, value: 6}}
+          # The Namespace and the Node are read from the cache.
+          - {function: RequestsMade, params: {configurator: pod-config, value: 4}}
           - {function: RequestsMade, params: {configurator: pod-config, status: 404, value: 1}}
     - name: written
       timeoutSeconds: 1
@@ -42,8 +43,8 @@ spec:
       expectations:
         allOf:
           # The stored entry is found, and is not written again.
-          - {function: RequestsMade, params: {configurator: pod-config, value: 5}}
-          - {function: RequestsMade, params: {configurator: pod-config, status: 200, value: 5}}
+          - {function: RequestsMade, params: {configurator: pod-config, value: 3}}
+          - {function: RequestsMade, params: {configurator: pod-config, status: 200, value: 3}}
     - name: delete
       resource: {action: Delete, manifest: *pod}
       waitSeconds: 60

@@ -19,7 +19,8 @@ spec:
       timeoutSeconds: 31
       expectations:
         allOf:
-          - {function: RequestsMade, params: {configurator: workload-config, value: 3}}
+          # The Namespace is read from the cache.
+          - {function: RequestsMade, params: {configurator: workload-config, value: 2}}
           - {function: RequestsMade, params: {configurator: workload-config, status: 404, value: 1}}
     - name: touch
       resource: {action: Patch, manifest: {apiVersion: apps/v1, kind: Deployment, metadata: {name: api, annotations: {team: shop}}}}
@@ -28,7 +29,7 @@ spec:
       expectations:
         allOf:
           # The stored entry is found, and is not written again.
-          - {function: RequestsMade, params: {configurator: workload-config, value: 2}}
+          - {function: RequestsMade, params: {configurator: workload-config, value: 1}}
           - function: Partial
             resource: &entry {apiVersion: *tests, kind: ConfigEntry, name: resources/workload/default/Deployment/api}
             params:
