@@ -105,6 +105,23 @@ impl Source {
     }
 }
 
+/// Checks that the policies allow reading the sources.
+pub(crate) fn check_sources(
+    ceiling: &Ceiling,
+    specs: &[ParametersSourceSpec],
+) -> Result<(), Refusal> {
+    for (index, spec) in specs.iter().enumerate() {
+        if let Some((source, _)) = Source::of(spec) {
+            let allowed =
+                ceiling.check(|rules| rules.check_reference(source.plural(), &source.key));
+            allowed.map_err(|fault| {
+                missing_refusal(format!("spec.parametersFrom[{index}]: {}", fault.message))
+            })?;
+        }
+    }
+    Ok(())
+}
+
 /// The resource version of an object, and its values. A value is `None` if it is not UTF-8.
 type SourceData = (Option<String>, BTreeMap<String, Option<String>>);
 
@@ -126,15 +143,13 @@ impl SourcedParameters {
         ceiling: &Ceiling,
         specs: &[ParametersSourceSpec],
     ) -> Result<Self, Refusal> {
+        check_sources(ceiling, specs)?;
         let mut sourced = Self::default();
         for (index, spec) in specs.iter().enumerate() {
             let Some((source, reference)) = Source::of(spec) else {
                 continue;
             };
             let path = format!("spec.parametersFrom[{index}]");
-            ceiling
-                .check(|rules| rules.check_reference(source.plural(), &source.key))
-                .map_err(|fault| missing_refusal(format!("{path}: {}", fault.message)))?;
             let description = format!("{path}: the {} {}", source.kind(), source.key);
             let found = source.read(client).await.map_err(|error| {
                 let error = objects::describe_error(&error);

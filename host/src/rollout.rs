@@ -1,6 +1,7 @@
 //! The modules of a Configurator: the stable module, and a canary for a fraction of the objects. The host can swap the modules while runs
 //! are in progress.
 
+pub(crate) mod admitted;
 pub mod canary;
 pub(crate) mod pinned_modules;
 

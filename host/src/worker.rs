@@ -331,6 +331,7 @@ fn watch_options(parts: &WorkerParts) -> WatchOptions {
         interval: sets.map_or(Duration::MAX, |sets| sets.poll_interval),
         clock: parts.context.clock.clone(),
         seed: parts.seed,
+        revocations: parts.informers.revocations.clone(),
     }
 }
 

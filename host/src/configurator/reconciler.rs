@@ -9,6 +9,7 @@ mod admission;
 mod check;
 mod claim;
 mod events;
+mod grants;
 mod handlers;
 mod inputs;
 mod load;
@@ -34,6 +35,7 @@ use tokio_util::sync::CancellationToken;
 
 use self::admission::Admission;
 use self::claim::Claim;
+use self::grants::Grants;
 use self::inputs::Inputs;
 pub use self::load::check_memory;
 pub use self::modules::check_module;
@@ -97,6 +99,7 @@ pub(crate) struct Reconciler {
     status_reporter: StatusReporter,
     inputs: Inputs,
     admission: Admission,
+    grants: Grants,
     loads: Loads,
     source: SourcePoll,
     canary: CanaryState,
@@ -159,6 +162,7 @@ impl Reconciler {
             permissions,
             observed,
             status_reporter,
+            grants: Grants::default(),
             loads: Loads::default(),
             source: SourcePoll::default(),
             canary: CanaryState::default(),

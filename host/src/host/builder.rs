@@ -56,7 +56,6 @@ use crate::sinks::secretstore::{
 use crate::sinks::{Sink, Sinks};
 use crate::tasks::Tasks;
 use crate::tenancy::Tenancy;
-use crate::tenancy::namespace_changes::NamespaceChanges;
 use crate::tenancy::namespaces::Namespaces;
 use crate::tenancy::permissions::MAX_REVIEWS;
 use crate::tenancy::policies::{DefaultPolicy, Policies};
@@ -592,6 +591,7 @@ impl HostBuilder {
         });
         let requesters = Arc::new(Requesters::new(retrying_client.clone(), clock.clone()));
         let run_rates = RunRates::new(shards.clone());
+        let informers = Informers::default();
         let context = Arc::new(HostContext {
             arrivals: Arc::default(),
             webhooks: self
@@ -600,7 +600,7 @@ impl HostBuilder {
             tenancy: Arc::new(Tenancy {
                 policies,
                 requesters,
-                rbac_changes: NamespaceChanges::default(),
+                rbac_changes: informers.revocations.rbac_changes.clone(),
                 reviews: Arc::new(Semaphore::new(MAX_REVIEWS)),
                 run_rates,
                 quota_usage: QuotaUsage::default(),
@@ -613,7 +613,7 @@ impl HostBuilder {
             cache_budgets,
             clock,
             has_volatile_config_store: self.has_volatile_config_store,
-            informers: Informers::default(),
+            informers,
             lineage: Arc::default(),
             seed,
             stores: HostStores {

@@ -131,7 +131,8 @@ impl Informer {
                 informer.on_progress(progress);
             }
         });
-        let open = move |client: Client| subject.watch(&client).events(seed);
+        let revocations = informer.registration.informers.revocations.clone();
+        let open = move |client: Client| subject.watch(&client, &revocations).events(seed);
         let (client, restart) = (client.clone(), informer.restart.clone());
         let watches = futures::stream::repeat_with(move || {
             observed(

@@ -8,10 +8,12 @@
 //! | learn what each listing contained | [`updates`] |
 //!
 //! Only an [`Informer`] keeps objects in memory. The account is part of a [`Subject`], so accounts share nothing. The server ends each watch
-//! request within five minutes, and authorizes the next one again.
+//! request within five minutes, and authorizes the next one again. [`Revocations`] shortens that time to seconds.
 
 mod connection;
 mod informer;
+pub(crate) mod namespace_changes;
+mod revocations;
 mod shared;
 mod store;
 pub(crate) mod updates;
@@ -29,6 +31,7 @@ use parking_lot::Mutex;
 
 pub(crate) use self::connection::relisting_after_denial;
 pub(crate) use self::informer::{Change, Informer, Listener, SyncState};
+pub(crate) use self::revocations::{RBAC_DELAY, Revocations};
 use self::shared::SharedWatch;
 pub(crate) use self::store::{Budget, CachedObject, Store};
 pub(crate) use self::watch::{Events, RESTARTS, Watch, WatchError, WatchEvent, try_map};
@@ -80,7 +83,7 @@ impl Subject {
     }
 
     /// Describes the watch of these objects. `client` must act as the account.
-    pub(crate) fn watch(&self, client: &Client) -> Watch<LazyObject> {
+    pub(crate) fn watch(&self, client: &Client, revocations: &Revocations) -> Watch<LazyObject> {
         let client = match self.metadata_only {
             true => metadata::client(client.clone()),
             false => client.clone(),
@@ -89,6 +92,7 @@ impl Subject {
             .labels(&self.label_selector)
             .fields(&self.field_selector)
             .streamed()
+            .revocable(revocations, &self.resource, &self.namespace)
     }
 }
 
@@ -114,7 +118,10 @@ pub fn list_and_watch(
 
 /// The shared watches of a host. Clones share them.
 #[derive(Clone, Default)]
-pub(crate) struct Informers(Arc<Mutex<HashMap<Subject, Users>>>);
+pub(crate) struct Informers {
+    users: Arc<Mutex<HashMap<Subject, Users>>>,
+    pub(crate) revocations: Revocations,
+}
 
 /// The users of one subject.
 #[derive(Default)]
@@ -125,6 +132,14 @@ struct Users {
 }
 
 impl Informers {
+    /// Returns a registry that shares no watch with this one.
+    pub(crate) fn separate(&self) -> Self {
+        Self {
+            users: Arc::default(),
+            revocations: self.revocations.clone(),
+        }
+    }
+
     /// Lists and then watches the objects. The listing is at least as recent as this call. `client` must act as the subject's account.
     ///
     /// The first subscriber reads its own watch at its own pace, without a task or a buffer. All further subscribers share a second watch.
@@ -135,8 +150,8 @@ impl Informers {
         tasks: &Tasks,
         seed: u64,
     ) -> Events<LazyObject> {
-        let watch = subject.watch(client);
-        let mut all = self.0.lock();
+        let watch = subject.watch(client, &self.revocations);
+        let mut all = self.users.lock();
         let users = all.entry(subject.clone()).or_default();
         users.subscribers += 1;
         let events = if users.subscribers == 1 {
@@ -162,7 +177,7 @@ impl Informers {
         tasks: &Tasks,
         seed: u64,
     ) -> Arc<Informer> {
-        let mut all = self.0.lock();
+        let mut all = self.users.lock();
         let users = all.entry(subject.clone()).or_default();
         get_or_start(&mut users.informer, || {
             Informer::start(
@@ -199,7 +214,7 @@ struct Registration {
 
 impl Drop for Registration {
     fn drop(&mut self) {
-        let mut all = self.informers.0.lock();
+        let mut all = self.informers.users.lock();
         if let Some(users) = all.get_mut(&self.subject) {
             users.subscribers -= usize::from(self.is_subscriber);
             if users.subscribers == 0 && users.informer.strong_count() == 0 {

@@ -108,7 +108,7 @@ impl Fixture {
     }
 
     fn own_watch(&self) -> Watch<LazyObject> {
-        subject(None).watch(&self.client)
+        subject(None).watch(&self.client, &self.watches.revocations)
     }
 
     fn watch(&self, account: Option<&str>) -> Events {
@@ -226,7 +226,7 @@ async fn later_watchers_share_one_watch() {
     fixture.create("d").await;
     assert_eq!(next(&mut late).await, "applied d");
     drop((watchers, late));
-    assert!(fixture.watches.0.lock().is_empty());
+    assert!(fixture.watches.users.lock().is_empty());
 }
 
 #[tokio::test]
@@ -360,7 +360,9 @@ async fn a_watch_lists_again_after_a_denial_but_not_after_an_outage() {
     for (code, expected) in [(403, "init"), (503, "applied a")] {
         let fixture = Fixture::new().await;
         let mut events = relisting_after_denial(fixture.client.clone(), |client| {
-            subject(None).watch(&client).events(1)
+            subject(None)
+                .watch(&client, &super::Revocations::default())
+                .events(1)
         });
         listing(&mut events).await;
         fixture.cut(Some(Fault::Status(code)));

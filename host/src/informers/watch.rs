@@ -1,17 +1,19 @@
 //! Lists and watches objects for a single reader.
 
 use std::fmt::Debug;
-use std::sync::LazyLock;
+use std::sync::{Arc, LazyLock};
 
 use futures::stream::{self, BoxStream};
 use futures::{StreamExt as _, TryStreamExt as _};
+use k8s_openapi::api::authorization::v1::ResourceAttributes;
 use kube::Resource;
-use kube::api::{Api, ListParams, ObjectList};
+use kube::api::{Api, ApiResource, ListParams, ObjectList};
 use kube::runtime::WatchStreamExt as _;
 use kube::runtime::watcher::{self, Event};
 use prometheus_client::metrics::counter::Counter;
 use serde::de::DeserializeOwned;
 
+use super::Revocations;
 use crate::cluster::faults::watch_status;
 use crate::cluster::{WatchBackoff, streaming_watcher};
 use crate::objects;
@@ -32,6 +34,7 @@ pub(crate) struct Watch<K> {
     api: Api<K>,
     config: watcher::Config,
     is_streamed: bool,
+    grant: Option<(Revocations, Arc<ResourceAttributes>)>,
 }
 
 impl<K: Resource + Clone + DeserializeOwned + Debug + Send + 'static> Watch<K> {
@@ -41,6 +44,7 @@ impl<K: Resource + Clone + DeserializeOwned + Debug + Send + 'static> Watch<K> {
             api,
             config,
             is_streamed: false,
+            grant: None,
         }
     }
 
@@ -62,8 +66,47 @@ impl<K: Resource + Clone + DeserializeOwned + Debug + Send + 'static> Watch<K> {
         self
     }
 
+    /// Starts the watch over as soon as its account loses the permission, so that the server refuses it. Set the field selector first.
+    pub(crate) fn revocable(
+        mut self,
+        revocations: &Revocations,
+        resource: &ApiResource,
+        namespace: &str,
+    ) -> Self {
+        let mut terms = self
+            .config
+            .field_selector
+            .as_deref()
+            .unwrap_or_default()
+            .split(',');
+        let access = ResourceAttributes {
+            verb: Some("watch".to_owned()),
+            group: Some(resource.group.clone()),
+            resource: Some(resource.plural.clone()),
+            namespace: Some(namespace.to_owned()),
+            name: terms
+                .find_map(|term| term.strip_prefix("metadata.name="))
+                .map(str::to_owned),
+            ..ResourceAttributes::default()
+        };
+        self.grant = Some((revocations.clone(), Arc::new(access)));
+        self
+    }
+
     /// Lists and watches the objects, and lists them again when the watch expires. `seed` determines the jitter of retries.
     pub(crate) fn events(&self, seed: u64) -> Events<K> {
+        let Some((revocations, access)) = self.grant.clone() else {
+            return self.open(seed);
+        };
+        let watch = self.clone();
+        let watches = stream::repeat_with(move || {
+            let revoked = revocations.revoked(watch.api.clone().into_client(), access.clone());
+            watch.open(seed).take_until(revoked)
+        });
+        watches.flatten().boxed()
+    }
+
+    fn open(&self, seed: u64) -> Events<K> {
         let (api, config) = (self.api.clone(), self.config.clone());
         let events = match self.is_streamed {
             true => streaming_watcher(api, config),

@@ -13,7 +13,7 @@ use kube::api::{ApiResource, DynamicObject, PartialObjectMeta};
 use kube::{Client, ResourceExt};
 
 use crate::informers::updates::{self, Update, Updates};
-use crate::informers::{self, Watch};
+use crate::informers::{self, Revocations, Watch};
 
 type Metadata = PartialObjectMeta<DynamicObject>;
 
@@ -63,6 +63,7 @@ pub(crate) type Wakeup = (ObjectRef, ObservedVersion);
 /// The objects that the machines of one Configurator wait for.
 pub(crate) struct AwaitedWatches {
     client: Client,
+    revocations: Revocations,
     seed: u64,
     watches: HashMap<Kind, AwaitedKind>,
     machines: HashMap<ObjectRef, Vec<AwaitedObject>>,
@@ -70,9 +71,10 @@ pub(crate) struct AwaitedWatches {
 }
 
 impl AwaitedWatches {
-    pub(crate) fn new(client: Client, seed: u64) -> Self {
+    pub(crate) fn new(client: Client, revocations: Revocations, seed: u64) -> Self {
         Self {
             client,
+            revocations,
             seed,
             watches: HashMap::new(),
             machines: HashMap::new(),
@@ -89,7 +91,7 @@ impl AwaitedWatches {
                 .watches
                 .entry(kind)
                 .or_insert_with_key(|kind| AwaitedKind {
-                    updates: watch_metadata(&self.client, kind, self.seed),
+                    updates: watch_metadata(&self.client, &self.revocations, kind, self.seed),
                     versions: None,
                     machines: HashMap::new(),
                 });
@@ -215,7 +217,12 @@ fn kind_of(key: &ObjectKey) -> Kind {
     }
 }
 
-fn watch_metadata(client: &Client, kind: &Kind, seed: u64) -> Updates<Metadata, Versions> {
+fn watch_metadata(
+    client: &Client,
+    revocations: &Revocations,
+    kind: &Kind,
+    seed: u64,
+) -> Updates<Metadata, Versions> {
     let resource = ApiResource {
         group: kind.group.clone(),
         version: kind.version.clone(),
@@ -229,10 +236,15 @@ fn watch_metadata(client: &Client, kind: &Kind, seed: u64) -> Updates<Metadata, 
         &resource,
         &kind.namespace,
     ));
-    updates::atomic(watch.events(seed), |object| {
-        (
-            object.name_any(),
-            object.resource_version().unwrap_or_default(),
-        )
-    })
+    updates::atomic(
+        watch
+            .revocable(revocations, &resource, &kind.namespace)
+            .events(seed),
+        |object| {
+            (
+                object.name_any(),
+                object.resource_version().unwrap_or_default(),
+            )
+        },
+    )
 }

@@ -8,11 +8,12 @@ use configurator_core::module::RunModule;
 use configurator_guest::module::Module;
 use configurator_guest::owner::owner_of;
 use configurator_guest::runtime::GuestRuntime;
-use parking_lot::Mutex;
+use parking_lot::{Mutex, MutexGuard};
 
+use super::admitted::demands_another_signature;
 use crate::call_mode::CallMode;
 use crate::host_context::HostContext;
-use crate::modules::ModuleSource;
+use crate::modules::{ModulePolicies, ModuleSource};
 use crate::recording::Recorder;
 use crate::resource::{Configurator, ModuleSpec};
 use crate::tenancy::policies::Policies;
@@ -34,6 +35,8 @@ pub(crate) struct PinnedModules {
     recorder: Option<Arc<Recorder>>,
     /// The cached modules, most recently used last.
     cached: Mutex<Vec<RunModule>>,
+    /// The policies under which the cached modules ran.
+    admitted_by: Mutex<ModulePolicies>,
     /// Serializes loads, because many objects may need the same module.
     loading: tokio::sync::Mutex<()>,
 }
@@ -59,6 +62,7 @@ impl PinnedModules {
             owner: owner_of(&limits),
             call_mode: host.handlers.call_mode.clone(),
             spec: resource.spec.module.clone(),
+            admitted_by: Mutex::new(policies.of(&namespace).modules.clone()),
             policies,
             namespace,
             recorder,
@@ -69,7 +73,7 @@ impl PinnedModules {
 
     /// Adds a module to the cache, or marks it as most recently used.
     pub(crate) fn cache(&self, module: &RunModule) {
-        let mut cached = self.cached.lock();
+        let mut cached = self.allowed();
         cached.retain(|other| other.digest() != module.digest());
         if cached.len() >= MAX_CACHED {
             cached.remove(0);
@@ -77,8 +81,19 @@ impl PinnedModules {
         cached.push(module.clone());
     }
 
+    /// Locks the cache. Empties it if the policies demand another signature, so that each module passes its source again.
+    fn allowed(&self) -> MutexGuard<'_, Vec<RunModule>> {
+        let mut cached = self.cached.lock();
+        let current = &self.policies.of(&self.namespace).modules;
+        let before = std::mem::replace(&mut *self.admitted_by.lock(), current.clone());
+        if self.spec.file.is_none() && demands_another_signature(current, &before) {
+            cached.clear();
+        }
+        cached
+    }
+
     fn cached(&self, digest: &str) -> Option<RunModule> {
-        let cached = self.cached.lock();
+        let cached = self.allowed();
         cached
             .iter()
             .find(|cached| cached.digest() == digest)

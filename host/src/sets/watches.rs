@@ -25,7 +25,7 @@ use super::watched_kinds::WatchedKind;
 use crate::cache::ReadCache;
 use crate::clock::SharedClock;
 use crate::informers::updates::{self, Update, Updates};
-use crate::informers::{self, Events, Watch, WatchError};
+use crate::informers::{self, Events, Revocations, Watch, WatchError};
 use crate::watched::LazyObject;
 
 /// The number of namespaces at which the host watches a kind cluster-wide. The cluster-wide watch stays until the number drops to half of
@@ -50,6 +50,7 @@ pub(crate) struct WatchOptions {
     pub(crate) interval: Duration,
     pub(crate) clock: SharedClock,
     pub(crate) seed: u64,
+    pub(crate) revocations: Revocations,
 }
 
 /// The watches of one Configurator.
@@ -177,7 +178,8 @@ impl MemberWatches {
         };
         let watch =
             Watch::<LazyObject>::new(informers::api(&self.client, &resource, &watched.namespace))
-                .labels(&selector);
+                .labels(&selector)
+                .revocable(&self.options.revocations, &resource, &watched.namespace);
         let events = match source {
             EventSource::Watch => watch.events(self.options.seed),
             EventSource::Listings => listings(watch, &self.options, u32::MAX),
@@ -405,6 +407,7 @@ mod tests {
                 interval: Duration::from_secs(60),
                 clock,
                 seed: 0,
+                revocations: Revocations::default(),
             },
         );
         let kind = |number: usize| WatchedKind {
@@ -457,6 +460,7 @@ mod tests {
                 interval: Duration::from_secs(60),
                 clock: Arc::new(VirtualClock::starting_at(Timestamp::default())),
                 seed: 0,
+                revocations: Revocations::default(),
             },
         );
         let kind = |name: &&str| WatchedKind {

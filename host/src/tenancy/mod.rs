@@ -1,6 +1,5 @@
 //! Keeps each Configurator within its policies, quotas and permissions.
 
-pub(crate) mod namespace_changes;
 pub(crate) mod namespaces;
 pub mod permissions;
 pub(crate) mod policies;
@@ -13,12 +12,14 @@ use std::sync::Arc;
 
 use tokio::sync::Semaphore;
 
+use crate::informers::namespace_changes::NamespaceChanges;
+
 /// What a host knows about its tenants.
 pub(crate) struct Tenancy {
     pub(crate) namespaces: namespaces::Namespaces,
     pub(crate) policies: policies::Policies,
     /// Changes of roles and their bindings.
-    pub(crate) rbac_changes: namespace_changes::NamespaceChanges,
+    pub(crate) rbac_changes: NamespaceChanges,
     /// Limits concurrent permission reviews.
     pub(crate) reviews: Arc<Semaphore>,
     pub(crate) run_rates: run_rates::RunRates,

@@ -11,6 +11,7 @@ mod embedded;
 pub(crate) mod handlers;
 mod matching;
 mod mutation;
+mod registered;
 mod registrar;
 pub(crate) mod registration;
 pub(crate) mod registry;

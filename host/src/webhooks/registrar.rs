@@ -265,7 +265,7 @@ impl Registrar {
 }
 
 /// Returns the kind of the object that registers a webhook.
-fn kind_of(hook: Hook) -> ApiResource {
+pub(super) fn kind_of(hook: Hook) -> ApiResource {
     match hook {
         Hook::Default => ApiResource::erase::<MutatingWebhookConfiguration>(&()),
         Hook::Validate => ApiResource::erase::<ValidatingWebhookConfiguration>(&()),

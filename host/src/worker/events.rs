@@ -146,7 +146,13 @@ struct Paused {
 impl Watches {
     pub(super) fn new(parts: &WorkerParts) -> Self {
         let context = &parts.context;
-        let awaited = || Box::new(AwaitedWatches::new(context.client.clone(), parts.seed));
+        let awaited = || {
+            Box::new(AwaitedWatches::new(
+                context.client.clone(),
+                parts.informers.revocations.clone(),
+                parts.seed,
+            ))
+        };
         let members = || {
             Box::new(
                 MemberWatches::new(context.client.clone(), watch_options(parts))

@@ -195,8 +195,10 @@ impl Worker {
         namespace: &str,
         selectors: (&str, &str),
     ) -> Watch<LazyObject> {
-        self.subject(resource, namespace, selectors)
-            .watch(&self.parts.context.client)
+        self.subject(resource, namespace, selectors).watch(
+            &self.parts.context.client,
+            &self.parts.informers.revocations,
+        )
     }
 
     fn subject(

@@ -1,12 +1,13 @@
 //! Checks that a Configurator can act as its ServiceAccount, and that the ServiceAccount has the permissions needed at startup.
 
 use configurator_core::configurator::Configurator;
+use configurator_core::service_account::ServiceAccount;
 
 use crate::cluster::impersonation::{self, ImpersonationError, acting_as};
 use crate::configurator::status::Refusal;
 use crate::host_context::HostContext;
 use crate::objects;
-use crate::permissions::{Permissions, WatchedResource};
+use crate::permissions::{Permission, Permissions, WatchedResource};
 use crate::resource::ConfiguratorSpec;
 use crate::tenancy::permissions::is_allowed;
 
@@ -52,11 +53,24 @@ pub(super) async fn check_permissions(
     configurator: &Configurator,
     permissions: &Permissions,
 ) -> Result<(), Refusal> {
-    let Some(account) = &configurator.service_account else {
+    check_permissions_of(
+        host,
+        configurator.service_account.as_ref(),
+        permissions.to_list(),
+    )
+    .await
+}
+
+pub(super) async fn check_permissions_of(
+    host: &HostContext,
+    account: Option<&ServiceAccount>,
+    permissions: Vec<Permission>,
+) -> Result<(), Refusal> {
+    let Some(account) = account else {
         return Ok(());
     };
     let client = acting_as(&host.client, Some(account));
-    for permission in permissions.to_list() {
+    for permission in permissions {
         match is_allowed(&client, &permission).await {
             Ok(true) => {}
             Ok(false) => {

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use super::Reconciler;
 use super::events::ReconcilerEvent;
 use crate::host_context::HostContext;
+use crate::informers::namespace_changes::NamespaceReceiver;
 use crate::resource;
-use crate::tenancy::namespace_changes::NamespaceReceiver;
 use crate::tenancy::policies::{NamespacePolicy, PolicyChanges};
 
 pub(super) struct Admission {
@@ -14,13 +14,13 @@ pub(super) struct Admission {
     policy: Arc<NamespacePolicy>,
     /// True if, at the last check, older Configurators had used up the Configurator quota.
     is_over_quota: bool,
+    rbac: NamespaceReceiver,
     /// `None` for a ClusterConfigurator.
     changes: Option<Changes>,
 }
 
 struct Changes {
     policies: PolicyChanges,
-    rbac: NamespaceReceiver,
     usage: NamespaceReceiver,
 }
 
@@ -29,11 +29,11 @@ impl Admission {
         Self {
             changes: (!namespace.is_empty()).then(|| Changes {
                 policies: host.tenancy.policies.changes(),
-                rbac: host.tenancy.rbac_changes.subscribe(namespace),
                 usage: host.tenancy.quota_usage.subscribe(namespace),
             }),
             policy: host.tenancy.policies.of(namespace),
             is_over_quota: false,
+            rbac: host.tenancy.rbac_changes.subscribe(namespace),
         }
     }
 
@@ -51,12 +51,13 @@ impl Admission {
 
     pub(super) async fn next(&mut self) -> ReconcilerEvent {
         let Some(changes) = &mut self.changes else {
-            return std::future::pending().await;
+            self.rbac.changed().await;
+            return ReconcilerEvent::Rbac;
         };
         tokio::select! {
             biased;
             () = changes.policies.next() => ReconcilerEvent::Policies,
-            () = changes.rbac.changed() => ReconcilerEvent::Rbac,
+            () = self.rbac.changed() => ReconcilerEvent::Rbac,
             () = changes.usage.changed() => ReconcilerEvent::Usage,
         }
     }
@@ -70,6 +71,9 @@ impl Reconciler {
             .admission
             .policy
             .exceeds_configurators(&self.host.tenancy.quota_usage, &resource);
+        if is_over || self.exceeds_object_quota(&resource) {
+            self.grants.check_by(self.host.clock.now());
+        }
         let is_deleted = resource.metadata.deletion_timestamp.is_some();
         if !is_deleted
             && (is_over != self.admission.is_over_quota || self.has_too_many_objects(&resource))
@@ -82,12 +86,15 @@ impl Reconciler {
     /// Returns whether the Configurator is running with more objects than the remaining quota allows. Returns false during a load, which
     /// checks the quota itself.
     fn has_too_many_objects(&self, resource: &resource::Configurator) -> bool {
+        self.loads.is_idle() && self.exceeds_object_quota(resource)
+    }
+
+    pub(super) fn exceeds_object_quota(&self, resource: &resource::Configurator) -> bool {
         let remaining = self
             .admission
             .policy
             .remaining_objects(&self.host.tenancy.quota_usage, resource);
-        let has_more = remaining.is_some_and(|remaining| self.objects() > remaining);
-        self.worker.is_some() && self.loads.is_idle() && has_more
+        self.worker.is_some() && remaining.is_some_and(|remaining| self.objects() > remaining)
     }
 
     /// Returns the number of the Configurator's objects on all hosts.

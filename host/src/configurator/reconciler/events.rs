@@ -10,7 +10,9 @@ use super::reload::LoadResult;
 use super::terminating::Checks;
 use super::{Reconciler, StopReason};
 use crate::clock::sleep_until;
+use crate::configurator::status::Refusal;
 use crate::configurator::status_reporter::StatusEvent;
+use crate::informers::RBAC_DELAY;
 use crate::modules::SourceError;
 use crate::shards::{ClaimFault, changed};
 use crate::tenancy::permissions::ReviewOutcome;
@@ -35,6 +37,10 @@ pub(super) enum ReconcilerEvent {
     Usage,
     /// The permissions of the Configurator's ServiceAccount may have changed.
     Rbac,
+    /// A check of the grants of what runs is due.
+    GrantsDue,
+    /// That check has ended.
+    GrantsChecked(Box<Result<(), Refusal>>),
     /// A permission review has ended.
     Reviewed(ReviewOutcome),
     /// The worker has sent a report.
@@ -73,6 +79,9 @@ impl Reconciler {
         &mut self,
         changes: &mut Option<watch::Receiver<()>>,
     ) -> Result<Option<ReconcilerEvent>, StopReason> {
+        if let Some(denied) = self.take_policy_denial() {
+            return Ok(Some(denied));
+        }
         let due = pin!(sleep_until(self.host.clock.clone(), self.next_deadline()));
         // `select!` stores its futures twice, and a reconciler waits here nearly all the time. Passing references saves memory.
         let drained = pin!(self.tasks.drain_token().cancelled());
@@ -89,6 +98,7 @@ impl Reconciler {
             biased;
             () = drained => return Err(StopReason::Drained),
             () = leaving => return Err(StopReason::OutOfScope),
+            checked = self.grants.next() => ReconcilerEvent::GrantsChecked(Box::new(checked)),
             changed = desired => match changed {
                 Ok(()) => ReconcilerEvent::Desired,
                 // The supervisor may cancel a token and drop the sender after this `select!` has polled the tokens.
@@ -115,8 +125,9 @@ impl Reconciler {
     }
 
     /// Returns each timer's deadline and event. The order decides between equal deadlines.
-    fn deadlines(&self) -> [(Option<Timestamp>, ReconcilerEvent); 6] {
+    fn deadlines(&self) -> [(Option<Timestamp>, ReconcilerEvent); 7] {
         [
+            (self.grants.next_deadline(), ReconcilerEvent::GrantsDue),
             (self.claim.next_deadline(), ReconcilerEvent::ClaimDue),
             (self.status_reporter.due(), ReconcilerEvent::StatusDue),
             (self.source.next_deadline(), ReconcilerEvent::SourceDue),
@@ -189,19 +200,19 @@ impl Reconciler {
             }
             ReconcilerEvent::Registration => self.status_reporter.schedule_write(),
             ReconcilerEvent::Usage => self.on_usage(),
+            ReconcilerEvent::GrantsDue => self.check_grants(),
+            ReconcilerEvent::GrantsChecked(result) => self.on_grants_checked(*result).await,
             ReconcilerEvent::Rbac => {
                 self.permissions.schedule_review();
                 // The missing permission may have been granted.
                 let now = self.host.clock.now();
                 self.loads.advance_recheck(now.after(RBAC_DEBOUNCE));
+                self.grants.check_by(now.after(RBAC_DELAY));
             }
             ReconcilerEvent::Reviewed(reviewed) => {
                 self.on_reviewed(reviewed);
-                // An API server authorizes a watch only when the watch starts, so the host must stop the worker itself. The reload does
-                // that.
-                if self.permissions.is_watch_denied() || self.may_lack_write_grant() {
-                    let resource = self.desired.borrow().clone();
-                    self.load(&resource);
+                if self.permissions.is_watch_denied() {
+                    self.grants.check_by(self.host.clock.now());
                 }
                 self.write_status().await;
             }

@@ -22,6 +22,7 @@ use crate::configurator::status::Refusal;
 use crate::declaration::{self, format_bytes};
 use crate::host_context::HostContext;
 use crate::machine::state_schema;
+use crate::modules::ModulePolicies;
 use crate::objects;
 use crate::observer::Notice;
 use crate::parameters::ParameterSources;
@@ -41,6 +42,8 @@ pub(super) struct LoadedConfigurator {
     pub(super) stable: Option<Arc<Module>>,
     pub(super) configurator: Configurator,
     pub(super) module: Arc<Module>,
+    /// The policies that allowed the modules.
+    pub(super) admitted_by: ModulePolicies,
     pub(super) resource: ApiResource,
     pub(super) watched: WatchedResource,
     pub(super) related: Vec<RelatedWatch>,
@@ -128,6 +131,7 @@ pub(super) async fn load(
     check_state(&host.client, &configurator, &resource).await?;
     super::webhooks::prepare(host, &policy, declared, &configurator, &watched, &module).await?;
     Ok(LoadedConfigurator {
+        admitted_by: policy.modules.clone(),
         fallback_reason,
         stable,
         configurator,
@@ -197,26 +201,36 @@ async fn discover_related(
     for (index, kind) in configurator.watch.related.iter().enumerate() {
         let name = GroupVersionKind::gvk(&kind.group, &kind.version, &kind.kind);
         let (resource, served) = discover(host, &name).await?;
-        let namespaces = match served.is_namespaced {
-            true => &configurator.watch.namespaces[..],
-            false => &[],
-        };
-        check_all_rules(&configurator.capabilities, ceiling, |rules| {
-            rules.check_watch(&kind.group, &resource.plural, namespaces)
-        })
-        .map_err(|fault| {
-            let message = format!("spec.watch.related[{index}]: {}", fault.message);
-            Refusal::denied("WatchNotAllowed", message)
-        })?;
-        watches.push(RelatedWatch {
+        let related = RelatedWatch {
             kind: kind.clone(),
             resource,
             is_namespaced: served.is_namespaced,
             owner: owner.clone(),
             is_owner_namespaced: watched.is_namespaced,
-        });
+        };
+        check_related(configurator, ceiling, index, &related)?;
+        watches.push(related);
     }
     Ok(watches)
+}
+
+pub(super) fn check_related(
+    configurator: &Configurator,
+    ceiling: &Ceiling,
+    index: usize,
+    related: &RelatedWatch,
+) -> Result<(), Refusal> {
+    let namespaces = match related.is_namespaced {
+        true => &configurator.watch.namespaces[..],
+        false => &[],
+    };
+    check_all_rules(&configurator.capabilities, ceiling, |rules| {
+        rules.check_watch(&related.kind.group, &related.resource.plural, namespaces)
+    })
+    .map_err(|fault| {
+        let message = format!("spec.watch.related[{index}]: {}", fault.message);
+        Refusal::denied("WatchNotAllowed", message)
+    })
 }
 
 /// Evaluates `spec.watch.namespaceSelector`.

@@ -125,7 +125,6 @@ impl Reconciler {
             version,
             loaded,
         } = result;
-        let key = resource.key();
         self.observed.generation = resource.metadata.generation.unwrap_or_default();
         self.observed.mode = Some(match resource.spec.machine {
             None => ModeStatus::Chain,
@@ -144,21 +143,11 @@ impl Reconciler {
                     self.source.forget_version();
                 }
                 self.report_source_error(loaded.fallback_reason.clone());
+                self.follow_grants(&resource, &loaded);
                 self.serve_webhooks(&resource, &loaded);
                 self.roll_out(&resource, loaded).await;
             }
             Err(refusal) => {
-                if refusal.is_denial
-                    && let Some(worker) = self.worker.take()
-                {
-                    worker.stop().await;
-                    self.observed.running = None;
-                    self.permissions.stop();
-                }
-                if refusal.is_denial && refusal.reason != QUOTA_EXCEEDED {
-                    let usage = &self.host.tenancy.quota_usage;
-                    usage.set_objects(&key, &resource.metadata, 0);
-                }
                 if refusal.reason == PARTITION_HELD {
                     Box::pin(self.guard_restored(&resource)).await;
                 }
@@ -173,18 +162,31 @@ impl Reconciler {
                     let wait = jittered(wait, self.host.seed ^ u64::from(self.loads.failures));
                     self.loads.recheck_at = Some(self.host.clock.now().after(wait));
                 }
-                if self.observed.refusal.as_ref() != Some(&refusal) {
-                    self.report_refusal(&resource, &refusal);
-                }
-                self.observed.refusal = Some(refusal);
-                if self.worker.is_none() {
-                    self.reporter.publish(ReconcilerReport {
-                        is_bootstrapped: true,
-                        is_settled: true,
-                        has_stalled_poll: false,
-                    });
-                }
+                let refusal = self.with_revocation(&resource, refusal);
+                self.refuse(&resource, refusal).await;
             }
+        }
+    }
+
+    /// Records a refusal. A denial stops whatever still runs.
+    pub(super) async fn refuse(&mut self, resource: &resource::Configurator, refusal: Refusal) {
+        let is_new = self.observed.refusal.replace(refusal.clone()).as_ref() != Some(&refusal);
+        if refusal.is_denial {
+            self.stop_running().await;
+        }
+        if refusal.is_denial && refusal.reason != QUOTA_EXCEEDED {
+            let usage = &self.host.tenancy.quota_usage;
+            usage.set_objects(&resource.key(), &resource.metadata, 0);
+        }
+        if is_new {
+            self.report_refusal(resource, &refusal);
+        }
+        if self.worker.is_none() {
+            self.reporter.publish(ReconcilerReport {
+                is_bootstrapped: true,
+                is_settled: true,
+                has_stalled_poll: false,
+            });
         }
     }
 

@@ -14,7 +14,6 @@ use crate::cluster::impersonation::acting_as;
 use crate::deletion::finalizer::Finalizer;
 use crate::idempotency::Effects;
 use crate::identity::Origins;
-use crate::informers::Informers;
 use crate::ledger::Ledger;
 use crate::machine::state_store::StateStore;
 use crate::metrics::SetMetrics;
@@ -86,7 +85,7 @@ impl Reconciler {
             .then(|| Ledger::new(host.stores.config_store.clone(), &configurator.uid));
         let client = acting_as(&host.client, configurator.service_account.as_ref());
         let (client, informers) = match host.settings.identifies_requests {
-            true => (identified(client, key.clone()), Informers::default()),
+            true => (identified(client, key.clone()), host.informers.separate()),
             false => (client, host.informers.clone()),
         };
         let configurator = Arc::new(configurator);

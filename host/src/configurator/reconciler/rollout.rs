@@ -145,7 +145,7 @@ impl Reconciler {
     }
 
     /// Ends any running canary. `rolled_back` holds the reason if the canary was rolled back.
-    fn end_canary(&mut self, rolled_back: Option<RolledBackStatus>) {
+    pub(super) fn end_canary(&mut self, rolled_back: Option<RolledBackStatus>) {
         self.observed.canary = None;
         self.observed.local_canary = None;
         self.observed.rolled_back = rolled_back;

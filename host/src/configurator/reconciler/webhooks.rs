@@ -18,7 +18,6 @@ use crate::host_context::HostContext;
 use crate::permissions::{Permissions, WatchedResource};
 use crate::redaction::Redactor;
 use crate::resource;
-use crate::tenancy::permissions::PermissionVerdict;
 use crate::tenancy::policies::NamespacePolicy;
 use crate::webhooks::Webhooks;
 use crate::webhooks::handlers::{Hook, REVIEW_BYTES, WebhookHandlers};
@@ -40,15 +39,7 @@ pub(super) async fn prepare(
         let message = "spec.webhooks: this host serves no webhooks; set webhooks.enabled in the chart's values or in the host's settings";
         return Err(Refusal::new("WebhooksDisabled", message.to_owned()));
     };
-    if let Some(rule) = check_write_grant(policy, declared, configurator, watched)? {
-        let mut permissions = Permissions::default();
-        permissions.grant_capability(
-            &configurator.key.to_string(),
-            "spec.webhooks.default",
-            &rule,
-        );
-        check_permissions(host, configurator, &permissions).await?;
-    }
+    check_patching(host, policy, declared, configurator, watched).await?;
     check_webhook_handlers(declared, module)?;
     if spec.convert.is_none() {
         return Ok(());
@@ -74,7 +65,7 @@ pub(super) async fn prepare(
 }
 
 /// Checks that a tenant with a defaulting webhook could also patch the objects. Returns the rule that it needs for that.
-fn check_write_grant(
+pub(super) fn check_write_grant(
     policy: &NamespacePolicy,
     declared: &resource::Configurator,
     configurator: &Configurator,
@@ -109,6 +100,25 @@ fn check_write_grant(
         )),
         None => Ok(Some(rule)),
     }
+}
+
+/// Works like [`check_write_grant`], and also checks the ServiceAccount.
+pub(super) async fn check_patching(
+    host: &HostContext,
+    policy: &NamespacePolicy,
+    declared: &resource::Configurator,
+    configurator: &Configurator,
+    watched: &WatchedResource,
+) -> Result<(), Refusal> {
+    let mut permissions = Permissions::default();
+    if let Some(rule) = check_write_grant(policy, declared, configurator, watched)? {
+        permissions.grant_capability(
+            &configurator.key.to_string(),
+            "spec.webhooks.default",
+            &rule,
+        );
+    }
+    check_permissions(host, configurator, &permissions).await
 }
 
 /// Checks that the main module has the handlers that `spec.webhooks` names.
@@ -206,49 +216,19 @@ impl Reconciler {
         }
     }
 
-    /// Returns whether the account of a tenant with a defaulting webhook lacks a permission. A load finds out if the webhook needs it.
-    pub(super) fn may_lack_write_grant(&self) -> bool {
-        let mutates = |handlers: &Arc<WebhookHandlers>| {
-            handlers.configurator.service_account.is_some()
-                && Hook::Default.handler(&handlers.declared).is_some()
-        };
-        self.webhooks.as_ref().is_some_and(mutates)
-            && matches!(
-                self.permissions.verdict(),
-                Some(PermissionVerdict::Refused { .. })
-            )
-    }
-
-    /// Follows the stable module and the grants. The grants also bind an earlier generation, which runs while the newest one is refused.
+    /// Follows the stable module.
     pub(super) fn update_webhooks(&mut self) {
-        if let Some(handlers) = self.webhooks.clone() {
-            let policy = self
-                .host
-                .tenancy
-                .policies
-                .of(&handlers.configurator.key.namespace);
-            if self.is_denied_webhooks()
-                || check_write_grant(
-                    &policy,
-                    &handlers.declared,
-                    &handlers.configurator,
-                    &handlers.watched,
-                )
-                .is_err()
-                || self.observed.refusal.is_some() && self.may_lack_write_grant()
-            {
-                self.webhooks = None;
-            } else if let Some(module) = self.worker.as_ref().map(|worker| worker.stable().clone())
-                && module.digest() != handlers.module.digest()
-                && check_webhook_handlers(&handlers.declared, &module).is_ok()
-            {
-                let needs_random_key = self.host.handlers.random_keys.apply_to(&module);
-                self.webhooks = Some(Arc::new(WebhookHandlers {
-                    module,
-                    needs_random_key,
-                    ..WebhookHandlers::clone(&handlers)
-                }));
-            }
+        if let Some(handlers) = self.webhooks.clone()
+            && let Some(module) = self.worker.as_ref().map(|worker| worker.stable().clone())
+            && module.digest() != handlers.module.digest()
+            && check_webhook_handlers(&handlers.declared, &module).is_ok()
+        {
+            let needs_random_key = self.host.handlers.random_keys.apply_to(&module);
+            self.webhooks = Some(Arc::new(WebhookHandlers {
+                module,
+                needs_random_key,
+                ..WebhookHandlers::clone(&handlers)
+            }));
         }
         self.publish_webhooks(!self.loads.is_idle());
     }

@@ -129,7 +129,7 @@ async fn an_informer_is_shared_within_an_account_and_ends_when_unused() {
     assert!(budget.used() > 0);
     drop(all);
     assert_eq!(budget.used(), 0);
-    assert!(fixture.watches.0.lock().is_empty());
+    assert!(fixture.watches.users.lock().is_empty());
     sleep(Duration::from_secs(600)).await;
     assert_eq!(fixture.opened.load(Ordering::Relaxed), 2);
 }

@@ -41,6 +41,11 @@ pub(crate) struct NamespaceReceiver {
 }
 
 impl NamespaceReceiver {
+    /// Forgets the changes that have arrived so far.
+    pub(crate) fn skip_pending(&mut self) {
+        self.changes = self.changes.resubscribe();
+    }
+
     /// Waits until something in the namespace may have changed.
     pub(crate) async fn changed(&mut self) {
         loop {

@@ -1,0 +1,199 @@
+//! Stops what runs when it loses a grant. A load checks only the newest generation, which may be broken, slow to load or being deleted.
+
+mod generation;
+mod leftover;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use configurator_core::backoff::jittered;
+use configurator_core::time::Timestamp;
+use futures::FutureExt as _;
+use futures::future::BoxFuture;
+
+use self::generation::Generation;
+use super::Reconciler;
+use super::events::ReconcilerEvent;
+use super::load::LoadedConfigurator;
+use crate::configurator::status::Refusal;
+use crate::mailbox::take_output;
+use crate::resource;
+use crate::tasks::in_background;
+use crate::tenancy::policies::NamespacePolicy;
+
+/// The interval between checks. Only roles and policies announce their changes, and a cluster may have other authorizers.
+const INTERVAL: Duration = Duration::from_mins(5);
+/// The interval while a check fails.
+const RETRY_INTERVAL: Duration = Duration::from_secs(20);
+
+/// What uses the grants of a tenant.
+#[derive(Clone)]
+enum Holder {
+    Generation(Arc<Generation>),
+    /// The webhooks that an earlier host registered. They block writes while no generation can run.
+    Leftover,
+}
+
+#[derive(Default)]
+pub(super) struct Grants {
+    holder: Option<Holder>,
+    /// The reason why the host has stopped the holder.
+    revoked: Option<Refusal>,
+    /// The policy that the host applied last.
+    policy: Option<Arc<NamespacePolicy>>,
+    due: Option<Timestamp>,
+    current: Option<BoxFuture<'static, Result<(), Refusal>>>,
+}
+
+impl Grants {
+    pub(super) fn next_deadline(&self) -> Option<Timestamp> {
+        self.due
+            .filter(|_| self.holder.is_some() && self.current.is_none())
+    }
+
+    pub(super) async fn next(&mut self) -> Result<(), Refusal> {
+        take_output(&mut self.current).await
+    }
+
+    pub(super) fn check_by(&mut self, latest: Timestamp) {
+        self.due = Some(self.due.map_or(latest, |due| due.min(latest)));
+    }
+
+    fn of(holder: Option<Holder>, now: Timestamp) -> Self {
+        Self {
+            holder,
+            due: Some(now),
+            ..Self::default()
+        }
+    }
+
+    fn generation(&self) -> Option<&Generation> {
+        match self.holder.as_ref()? {
+            Holder::Generation(generation) => Some(generation),
+            Holder::Leftover => None,
+        }
+    }
+}
+
+impl Reconciler {
+    /// Follows a generation that is about to run. The first check is due at once, because a grant may have ended during the load.
+    pub(super) fn follow_grants(
+        &mut self,
+        declared: &Arc<resource::Configurator>,
+        loaded: &LoadedConfigurator,
+    ) {
+        let is_tenant = !loaded.configurator.key.namespace.is_empty();
+        let holder = is_tenant.then(|| {
+            let earlier = self.grants.generation().filter(|_| self.worker.is_some());
+            Holder::Generation(Arc::new(Generation::new(declared, loaded, earlier)))
+        });
+        self.grants = Grants::of(holder, self.host.clock.now());
+    }
+
+    /// Returns the refusal to report for a failed load. A revocation comes first, because it is the reason why nothing runs.
+    pub(super) fn with_revocation(
+        &mut self,
+        declared: &resource::Configurator,
+        refusal: Refusal,
+    ) -> Refusal {
+        if refusal.is_denial {
+            self.grants = Grants::default();
+        } else if self.grants.holder.is_none()
+            && declared.spec.webhooks.is_some()
+            && !declared.key().namespace.is_empty()
+        {
+            self.grants = Grants::of(Some(Holder::Leftover), self.host.clock.now());
+        }
+        let Some(mut revoked) = self.grants.revoked.clone() else {
+            return refusal;
+        };
+        revoked.message = format!(
+            "{}. The newest generation also has the problem {}: {}",
+            revoked.message, refusal.reason, refusal.message
+        );
+        revoked
+    }
+
+    /// Returns the denial of a changed policy at once, and schedules the checks that need a server.
+    pub(super) fn take_policy_denial(&mut self) -> Option<ReconcilerEvent> {
+        self.grants.holder.as_ref()?;
+        let policy = self
+            .host
+            .tenancy
+            .policies
+            .of(&self.desired.borrow().key().namespace);
+        if self
+            .grants
+            .policy
+            .replace(policy.clone())
+            .is_some_and(|last| Arc::ptr_eq(&last, &policy) || last == policy)
+        {
+            return None;
+        }
+        self.grants.current = None;
+        self.grants.check_by(self.host.clock.now());
+        let refusal = self.grants.generation()?.check_policy(&policy).err()?;
+        Some(ReconcilerEvent::GrantsChecked(Box::new(Err(refusal))))
+    }
+
+    pub(super) fn check_grants(&mut self) {
+        self.grants.due = None;
+        let (host, newest) = (self.host.clone(), self.desired.borrow().clone());
+        if let (Some(generation), Some(worker)) = (self.grants.generation(), &self.worker) {
+            generation.forget_predecessor_unless(&worker.stable().digest().to_string());
+        }
+        let counts_objects = self.exceeds_object_quota(&newest) || self.grants.revoked.is_some();
+        let checking = self.grants.holder.clone().map(|holder| async move {
+            let policy = host.tenancy.policies.of(&newest.key().namespace);
+            match holder {
+                Holder::Generation(generation) => {
+                    generation.check(&host, &policy, counts_objects).await
+                }
+                Holder::Leftover => leftover::check(&host, &policy, &newest).await,
+            }
+        });
+        self.grants.current = checking.map(|checking| in_background(checking.boxed()));
+    }
+
+    pub(super) async fn on_grants_checked(&mut self, result: Result<(), Refusal>) {
+        let now = self.host.clock.now();
+        let interval = result.as_ref().map_or(RETRY_INTERVAL, |()| INTERVAL);
+        self.grants.check_by(now.after(jittered(
+            interval,
+            self.host.seed ^ now.as_millis().unsigned_abs(),
+        )));
+        let revoked = result.err();
+        // A server that does not respond has revoked nothing.
+        if revoked.as_ref().is_some_and(|refusal| !refusal.is_denial)
+            || revoked == self.grants.revoked
+        {
+            return;
+        }
+        self.grants.revoked.clone_from(&revoked);
+        let resource = self.desired.borrow().clone();
+        if let Some(refusal) = revoked {
+            self.refuse(&resource, refusal).await;
+            self.write_status().await;
+        }
+        // The newest generation may not need the grant.
+        if resource.metadata.deletion_timestamp.is_none() {
+            self.loads.reset_backoff();
+            self.load(&resource);
+        }
+    }
+
+    /// Stops everything that runs on behalf of the Configurator. The webhooks go first, because the worker waits for its runs.
+    pub(super) async fn stop_running(&mut self) {
+        self.webhooks = None;
+        self.publish_webhooks(false);
+        self.inputs.follow_parameters(None);
+        if let Some(worker) = self.worker.take() {
+            worker.stop().await;
+            self.end_canary(self.observed.rolled_back.clone());
+            self.permissions.stop();
+            self.observed.running = None;
+            self.observed.permitted = None;
+            self.observed.lacks_access = false;
+        }
+    }
+}

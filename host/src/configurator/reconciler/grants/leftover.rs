@@ -1,0 +1,48 @@
+//! The grants that registered webhooks need while no generation runs.
+
+use crate::configurator::reconciler::account::check_permissions_of;
+use crate::configurator::status::Refusal;
+use crate::host_context::HostContext;
+use crate::permissions::Permission;
+use crate::tenancy::policies::NamespacePolicy;
+use crate::{objects, resource};
+
+/// Checks that the tenant may still watch the resources whose writes its webhooks hold up.
+pub(super) async fn check(
+    host: &HostContext,
+    policy: &NamespacePolicy,
+    newest: &resource::Configurator,
+) -> Result<(), Refusal> {
+    let Some(webhooks) = &host.webhooks else {
+        return Ok(());
+    };
+    let key = newest.key();
+    let registered = webhooks.registered_resources(&host.client, &key).await;
+    let registered = registered
+        .map_err(|error| Refusal::temporary("CheckFailed", objects::describe_error(&error)))?;
+    for (group, resource) in registered {
+        let namespaces = std::slice::from_ref(&key.namespace);
+        let allowed = policy
+            .ceiling
+            .check(|rules| rules.check_watch(&group, &resource, namespaces));
+        allowed.map_err(|fault| {
+            Refusal::denied(
+                "WatchNotAllowed",
+                format!("spec.webhooks: {}", fault.message),
+            )
+        })?;
+        let account = policy
+            .account_of(newest)
+            .map_err(|error| Refusal::denied("Invalid", error.to_string()))?;
+        let permission = Permission {
+            namespace: key.namespace.clone(),
+            group,
+            resource,
+            subresource: String::new(),
+            name: String::new(),
+            verb: "watch",
+        };
+        check_permissions_of(host, account.as_ref(), vec![permission]).await?;
+    }
+    Ok(())
+}
