@@ -9,6 +9,8 @@ pub use configurator_sinks as sinks;
 pub use configurator_tasks::{self as tasks, clock};
 
 #[doc(hidden)]
+pub use self::cause::of_step as cause_of_step;
+#[doc(hidden)]
 pub use self::informers::list_and_watch;
 
 pub mod declaration;
@@ -19,6 +21,7 @@ pub mod scope;
 mod cache;
 pub mod call_mode;
 mod call_report;
+mod cause;
 pub mod configurator;
 pub mod declarative;
 pub mod deletion;
@@ -49,6 +52,7 @@ pub mod run;
 pub mod seal;
 mod sets;
 pub mod shards;
+mod status_fields;
 pub mod store_restore;
 pub mod tenancy;
 mod tick_records;

@@ -255,6 +255,22 @@ pub fn is_uid_mismatch(status: &kube::core::Status) -> bool {
     }
 }
 
+/// Returns whether a ResourceQuota has refused a request. Only the server's message distinguishes that from a missing permission.
+#[must_use]
+pub fn exceeds_quota(fault: &Fault) -> bool {
+    let reason = fault.message.split_once(" is forbidden: ");
+    reason.is_some_and(|(_, reason)| {
+        [
+            "exceeded quota: ",
+            "failed quota: ",
+            "insufficient quota ",
+            "status unknown for quota: ",
+        ]
+        .iter()
+        .any(|start| reason.starts_with(start))
+    })
+}
+
 /// Returns whether a server has refused a change to an immutable field. Kubernetes has no status reason for this, so this function inspects
 /// the message.
 pub fn is_immutable(fault: &Fault) -> bool {

@@ -4,6 +4,7 @@
 pub mod admission;
 mod cache;
 mod capabilities;
+mod cause;
 mod chain;
 mod cluster;
 pub mod command;
@@ -40,6 +41,7 @@ pub use self::capabilities::{
     CapabilitiesSpec, ConfigVerbSpec, ConfigstoreRuleSpec, ExtensionRuleSpec, HttpRuleSpec,
     KubernetesRuleSpec, KubernetesVerbSpec, SecretVerbSpec, SecretstoreRuleSpec,
 };
+pub use self::cause::Cause;
 pub use self::chain::{BatchSpec, ChainPhaseSpec, ChainSpec};
 pub use self::cluster::{ClusterConfigurator, ClusterConfiguratorSpec};
 pub use self::definitions::definitions;
@@ -59,7 +61,7 @@ pub use self::secure_random::{SecureRandomSpec, SecureRandomStatus};
 pub use self::sets::{SetsSpec, UndoSpec};
 pub use self::status::{
     CanaryStatus, ConfiguratorStatus, CountsStatus, DegradedStatus, DelayStatus, FailureStatus,
-    HostCanaryStatus, HostStatus, ModeStatus, RolledBackStatus,
+    HostCanaryStatus, HostCondition, HostStatus, MissingPermission, ModeStatus, RolledBackStatus,
 };
 pub use self::stored::{Stored, spec_error};
 pub use self::watch::{EventSpec, RelatedSpec, RelationSpec, ScheduleSpec, WatchSpec};

@@ -4,6 +4,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::cause::Cause;
 use crate::secure_random::SecureRandomStatus;
 
 /// The state of a Configurator, as its hosts report it.
@@ -34,7 +35,8 @@ pub struct ConfiguratorStatus {
     /// The last canary that the host rolled back. Its module does not become a canary again.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rolled_back: Option<RolledBackStatus>,
-    /// The conditions Ready, Reconciling, Stalled, ModuleLoaded, Bootstrapped, Degraded and Permitted.
+    /// The conditions Ready, Reconciling, Stalled, ModuleLoaded, Bootstrapped, Degraded and Permitted. Further conditions appear while they
+    /// are false.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["type"]))]
     pub conditions: Vec<Condition>,
@@ -51,6 +53,9 @@ pub struct ConfiguratorStatus {
     /// with the newest refusal.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub delayed: Vec<DelayStatus>,
+    /// The RBAC permissions that the Configurator needs and the cluster refuses. The host checks at most 256 permissions.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub missing_permissions: Vec<MissingPermission>,
     /// The report of each host, if several hosts share the objects.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["name"]))]
@@ -131,6 +136,9 @@ pub struct HostStatus {
     /// The reason why the host is degraded. Absent if it is not degraded.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub degraded: Option<DegradedStatus>,
+    /// The conditions that are false on this host, among those that appear only while they are false.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub conditions: Vec<HostCondition>,
     /// The reason why cached reads of this host go to the server. Absent if its cache works.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub uncached: Option<DegradedStatus>,
@@ -154,6 +162,43 @@ pub struct HostStatus {
     /// items, and ends with the newest refusal.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub delayed: Vec<DelayStatus>,
+}
+
+/// A condition that is false on one host.
+#[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, Default, PartialEq, Eq)]
+pub struct HostCondition {
+    /// The name of the condition.
+    #[serde(rename = "type")]
+    pub type_: String,
+    /// The reason, in CamelCase.
+    pub reason: String,
+    /// A human-readable explanation.
+    pub message: String,
+}
+
+/// An RBAC permission that an account lacks.
+#[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, Default, PartialEq, Eq)]
+#[serde(rename_all = "camelCase")]
+pub struct MissingPermission {
+    /// The ServiceAccount that lacks the permission, as `NAMESPACE/NAME`. Empty if the host lacks it.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub service_account: String,
+    /// The verb, such as `list`.
+    pub verb: String,
+    /// The API group. Empty for the core group.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub group: String,
+    /// The plural name of the resource.
+    pub resource: String,
+    /// The subresource, if any.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub subresource: String,
+    /// The namespace. Empty for the whole cluster.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub namespace: String,
+    /// The name of the object. Empty for all objects.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub name: String,
 }
 
 /// The reason why a host is degraded.
@@ -181,7 +226,7 @@ pub struct CountsStatus {
 }
 
 /// An object that failed.
-#[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq)]
+#[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, Default, PartialEq)]
 #[serde(rename_all = "camelCase")]
 pub struct FailureStatus {
     /// The namespace of the object. Empty for a cluster-scoped object.
@@ -196,6 +241,10 @@ pub struct FailureStatus {
     pub request: String,
     /// The kind of fault.
     pub kind: String,
+    /// The cause: `Handler`, `Request`, `Permission`, `Quota`, `Store`, `Server`, `UnknownOutcome`, `Step`, `Member` or `Restored`. Later
+    /// releases may add causes, and earlier ones report none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cause: Option<Cause>,
     /// A human-readable explanation.
     pub message: String,
     /// The number of failed attempts.
@@ -206,7 +255,7 @@ pub struct FailureStatus {
 
 /// An object that is delayed because a server temporarily refused a request or did not respond. The host retries it with increasing
 /// backoff. These retries do not count as attempts.
-#[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq)]
+#[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, Default, PartialEq)]
 #[serde(rename_all = "camelCase")]
 pub struct DelayStatus {
     /// The namespace of the object. Empty for a cluster-scoped object.
@@ -221,6 +270,9 @@ pub struct DelayStatus {
     pub request: String,
     /// The kind of fault.
     pub kind: String,
+    /// The cause, as in `failures`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cause: Option<Cause>,
     /// The message from the server.
     pub message: String,
     /// The number of consecutive refusals.

@@ -163,6 +163,7 @@ pub fn status_of(
         failures: failures(state, others),
         retrying: obstacles::retrying(state, others),
         delayed: delayed(state, others),
+        missing_permissions: Vec::new(),
         hosts: Vec::new(),
     }
 }
@@ -187,6 +188,7 @@ pub fn host_status(state: &ObservedState, name: &str, shards: u16, hosts: usize)
             reason: reason.to_owned(),
             message,
         }),
+        conditions: Vec::new(),
         // A CRD that has `spec.cache` has this field too.
         uncached: report.uncached.clone().filter(|_| report.has_cache),
         module_digest: module_digest(state),

@@ -109,6 +109,7 @@ pub(crate) fn failure_status(
         uid,
         request: failure.request_name.clone(),
         kind: failure.fault.kind.name().to_owned(),
+        cause: Some(crate::cause::of_failure(failure)),
         message: failure.fault.message.chars().take(MAX_MESSAGE).collect(),
         attempts,
         time: now.to_string(),

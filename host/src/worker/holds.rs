@@ -161,6 +161,7 @@ impl Worker {
                 uid: uid.clone(),
                 request: String::new(),
                 kind: RESTORED.to_owned(),
+                cause: Some(crate::resource::Cause::Restored),
                 message,
                 attempts: 0,
                 time: now.to_string(),

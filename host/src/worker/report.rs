@@ -174,6 +174,7 @@ fn delay_status(delayed: DelayedObject<'_>) -> DelayStatus {
         uid: uid.to_owned(),
         request: failure.request_name.clone(),
         kind: failure.fault.kind.name().to_owned(),
+        cause: Some(crate::cause::of_failure(failure)),
         message: failure.fault.message.chars().take(MAX_MESSAGE).collect(),
         refusals,
         time: at.to_string(),

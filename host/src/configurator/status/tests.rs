@@ -227,6 +227,7 @@ fn object_lists_are_limited_in_length_and_size() {
         uid: String::new(),
         request: String::new(),
         kind: "HandlerError".into(),
+        cause: None,
         message: message.into(),
         attempts: 1,
         time: format!("2026-01-01T00:00:{:02}Z", number % 60),
