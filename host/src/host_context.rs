@@ -71,6 +71,8 @@ pub(crate) struct HostStores {
     pub(crate) partitions: Arc<PartitionGate>,
     /// The key that seals machine states with a checksum.
     pub(crate) state_key: Arc<HostKey>,
+    /// The reason and the message, while a restart would lose that key.
+    pub(crate) key_risk: watch::Sender<Option<(&'static str, String)>>,
 }
 
 /// What the host needs to load modules and to call their handlers.

@@ -35,6 +35,10 @@ pub(crate) async fn run(host: Arc<HostContext>) {
         if let Ok(finding) = check(key, store).await {
             let is_at_risk = matches!(finding, Finding::Replaced | Finding::Lost(_));
             host.metrics.state_key_at_risk(is_at_risk);
+            let risk = describe(&finding).filter(|_| is_at_risk);
+            if *host.stores.key_risk.borrow() != risk {
+                host.stores.key_risk.send_replace(risk);
+            }
             if is_due || finding != previous {
                 report(&host, &finding);
                 if !is_at_risk && let Err(fault) = store.copy_state_key().await {
@@ -73,9 +77,9 @@ async fn check(key: &HostKey, store: &dyn SecretStore) -> Result<Finding, Fault>
     }
 }
 
-fn report(host: &HostContext, finding: &Finding) {
+fn describe(finding: &Finding) -> Option<(&'static str, String)> {
     let (reason, problem) = match finding {
-        Finding::Intact => return,
+        Finding::Intact => return None,
         Finding::WrittenBack => ("StateKeyWrittenBack", "was deleted, and this host wrote it back; to replace the key, stop all hosts first".to_owned()),
         Finding::Replaced => (
             "StateKeyReplaced",
@@ -83,7 +87,13 @@ fn report(host: &HostContext, finding: &Finding) {
         ),
         Finding::Lost(cause) => ("StateKeyLost", format!("can be neither read nor written back; keep this host running, because it may have the last copy: {cause}")),
     };
-    let message = format!("the secret {STATE_KEY} {problem}");
+    Some((reason, format!("the secret {STATE_KEY} {problem}")))
+}
+
+fn report(host: &HostContext, finding: &Finding) {
+    let Some((reason, message)) = describe(finding) else {
+        return;
+    };
     tracing::warn!("{message}");
     // The key belongs to no object. The host may always publish Events about cluster-scoped ones.
     let subject = Subject {

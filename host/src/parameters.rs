@@ -113,6 +113,7 @@ type SourceData = (Option<String>, BTreeMap<String, Option<String>>);
 pub(crate) struct SourcedParameters {
     parameters: Map<String, Value>,
     secrets: Map<String, Value>,
+    names: Vec<Vec<String>>,
     versions: BTreeMap<Source, Option<String>>,
 }
 
@@ -146,7 +147,7 @@ impl SourcedParameters {
             sourced.versions.insert(source.clone(), version);
             match found {
                 Some((_, data)) => sourced.add_source(&source, reference, data, &description)?,
-                None if reference.optional => {}
+                None if reference.optional => sourced.names.push(Vec::new()),
                 None => return Err(missing_refusal(format!("{description} does not exist"))),
             }
         }
@@ -168,6 +169,7 @@ impl SourcedParameters {
                 None => return Err(missing_refusal(format!("{description} has no key {key:?}"))),
             };
         }
+        self.names.push(data.keys().cloned().collect());
         for (name, value) in data {
             let value = value.ok_or_else(|| {
                 missing_refusal(format!("{description}: the value of {name:?} is not UTF-8"))
@@ -203,6 +205,7 @@ impl SourcedParameters {
         ParameterSources {
             streams: sources.map(|source| source.watch(client, seed)).collect(),
             versions: self.versions,
+            names: self.names,
         }
     }
 }
@@ -213,6 +216,8 @@ fn missing_refusal(message: String) -> Refusal {
 
 /// Watches the ConfigMaps and Secrets that provide a Configurator's parameters.
 pub(crate) struct ParameterSources {
+    /// The names of the parameters that each source provided.
+    pub(crate) names: Vec<Vec<String>>,
     streams: SelectAll<BoxStream<'static, (Source, Option<String>)>>,
     /// The resource versions that the host read.
     versions: BTreeMap<Source, Option<String>>,

@@ -149,6 +149,8 @@ pub struct WorkerReport {
     pub parked: BTreeMap<SinkName, String>,
     /// The reason why the worker currently cannot watch objects.
     pub watch_error: Option<String>,
+    /// The HTTP status of `watch_error`, if the server responded.
+    pub watch_status: Option<u16>,
     /// True if the Configurator sets an option of `spec.cache`.
     pub has_cache: bool,
     /// The reason why cached reads go to the server.

@@ -2,6 +2,7 @@
 
 use configurator_core::fault::FaultKind;
 use configurator_core::time::Timestamp;
+use configurator_host::resource::Cause as Reported;
 
 /// One observation that needs a person.
 #[derive(Clone)]
@@ -18,7 +19,9 @@ pub(crate) enum Cause {
     Server,
     Permission,
     Quota,
+    StateKey,
     NotRunning,
+    Restored,
     Handler,
     Request,
     UnknownOutcome,
@@ -30,10 +33,27 @@ pub(crate) enum Cause {
     SetHeld,
     Interrupted,
     Approval,
+    Overridden,
 }
 
 impl Cause {
-    /// Classifies a failed or delayed object.
+    /// Returns the group for the cause that a host has reported.
+    pub(crate) const fn of(reported: &Reported) -> Self {
+        match reported {
+            Reported::Handler => Self::Handler,
+            Reported::Permission => Self::Permission,
+            Reported::Quota => Self::Quota,
+            Reported::Store => Self::Store,
+            Reported::Server => Self::Server,
+            Reported::UnknownOutcome => Self::UnknownOutcome,
+            Reported::Step => Self::Step,
+            Reported::Member => Self::MemberFailed,
+            Reported::Restored => Self::Restored,
+            _ => Self::Request,
+        }
+    }
+
+    /// Classifies a failed or delayed object in a status without causes, from an earlier host or under an earlier CRD.
     pub(crate) fn of_fault(kind: &str, message: &str) -> Self {
         let by_kind = FaultKind::from_name(kind).and_then(Self::of_kind);
         match (by_kind, Self::of_message(message)) {
@@ -70,17 +90,22 @@ impl Cause {
             | "CannotImpersonate"
             | "CapabilityMissing"
             | "WatchNotAllowed"
+            | "WatchForbidden"
             | "PolicyDenied" => Some(Self::Permission),
             "QuotaExceeded" => Some(Self::Quota),
             "RolledBack" => Some(Self::RolledBack),
+            "StateKeyLost" | "StateKeyReplaced" => Some(Self::StateKey),
+            "ObjectsRestored" => Some(Self::Restored),
+            "SourceUnavailable" => Some(Self::Server),
+            // Earlier hosts report no more precise reason.
             "SinkUnavailable" if message.contains("store sink") => Some(Self::Store),
             "SinkUnavailable" => Some(Self::Server),
             "WatchFailed" => Self::of_message(message),
-            _ => None,
+            _ => FaultKind::from_name(reason).and_then(Self::of_kind),
         }
     }
 
-    /// Classifies a message. Steps and members store no kind of fault, and no kind stands for a quota or a handler.
+    /// Classifies a message of an earlier host.
     pub(crate) fn of_message(message: &str) -> Option<Self> {
         // A handler's own text may contain any of the later phrases.
         const PHRASES: [(&str, Cause); 10] = [
@@ -112,6 +137,8 @@ impl Cause {
             Self::Server => "Server unavailable",
             Self::Permission => "Missing permission",
             Self::Quota => "Quota exceeded",
+            Self::StateKey => "State key at risk",
+            Self::Restored => "Held after a restore",
             Self::NotRunning => "Configurator not running",
             Self::Handler => "Handler failed",
             Self::Request => "Run failed",
@@ -124,6 +151,7 @@ impl Cause {
             Self::SetHeld => "Set needs a decision",
             Self::Interrupted => "Work interrupted",
             Self::Approval => "Waiting for approval",
+            Self::Overridden => "Manifest overridden",
         }
     }
 
@@ -142,6 +170,11 @@ impl Cause {
             Self::Quota => {
                 "Raise the quota that the message names, or free some of it. Then retry the Configurator, or wait for its next attempt."
             }
+            Self::StateKey => {
+                "Keep the hosts running, and repair the secret as the message says. Without the key, the host refuses the stored sets and machines."
+            }
+            Self::Restored => "Run `configurator restore` when the restore has ended.",
+            Self::Overridden => "Remove the obstacle that the message names, or the field.",
             Self::NotRunning => {
                 "Correct the field, the module or the source that the message names. The host then starts the Configurator."
             }

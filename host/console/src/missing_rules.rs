@@ -1,9 +1,9 @@
-//! Turns the host's messages about missing permissions into rules to copy. Only the host can review the permissions of a Configurator,
-//! and it reports the result as text.
+//! Turns missing permissions into rules to copy.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use configurator_host::objects;
+use configurator_host::resource::{ConfiguratorStatus, MissingPermission};
 use serde_json::{Value, json};
 
 const RBAC: &str = "rbac.authorization.k8s.io";
@@ -35,27 +35,60 @@ pub(crate) fn capability(message: &str) -> Option<Grant> {
     })
 }
 
-/// Returns the roles that the message of a condition asks for.
-pub(crate) fn roles(configurator: &str, message: &str) -> Vec<Grant> {
+/// Returns the roles that grant the missing permissions of a status.
+pub(crate) fn roles(configurator: &str, status: &ConfiguratorStatus) -> Vec<Grant> {
+    let mut missing = status.missing_permissions.clone();
+    if missing.is_empty() {
+        missing.extend(
+            status
+                .conditions
+                .iter()
+                .flat_map(|condition| of_message(&condition.message)),
+        );
+    }
     let mut groups = BTreeMap::<(&str, &str), Rules<'_>>::new();
-    for (permission, account) in refused(message).unwrap_or_default() {
-        let (permission, namespace) = permission.rsplit_once(" in ").unwrap_or((permission, ""));
-        let mut words = permission.splitn(3, ' ');
-        let (Some(verb), Some(target), name) = (words.next(), words.next(), words.next()) else {
-            continue;
+    for item in &missing {
+        let resource = match item.subresource.as_str() {
+            "" => item.resource.clone(),
+            subresource => format!("{}/{subresource}", item.resource),
         };
-        let (target, subresource) = target.split_at(target.find('/').unwrap_or(target.len()));
-        let (resource, group) = target.split_once('.').unwrap_or((target, ""));
-        let rules = groups.entry((account, namespace)).or_default();
+        let name = Some(item.name.as_str()).filter(|name| !name.is_empty());
+        let rules = groups
+            .entry((&item.service_account, &item.namespace))
+            .or_default();
         rules
-            .entry((group, format!("{resource}{subresource}"), name))
+            .entry((&item.group, resource, name))
             .or_default()
-            .insert(verb);
+            .insert(&item.verb);
     }
     groups
         .iter()
         .map(|((account, namespace), rules)| role(configurator, account, namespace, rules))
         .collect()
+}
+
+/// Reads the permissions from the message of a condition. Earlier hosts and CRDs have no field for them.
+fn of_message(message: &str) -> impl Iterator<Item = MissingPermission> {
+    refused(message)
+        .into_iter()
+        .flatten()
+        .filter_map(|(permission, account)| {
+            let (permission, namespace) =
+                permission.rsplit_once(" in ").unwrap_or((permission, ""));
+            let mut words = permission.splitn(3, ' ');
+            let (verb, target) = (words.next()?, words.next()?);
+            let (target, subresource) = target.split_once('/').unwrap_or((target, ""));
+            let (resource, group) = target.split_once('.').unwrap_or((target, ""));
+            Some(MissingPermission {
+                service_account: account.into(),
+                verb: verb.into(),
+                group: group.into(),
+                resource: resource.into(),
+                subresource: subresource.into(),
+                namespace: namespace.into(),
+                name: words.next().unwrap_or_default().into(),
+            })
+        })
 }
 
 /// Returns each refused permission with its ServiceAccount, which is empty for the host.
@@ -128,13 +161,15 @@ fn role(configurator: &str, account: &str, namespace: &str, rules: &Rules<'_>) -
 #[cfg(test)]
 mod tests {
     use configurator_core::service_account::ServiceAccount;
+    use configurator_core::time::Timestamp;
+    use configurator_host::configurator::status::{ObservedState, status_of};
     use configurator_host::permissions::Permission;
     use configurator_host::tenancy::permissions::{NeededPermission, PermissionVerdict};
 
     use super::*;
 
     #[test]
-    fn the_condition_of_a_review_becomes_roles() {
+    fn the_field_and_the_message_of_a_review_become_the_same_roles() {
         let permission = Permission {
             namespace: "shop".into(),
             group: "example.com".into(),
@@ -155,15 +190,20 @@ mod tests {
             12
         ];
         permissions[0].account = None;
-        let grants = roles(
-            "web",
-            &PermissionVerdict::Refused {
+        let state = ObservedState {
+            permitted: Some(PermissionVerdict::Refused {
                 permissions,
                 needed: 300,
-            }
-            .condition()
-            .2,
-        );
+            }),
+            ..ObservedState::default()
+        };
+        let mut status = status_of(&state, &[], &[], Timestamp::default());
+        let earlier = ConfiguratorStatus {
+            conditions: std::mem::take(&mut status.conditions),
+            ..ConfiguratorStatus::default()
+        };
+        let grants = roles("web", &status);
+        assert_eq!(grants, roles("web", &earlier));
         let parsed = Vec::<Vec<Value>>::from_iter(
             grants
                 .iter()

@@ -80,7 +80,11 @@ impl Problems {
             }
             return;
         };
-        for finding in status.conditions.iter().filter_map(finding_of_condition) {
+        for finding in status
+            .conditions
+            .iter()
+            .filter_map(|condition| finding_of_condition(condition, &status.conditions))
+        {
             self.add(&key, None, finding);
         }
         let failed = status.failures.iter().chain(&status.retrying);
@@ -88,7 +92,7 @@ impl Problems {
             (
                 &item.namespace,
                 &item.name,
-                &item.kind,
+                (&item.cause, &item.kind),
                 &item.message,
                 &item.time,
             )
@@ -97,18 +101,20 @@ impl Problems {
             (
                 &item.namespace,
                 &item.name,
-                &item.kind,
+                (&item.cause, &item.kind),
                 &item.message,
                 &item.time,
             )
         });
-        for (namespace, name, kind, message, time) in failed.chain(delayed) {
+        for (namespace, name, (cause, kind), message, time) in failed.chain(delayed) {
             let object = ObjectRef {
                 namespace: namespace.clone(),
                 name: name.clone(),
             };
             let finding = Finding {
-                cause: Cause::of_fault(kind, message),
+                cause: cause
+                    .as_ref()
+                    .map_or_else(|| Cause::of_fault(kind, message), Cause::of),
                 message: message.clone(),
                 since: time.parse().ok(),
             };
@@ -168,7 +174,8 @@ fn is_overdue(since: Option<Timestamp>, now: Timestamp) -> bool {
     since.is_none_or(|since| now.since(since) >= GRACE)
 }
 
-fn finding_of_condition(condition: &Condition) -> Option<Finding> {
+fn finding_of_condition(condition: &Condition, all: &[Condition]) -> Option<Finding> {
+    let has = |name: &str| all.iter().any(|other| other.type_ == name);
     let fallback = match (
         condition.type_.as_str(),
         condition.status.as_str(),
@@ -181,10 +188,15 @@ fn finding_of_condition(condition: &Condition) -> Option<Finding> {
             "Suspended" | "PermissionsDenied" | "RunningPrevious" | "ObjectsFailed"
             | "ObjectsRetrying" | "ObjectsDelayed",
         ) => return None,
-        ("Ready", "False", _) => Cause::NotRunning,
-        ("Degraded", "True", _) | ("Permitted" | "Durable" | "Cached", "False", _) => {
-            Cause::Degraded
+        ("Degraded", _, "SinkUnavailable") if has("StoresAvailable") || has("ServersAvailable") => {
+            return None;
         }
+        ("Ready" | "Degraded", _, "WatchFailed") if has("Watching") => return None,
+        ("Effective", "False", "FieldsOverridden") => Cause::Overridden,
+        ("Reconciling" | "Stalled" | "ModuleLoaded" | "Bootstrapped" | "Effective", _, _)
+        | ("Degraded", "False", _) => return None,
+        ("Ready" | "Watching", "False", _) => Cause::NotRunning,
+        ("Degraded", "True", _) | (_, "False", _) => Cause::Degraded,
         _ => return None,
     };
     Some(Finding {
@@ -218,7 +230,7 @@ pub(crate) fn findings_of_machine(state: &State) -> Vec<Finding> {
         } else if let Some(error) = node.error() {
             let cause = match node.leaf.is_unknown {
                 true => Cause::UnknownOutcome,
-                false => Cause::of_message(&error).unwrap_or(Cause::Step),
+                false => Cause::of(&configurator_host::cause_of_step(&error)),
             };
             findings.push(Finding {
                 cause,

@@ -4,6 +4,7 @@
 //! [worker](crate::worker) running, and writes the status through its [`status_reporter`].
 
 pub(crate) mod kinds;
+mod overrides;
 pub mod reconciler;
 pub mod status;
 pub mod status_reporter;

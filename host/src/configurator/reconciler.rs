@@ -8,6 +8,7 @@ mod account;
 mod admission;
 mod check;
 mod claim;
+mod diagnosis;
 mod events;
 mod handlers;
 mod inputs;
@@ -335,6 +336,7 @@ impl Reconciler {
                 .map(|canary| canary.candidate.clone());
             crate::random_keys::status(&worker.configurator, worker.stable(), canary)
         });
+        self.observe_diagnosis(&resource);
         self.status_reporter.publish(resource, &self.observed);
     }
 }

@@ -2,25 +2,21 @@
 
 mod obstacles;
 mod published;
+mod troubles;
+mod writes;
 
-use configurator_core::field_manager;
-use configurator_core::request::ObjectRef;
 use configurator_core::time::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
-use kube::Client;
-use kube::api::{Patch, PatchParams};
-use kube::core::Request;
 use serde::Serialize;
-use serde_json::json;
 
 pub use self::published::{PublishedStatus, Transition, transitions};
-use crate::objects::{self, WrittenObject};
+pub use self::writes::{write, write_host};
 use crate::report::verdicts::to_kubernetes_time;
 pub use crate::report::verdicts::{Refusal, conditions};
 use crate::report::{MAX_LISTED, WorkerReport};
 use crate::resource::{
-    self, CanaryStatus, ConfiguratorStatus, CountsStatus, DegradedStatus, DelayStatus,
-    FailureStatus, HostCanaryStatus, HostStatus, ModeStatus, RolledBackStatus, SecureRandomStatus,
+    CanaryStatus, ConfiguratorStatus, CountsStatus, DegradedStatus, DelayStatus, FailureStatus,
+    HostCanaryStatus, HostStatus, ModeStatus, RolledBackStatus, SecureRandomStatus,
 };
 use crate::tenancy::permissions::PermissionVerdict;
 
@@ -62,6 +58,12 @@ pub struct ObservedState {
     pub rolled_back: Option<RolledBackStatus>,
     /// The reason why the running module may be older than the module at its source.
     pub source_error: Option<String>,
+    /// The error of the running generation's source. `source_error` is about the newest generation.
+    pub running_source_error: Option<String>,
+    /// The reason and the message, while fields of the manifest do not apply.
+    pub overridden: Option<(&'static str, String)>,
+    /// The reason and the message, while a restart would lose the state key.
+    pub key_risk: Option<(&'static str, String)>,
     /// The worker's latest report.
     pub report: WorkerReport,
     /// The result of the latest permission review.
@@ -101,6 +103,8 @@ pub fn status_of(
     before: &[Transition],
     now: Timestamp,
 ) -> ConfiguratorStatus {
+    let degraded = degraded(state, others);
+    let troubles = troubles::of_all_hosts(state, others, degraded.1);
     let conditions = [
         (conditions::READY, ready_condition(ready(state, others))),
         (
@@ -116,10 +120,7 @@ pub fn status_of(
             conditions::BOOTSTRAPPED,
             boolean_condition(bootstrapped(state, others)),
         ),
-        (
-            conditions::DEGRADED,
-            boolean_condition(degraded(state, others)),
-        ),
+        (conditions::DEGRADED, boolean_condition(degraded)),
         (conditions::PERMITTED, permitted(state)),
     ];
     let conditions = conditions
@@ -130,6 +131,12 @@ pub fn status_of(
                 .then(|| (conditions::DURABLE, not_durable())),
         )
         .chain(cached(state, others).map(|cached| (conditions::CACHED, cached)))
+        .chain(troubles.iter().map(|found| {
+            (
+                &*found.type_,
+                ("False", &*found.reason, found.message.clone()),
+            )
+        }))
         .map(|(name, (status, reason, message))| {
             let message = match reason {
                 // A deletion does not wait for the delay.
@@ -163,7 +170,7 @@ pub fn status_of(
         failures: failures(state, others),
         retrying: obstacles::retrying(state, others),
         delayed: delayed(state, others),
-        missing_permissions: Vec::new(),
+        missing_permissions: obstacles::missing_permissions(state),
         hosts: Vec::new(),
     }
 }
@@ -188,7 +195,7 @@ pub fn host_status(state: &ObservedState, name: &str, shards: u16, hosts: usize)
             reason: reason.to_owned(),
             message,
         }),
-        conditions: Vec::new(),
+        conditions: troubles::of_host(state),
         // A CRD that has `spec.cache` has this field too.
         uncached: report.uncached.clone().filter(|_| report.has_cache),
         module_digest: module_digest(state),
@@ -388,68 +395,13 @@ fn degraded(state: &ObservedState, others: &[HostStatus]) -> (bool, &'static str
         return (
             true,
             "SinkUnavailable",
-            format!("runs are parked until the {sink} sink is available again: {cause}"),
+            troubles::describe_parked(*sink, cause),
         );
     }
-    let mut failed = report
-        .failures
-        .iter()
-        .chain(others.iter().flat_map(|other| &other.failures));
-    if failed.any(|failure| failure.kind == crate::report::RESTORED) {
-        let message = "the host holds objects that were restored from a backup; see status.failures, and run `configurator restore`";
-        return (true, "ObjectsRestored", message.into());
-    }
-    match counts(state, others).failed {
-        0 => {}
-        1 => {
-            let message = "1 object has failed; see status.failures";
-            return (true, "ObjectsFailed", message.into());
-        }
-        number => {
-            let message = format!("{number} objects have failed; see status.failures");
-            return (true, "ObjectsFailed", message);
-        }
-    }
-    if let Some(newest) = obstacles::retrying(state, others).pop() {
-        return (
-            true,
-            "ObjectsRetrying",
-            format!(
-                "the last attempt for {} has failed; see status.retrying",
-                newest.name
-            ),
-        );
-    }
-    if let Some(cause) = &state.unreleased {
-        return (true, "FinalizersRemain", cause.clone());
-    }
-    match counts(state, others).delayed {
-        0 => {}
-        1 => {
-            let message = "a server has refused 1 object for now; see status.delayed";
-            return (true, "ObjectsDelayed", message.into());
-        }
-        number => {
-            let message =
-                format!("servers have refused {number} objects for now; see status.delayed");
-            return (true, "ObjectsDelayed", message);
-        }
-    }
-    if let Some(object) = report.looping.first() {
-        let changing = match report.looping.len() - 1 {
-            0 => format!("{object} keeps"),
-            1 => format!("{object} and 1 other keep"),
-            others => format!("{object} and {others} others keep"),
-        };
-        let message = match &report.loop_cause {
-            Some(cause) => {
-                format!("{changing} running because {cause}; the host delays these runs")
-            }
-            None => format!(
-                "{changing} changing because each run causes another change; the host delays these runs"
-            ),
-        };
-        return (true, HOT_LOOP, message);
+    if let Some((reason, message)) =
+        objects_trouble(state, others).or_else(|| state.key_risk.clone())
+    {
+        return (true, reason, message);
     }
     if let Some(error) = &report.watch_error {
         return (true, "WatchFailed", error.clone());
@@ -466,6 +418,71 @@ fn degraded(state: &ObservedState, others: &[HostStatus]) -> (bool, &'static str
         return (true, "HostDegraded", message);
     }
     (false, "AsExpected", String::new())
+}
+
+/// Returns the reason and the message of the worst problem with objects.
+fn objects_trouble(state: &ObservedState, others: &[HostStatus]) -> Option<(&'static str, String)> {
+    let report = &state.report;
+    let mut failed = report
+        .failures
+        .iter()
+        .chain(others.iter().flat_map(|other| &other.failures));
+    if failed.any(|failure| failure.kind == crate::report::RESTORED) {
+        let message = "the host holds objects that were restored from a backup; see status.failures, and run `configurator restore`";
+        return Some(("ObjectsRestored", message.into()));
+    }
+    match counts(state, others).failed {
+        0 => {}
+        1 => {
+            let message = "1 object has failed; see status.failures";
+            return Some(("ObjectsFailed", message.into()));
+        }
+        number => {
+            let message = format!("{number} objects have failed; see status.failures");
+            return Some(("ObjectsFailed", message));
+        }
+    }
+    if let Some(newest) = obstacles::retrying(state, others).pop() {
+        return Some((
+            "ObjectsRetrying",
+            format!(
+                "the last attempt for {} has failed; see status.retrying",
+                newest.name
+            ),
+        ));
+    }
+    if let Some(cause) = &state.unreleased {
+        return Some(("FinalizersRemain", cause.clone()));
+    }
+    match counts(state, others).delayed {
+        0 => {}
+        1 => {
+            let message = "a server has refused 1 object for now; see status.delayed";
+            return Some(("ObjectsDelayed", message.into()));
+        }
+        number => {
+            let message =
+                format!("servers have refused {number} objects for now; see status.delayed");
+            return Some(("ObjectsDelayed", message));
+        }
+    }
+    if let Some(object) = report.looping.first() {
+        let changing = match report.looping.len() - 1 {
+            0 => format!("{object} keeps"),
+            1 => format!("{object} and 1 other keep"),
+            others => format!("{object} and {others} others keep"),
+        };
+        let message = match &report.loop_cause {
+            Some(cause) => {
+                format!("{changing} running because {cause}; the host delays these runs")
+            }
+            None => format!(
+                "{changing} changing because each run causes another change; the host delays these runs"
+            ),
+        };
+        return Some((HOT_LOOP, message));
+    }
+    None
 }
 
 fn permitted(state: &ObservedState) -> (&'static str, &'static str, String) {
@@ -511,87 +528,6 @@ fn boolean_condition(
     (is_true, reason, message): (bool, &'static str, String),
 ) -> (&'static str, &'static str, String) {
     (if is_true { "True" } else { "False" }, reason, message)
-}
-
-/// Writes the status by server-side apply.
-///
-/// # Errors
-/// Fails if the API request fails.
-pub async fn write(
-    client: &Client,
-    key: &ObjectRef,
-    status: &ConfiguratorStatus,
-) -> Result<(), kube::Error> {
-    apply(client, key, field_manager::HOST, json!(status)).await
-}
-
-/// Writes a host's entry in the status, or removes the entry if `status` is `None`. Succeeds if the Configurator was deleted.
-///
-/// # Errors
-/// Fails if the API request fails.
-pub async fn write_host(
-    client: &Client,
-    key: &ObjectRef,
-    host: &str,
-    status: Option<&HostStatus>,
-) -> Result<(), kube::Error> {
-    let manager = format!("{}/{host}", field_manager::HOST);
-    let status = status.map_or_else(|| json!({}), |status| json!({"hosts": [status]}));
-    match apply(client, key, &manager, status).await {
-        Err(kube::Error::Api(refused)) if refused.code == 404 => Ok(()),
-        applied => applied,
-    }
-}
-
-/// Applies a status. Leaves out the fields that the installed CustomResourceDefinition lacks, if it is from an earlier release.
-async fn apply(
-    client: &Client,
-    key: &ObjectRef,
-    manager: &str,
-    mut status: serde_json::Value,
-) -> Result<(), kube::Error> {
-    let mut later_fields = vec!["retrying", "secureRandom"];
-    loop {
-        let applied = send(client, key, manager, &status).await;
-        let Err(kube::Error::Api(refused)) = &applied else {
-            return applied;
-        };
-        let is_refused = |field: &&str| {
-            refused
-                .message
-                .contains(&format!(".{field}: field not declared"))
-        };
-        let Some(index) = later_fields.iter().position(is_refused) else {
-            return applied;
-        };
-        let field = later_fields.swap_remove(index);
-        for pointer in ["", "/hosts/0"] {
-            if let Some(serde_json::Value::Object(fields)) = status.pointer_mut(pointer) {
-                fields.remove(field);
-            }
-        }
-    }
-}
-
-async fn send(
-    client: &Client,
-    key: &ObjectRef,
-    manager: &str,
-    status: &serde_json::Value,
-) -> Result<(), kube::Error> {
-    let kind = resource::kind_of(key);
-    let body = json!({
-        "apiVersion": kind.api_version,
-        "kind": kind.kind,
-        "metadata": {"name": key.name},
-        "status": status,
-    });
-    let params = PatchParams::apply(manager).force();
-    let objects = objects::api_for(client.clone(), &kind, &key.namespace);
-    let patch = Patch::Apply(&body);
-    let request = Request::new(objects.resource_url());
-    let request = request.patch_subresource("status", &key.name, &params, &patch);
-    WrittenObject::send(client, request).await.map(drop)
 }
 
 #[cfg(test)]

@@ -618,6 +618,7 @@ impl HostBuilder {
             seed,
             stores: HostStores {
                 state_key,
+                key_risk: watch::Sender::default(),
                 config_store,
                 secret_store,
                 secret_generator: generator,

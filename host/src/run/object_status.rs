@@ -161,8 +161,7 @@ impl RunContext {
         let write = self.cache.begin_write(&self.resource, key, Some(key));
         let mut written = objects::apply_status(&api, &key.name, &params, &body).await;
         if let Err(kube::Error::Api(refusal)) = &written
-            && (may_force(&refusal.message)
-                || refusal.code == 409 && self.lacks_status(member).await)
+            && (may_force(refusal) || refusal.code == 409 && self.lacks_status(member).await)
         {
             self.writes.fields.record_forced(key);
             written = objects::apply_status(&api, &key.name, &params.force(), &body).await;
@@ -269,10 +268,15 @@ impl<'a> StatusUpdate<'a> {
 }
 
 /// Returns whether a refusal is a conflict that the host may win. Two Configurators would take a field from each other forever.
-fn may_force(message: &str) -> bool {
-    message.starts_with("Apply failed with")
-        && !message
-            .split('"')
+fn may_force(refusal: &kube::core::Status) -> bool {
+    let causes = refusal.details.iter().flat_map(|details| &details.causes);
+    let mut conflicts = causes
+        .filter(|cause| cause.reason == "FieldManagerConflict")
+        .peekable();
+    // A cause names the other manager only in its message, in quotes.
+    conflicts.peek().is_some()
+        && !conflicts
+            .filter_map(|cause| cause.message.split('"').nth(1))
             .any(field_manager::is_configurator_manager)
 }
 

@@ -13,8 +13,9 @@ use configurator_core::time::Timestamp;
 use parking_lot::Mutex;
 
 use super::driver::RunContext;
+use crate::cause;
 use crate::events::{HostEvent, Subject};
-use crate::resource::FailureStatus;
+use crate::resource::{Cause, FailureStatus};
 
 /// The maximum length of a message in a status, in characters.
 pub(crate) const MAX_MESSAGE: usize = 1024;
@@ -25,7 +26,7 @@ pub(crate) enum Progress {
     /// The text says what the object waits for.
     Waiting(String),
     /// The host tries again, after this number of failed attempts.
-    Retrying(Box<Failure>, u32),
+    Retrying(Box<Failure>, u32, Cause),
     Failed(String),
     /// The host holds the object after a restore.
     Restored(String),
@@ -37,14 +38,20 @@ impl Progress {
             (RunEnd::Finished(Finish::Failed { failure, .. }), _) => {
                 Self::Failed(failure.fault.to_string())
             }
-            (_, Some(failure)) => Self::Retrying(Box::new(failure.clone()), attempts),
+            (_, Some(failure)) => Self::Retrying(
+                Box::new(failure.clone()),
+                attempts,
+                cause::of_failure(failure),
+            ),
             (RunEnd::Paused(Pause::Unready { reason, .. }), _) => Self::Waiting(reason.clone()),
             (RunEnd::Paused(_), _) => {
                 let set = context.sets.as_ref().and_then(|sets| {
                     sets.peek(uid, |set| (set.first_failure(), set.waiting_for()))
                 });
                 match set.unwrap_or_default() {
-                    (Some(message), _) => Self::retrying("desired", message, attempts),
+                    (Some(message), _) => {
+                        Self::retrying("desired", Cause::Member, message, attempts)
+                    }
                     (None, awaited) => Self::Waiting(awaited),
                 }
             }
@@ -59,7 +66,9 @@ impl Progress {
             .is_some_and(|phase| matches!(phase.kind, PhaseKind::Active { .. }));
         if is_active && !state.is_halted {
             return match failed_leaf(state.root()) {
-                Some((error, failures)) => Self::retrying("", error, failures),
+                Some((error, failures)) => {
+                    Self::retrying("", cause::of_step(&error), error, failures)
+                }
                 None => Self::Waiting(format!("the object is in the phase {}", state.phase)),
             };
         }
@@ -73,13 +82,14 @@ impl Progress {
         }
     }
 
-    fn retrying(request: &str, message: String, attempts: u32) -> Self {
+    fn retrying(request: &str, cause: Cause, message: String, attempts: u32) -> Self {
         Self::Retrying(
             Box::new(Failure::of_request(
                 request,
                 Fault::new(FaultKind::ResourceGeneric, message),
             )),
             attempts,
+            cause,
         )
     }
 }
@@ -109,7 +119,7 @@ pub(crate) fn failure_status(
         uid,
         request: failure.request_name.clone(),
         kind: failure.fault.kind.name().to_owned(),
-        cause: Some(crate::cause::of_failure(failure)),
+        cause: Some(cause::of_failure(failure)),
         message: failure.fault.message.chars().take(MAX_MESSAGE).collect(),
         attempts,
         time: now.to_string(),
@@ -183,15 +193,16 @@ impl RunContext {
         RunMember { key, uid, .. }: &RunMember,
         progress: &Progress,
     ) {
-        let Progress::Retrying(failure, attempts) = progress else {
+        let Progress::Retrying(failure, attempts, cause) = progress else {
             return self.retrying.remove(uid);
         };
         // An outage says nothing about the object, and would cause an Event for every one.
         if failure.fault.kind.is_outage() {
             return;
         }
-        let status = (failure.reaction != Reaction::Park).then(|| {
-            failure_status(
+        let status = (failure.reaction != Reaction::Park).then(|| FailureStatus {
+            cause: Some(cause.clone()),
+            ..failure_status(
                 key,
                 uid.clone(),
                 failure,

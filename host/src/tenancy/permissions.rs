@@ -421,11 +421,49 @@ fn needed_permissions(subject: &Subject) -> Vec<NeededPermission> {
 }
 
 async fn review(client: Client, subject: Subject) -> PermissionVerdict {
-    let mut permissions = needed_permissions(&subject);
+    check_all(&client, needed_permissions(&subject)).await
+}
+
+/// Returns all permissions that a refused generation lacks, if there are any, including those to read its module and its parameters.
+pub(crate) async fn review_refused(
+    client: &Client,
+    configurator: Configurator,
+    watched: WatchedResource,
+    spec: &crate::resource::ConfiguratorSpec,
+) -> Option<PermissionVerdict> {
+    let mut references = Permissions::default();
+    references.grant_modules(spec);
+    references.grant_parameters(&spec.parameters_from);
+    references.grant_endpoints(&configurator);
+    let account = configurator.service_account.clone();
+    let mut needed = needed_permissions(&Subject {
+        configurator: Arc::new(configurator),
+        watched,
+        writes_statuses: false,
+    });
+    for permission in references.to_list() {
+        let reference = NeededPermission {
+            permission,
+            account: account.clone(),
+        };
+        if !needed.contains(&reference) {
+            needed.insert(0, reference);
+        }
+    }
+    let mut verdict = check_all(client, needed.clone()).await;
+    if matches!(verdict, PermissionVerdict::CheckFailed { .. }) {
+        // A host that may not impersonate the account can check only its own permissions.
+        needed.retain(|needed| needed.account.is_none());
+        verdict = check_all(client, needed).await;
+    }
+    matches!(verdict, PermissionVerdict::Refused { .. }).then_some(verdict)
+}
+
+async fn check_all(client: &Client, mut permissions: Vec<NeededPermission>) -> PermissionVerdict {
     let needed = permissions.len();
     permissions.truncate(MAX_ACCESS_CHECKS);
     let checks = stream::iter(permissions).map(|permission| {
-        let client = acting_as(&client, permission.account.as_ref());
+        let client = acting_as(client, permission.account.as_ref());
         async move {
             let is_allowed = is_allowed(&client, &permission.permission).await?;
             Ok::<_, kube::Error>((!is_allowed).then_some(permission))

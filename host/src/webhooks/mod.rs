@@ -101,6 +101,21 @@ pub struct Webhooks {
 }
 
 impl Webhooks {
+    /// Returns the namespaces whose writes never reach a defaulting or validating handler.
+    pub(crate) fn exempt_namespaces(&self) -> Vec<String> {
+        let options = self.registrar.iter().map(|registrar| &registrar.options);
+        let configured = options.flat_map(|options| {
+            options
+                .exclude_namespaces
+                .iter()
+                .chain([&options.namespace])
+        });
+        configured
+            .cloned()
+            .chain(["kube-system".to_owned()])
+            .collect()
+    }
+
     pub(crate) fn new(caller: Caller, client: Client, clock: SharedClock) -> Self {
         let registry = Registry::default();
         let registrar = match caller {

@@ -98,7 +98,7 @@ impl Listing {
         self.read.is_some()
     }
 
-    pub(super) fn error(&self) -> Option<&str> {
+    pub(super) fn error(&self) -> Option<&WatchError> {
         self.states.error()
     }
 
@@ -172,10 +172,10 @@ impl Worker {
                 self.listing.states.on_success(scope);
                 event
             }
-            Err(WatchError { message: error, .. }) => {
+            Err(error) => {
                 tracing::warn!(
                     configurator = %self.parts.configurator.key,
-                    error,
+                    error = error.message,
                     "the watch failed; the host retries"
                 );
                 self.listing.states.on_error(scope, error, self.now());

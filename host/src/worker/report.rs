@@ -138,7 +138,8 @@ impl Worker {
             parked: self.parked(),
             has_cache: self.parts.configurator.cache.is_enabled(),
             uncached: self.parts.context.cache.fallback(),
-            watch_error: self.listing.error().map(str::to_owned),
+            watch_error: self.listing.error().map(|error| error.message.clone()),
+            watch_status: self.listing.error().and_then(|error| error.status),
         };
         self.parts
             .context

@@ -5,6 +5,8 @@ use std::time::Duration;
 
 use configurator_core::time::Timestamp;
 
+use crate::informers::WatchError;
+
 /// The time without a new error after which a watch counts as healthy. A watch resumes without an event, so only time shows that it has
 /// recovered. A watch that keeps failing reports its next error well within this time.
 const RECOVERY_TIME: Duration = Duration::from_secs(60);
@@ -22,7 +24,7 @@ pub(super) struct WatchStates {
 }
 
 struct Failure {
-    error: String,
+    error: WatchError,
     /// The time at which the watch counts as healthy. `None` before the first listing, because a successful listing ends with an event.
     expires_at: Option<Timestamp>,
 }
@@ -42,8 +44,8 @@ impl WatchStates {
     }
 
     /// Returns the last error of the first watch that is failing.
-    pub(super) fn error(&self) -> Option<&str> {
-        self.failures.values().next().map(|failure| &*failure.error)
+    pub(super) fn error(&self) -> Option<&WatchError> {
+        self.failures.values().next().map(|failure| &failure.error)
     }
 
     pub(super) fn on_listed(&mut self, namespace: &str) {
@@ -54,15 +56,22 @@ impl WatchStates {
         self.failures.remove(namespace);
     }
 
-    pub(super) fn on_error(&mut self, namespace: &str, error: String, now: Timestamp) {
+    pub(super) fn on_error(&mut self, namespace: &str, error: WatchError, now: Timestamp) {
         let expires_at = (!self.unlisted.contains(namespace)).then(|| now.after(RECOVERY_TIME));
         self.failures
             .insert(namespace.to_owned(), Failure { error, expires_at });
     }
 
     /// Records that the worker could not confirm the deletions of a listing, and schedules a new listing.
-    pub(super) fn on_unconfirmed(&mut self, namespace: &str, error: String, now: Timestamp) {
-        self.on_error(namespace, error, now);
+    pub(super) fn on_unconfirmed(&mut self, namespace: &str, message: String, now: Timestamp) {
+        self.on_error(
+            namespace,
+            WatchError {
+                status: None,
+                message,
+            },
+            now,
+        );
         self.schedule_relist(now);
     }
 

@@ -135,10 +135,7 @@ fn missing_permissions(
     status: &ConfiguratorStatus,
     problems: &Problems,
 ) -> Markup {
-    let roles = status
-        .conditions
-        .iter()
-        .flat_map(|condition| missing_rules::roles(&key.name, &condition.message));
+    let roles = missing_rules::roles(&key.name, status);
     let refusals = problems
         .iter()
         .filter(|(_, finding)| finding.cause == Cause::Permission);

@@ -31,6 +31,8 @@ pub(super) enum ReconcilerEvent {
     Parameters,
     /// The registration of webhooks has changed.
     Registration,
+    /// A fact that only the status needs has changed.
+    Diagnosis,
     /// The quota usage in the Configurator's namespace has changed.
     Usage,
     /// The permissions of the Configurator's ServiceAccount may have changed.
@@ -187,7 +189,9 @@ impl Reconciler {
                     self.load(&resource);
                 }
             }
-            ReconcilerEvent::Registration => self.status_reporter.schedule_write(),
+            ReconcilerEvent::Registration | ReconcilerEvent::Diagnosis => {
+                self.status_reporter.schedule_write()
+            }
             ReconcilerEvent::Usage => self.on_usage(),
             ReconcilerEvent::Rbac => {
                 self.permissions.schedule_review();

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use kube::ResourceExt as _;
 use tokio::sync::watch;
 
+use super::diagnosis::Diagnosis;
 use super::events::ReconcilerEvent;
 use super::{RETRY_ANNOTATION, Reconciler};
 use crate::declaration::{self, FlowSet};
@@ -22,6 +23,7 @@ pub(super) struct Inputs {
     parameters: Option<ParameterSources>,
     /// `None` unless the Configurator serves webhooks to a cluster.
     pub(super) registration: Option<watch::Receiver<Registration>>,
+    pub(super) diagnosis: Diagnosis,
     last_retry_request: Option<String>,
     /// The digest of the last requested rollback.
     requested_rollback: Option<String>,
@@ -34,6 +36,7 @@ impl Inputs {
             flow_changes: 0,
             parameters: None,
             registration: None,
+            diagnosis: Diagnosis::new(host),
             last_retry_request: None,
             requested_rollback: None,
         }
@@ -49,6 +52,7 @@ impl Inputs {
             Ok(()) = self.flows.changed() => ReconcilerEvent::Flows,
             () = if_some(self.parameters.as_mut().map(ParameterSources::changed)) => ReconcilerEvent::Parameters,
             Ok(()) = if_some(self.registration.as_mut().map(|changes| Box::pin(changes.changed()))) => ReconcilerEvent::Registration,
+            () = self.diagnosis.changed() => ReconcilerEvent::Diagnosis,
         }
     }
 }

@@ -136,6 +136,7 @@ impl Reconciler {
         self.on_fetched(version);
         match loaded.and_then(|loaded| self.attach_stable_module(&resource, loaded)) {
             Ok(mut loaded) => {
+                self.diagnose_loaded(&resource, &loaded);
                 self.inputs.follow_parameters(loaded.parameters.take());
                 self.loads.failures = 0;
                 self.observed.refusal = None;
@@ -176,6 +177,7 @@ impl Reconciler {
                 if self.observed.refusal.as_ref() != Some(&refusal) {
                     self.report_refusal(&resource, &refusal);
                 }
+                self.diagnose_refusal(&resource, &refusal);
                 self.observed.refusal = Some(refusal);
                 if self.worker.is_none() {
                     self.reporter.publish(ReconcilerReport {

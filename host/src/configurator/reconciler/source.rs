@@ -28,7 +28,7 @@ pub(super) async fn version(
 #[derive(Default)]
 pub(super) struct SourcePoll {
     /// The version that the source reported at the last fetch.
-    version: Option<String>,
+    pub(super) version: Option<String>,
     due: Option<Timestamp>,
     current: Option<BoxFuture<'static, Result<Option<String>, SourceError>>>,
 }

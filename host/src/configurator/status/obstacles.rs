@@ -4,15 +4,8 @@ use configurator_core::fault::FaultKind;
 
 use super::conditions::{DEGRADED, READY};
 use super::{MAX_LIST_SIZE, ObservedState, newest};
-use crate::resource::{FailureStatus, HostStatus};
+use crate::resource::{FailureStatus, HostStatus, MissingPermission};
 use crate::tenancy::permissions::PermissionVerdict;
-
-/// The parts of a watch error that show a refusal, as opposed to an outage.
-const WATCH_REFUSALS: [&str; 3] = [
-    " is forbidden: ",
-    "404 page not found",
-    "could not find the requested resource",
-];
 
 /// Returns the reason and the message for a Configurator that is not ready, although its newest generation may run.
 pub(super) fn to_readiness(state: &ObservedState) -> Option<(&'static str, String)> {
@@ -26,7 +19,7 @@ pub(super) fn to_readiness(state: &ObservedState) -> Option<(&'static str, Strin
         return state.unregistered.clone();
     }
     if let Some(error) = &state.report.watch_error
-        && WATCH_REFUSALS.iter().any(|part| error.contains(part))
+        && matches!(state.report.watch_status, Some(403..=405))
     {
         return Some(("WatchFailed", error.clone()));
     }
@@ -41,6 +34,25 @@ pub(super) fn to_readiness(state: &ObservedState) -> Option<(&'static str, Strin
             .iter()
             .any(|failed| failed.kind == FaultKind::ResourcePermission.name());
     is_needed.then(|| ("PermissionsDenied", verdict.condition().2))
+}
+
+pub(super) fn missing_permissions(state: &ObservedState) -> Vec<MissingPermission> {
+    let Some(PermissionVerdict::Refused { permissions, .. }) = &state.permitted else {
+        return Vec::new();
+    };
+    let missing = permissions.iter().cloned().map(|needed| MissingPermission {
+        service_account: needed
+            .account
+            .map(|account| format!("{}/{}", account.namespace, account.name))
+            .unwrap_or_default(),
+        verb: needed.permission.verb.to_owned(),
+        group: needed.permission.group,
+        resource: needed.permission.resource,
+        subresource: needed.permission.subresource,
+        namespace: needed.permission.namespace,
+        name: needed.permission.name,
+    });
+    missing.collect()
 }
 
 /// Adds the command that ends deletions to the message of a condition that may hold them up.

@@ -3,7 +3,7 @@
 use configurator_core::digest::digest_of;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 
-use super::conditions;
+use super::{conditions, troubles};
 use crate::resource::ConfiguratorStatus;
 
 /// A compact summary of a published status. It suffices to detect a changed status and to preserve the transition times of the conditions.
@@ -62,6 +62,7 @@ pub fn transitions(status: &ConfiguratorStatus) -> Box<[Transition]> {
     let transitions = status.conditions.iter().filter_map(|condition| {
         Some(Transition {
             condition: intern(&conditions::ALL, &condition.type_)
+                .or_else(|| intern(&troubles::ALL, &condition.type_))
                 .or_else(|| intern(&[conditions::DURABLE, conditions::CACHED], &condition.type_))?,
             status: intern(&STATUSES, &condition.status)?,
             since: condition.last_transition_time.clone(),

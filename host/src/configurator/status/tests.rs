@@ -279,3 +279,37 @@ fn a_condition_keeps_its_transition_time_while_its_status_is_unchanged() {
     assert!(!published.matches(&status));
     assert!(PublishedStatus::new(&status).matches(&status));
 }
+
+#[test]
+fn no_trouble_hides_another_on_any_host() {
+    use configurator_core::request::SinkName;
+
+    let refused = || ObservedState {
+        generation: 2,
+        refusal: Some(refusal(true)),
+        ..running()
+    };
+    let mut state = ObservedState {
+        running_source_error: Some(String::new()),
+        key_risk: Some(("StateKeyLost", String::new())),
+        unregistered: Some(("RegistrationFailed", String::new())),
+        ..refused()
+    };
+    (state.report.watch_error, state.report.watch_status) = (Some(String::new()), Some(403));
+    state.report.parked = [SinkName::Http, SinkName::Secretstore]
+        .map(|sink| (sink, String::new()))
+        .into();
+    state.report.counts.failed = 1;
+    let reasons = |state: &ObservedState, others: &[HostStatus]| {
+        let conditions = status_of(state, others, &[], Timestamp::default()).conditions;
+        let further = conditions.into_iter().skip(conditions::ALL.len());
+        Vec::from_iter(further.map(|condition| condition.reason)).join(" ")
+    };
+    let all = "WatchForbidden SecretstoreUnavailable HttpUnavailable SourceUnavailable RegistrationFailed StateKeyLost ObjectsFailed";
+    let other = [host_status(&state, "other", 1, 2)];
+    assert_eq!(reasons(&refused(), &[]), "");
+    assert_eq!(reasons(&state, &[]), all);
+    assert_eq!(reasons(&refused(), &other), all);
+    state.refusal = None;
+    assert_eq!(reasons(&state, &other), format!("{all} ModuleNotFound"));
+}

@@ -138,7 +138,11 @@ impl Driver {
                 && attempts >= self.run.configurator().retry.max_attempts;
             let progress = match is_last || failure.reaction == Reaction::Fail {
                 true => Progress::Failed(failure.fault.to_string()),
-                false => Progress::Retrying(Box::new(failure.clone()), attempts),
+                false => Progress::Retrying(
+                    Box::new(failure.clone()),
+                    attempts,
+                    crate::cause::of_failure(failure),
+                ),
             };
             self.context
                 .record_progress(self.run.configurator(), member, &progress);

@@ -34,7 +34,7 @@ pub(super) fn update(
             let (holding, reason, message) = match progress {
                 Progress::Ready => (READY, "Succeeded", String::new()),
                 Progress::Waiting(message) => (RECONCILING, "Progressing", message.clone()),
-                Progress::Retrying(failure, _) => {
+                Progress::Retrying(failure, ..) => {
                     (RECONCILING, "Retrying", failure.fault.to_string())
                 }
                 Progress::Restored(message) => (STALLED, crate::report::RESTORED, message.clone()),

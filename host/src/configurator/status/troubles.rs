@@ -1,0 +1,142 @@
+//! The conditions that appear only while they are false. `Degraded` has room for one reason, so each thing that the running generation
+//! depends on has a condition of its own.
+
+use configurator_core::fault::FaultKind;
+use configurator_core::request::SinkName;
+
+use super::{ObservedState, objects_trouble};
+use crate::resource::{HostCondition, HostStatus};
+
+const WATCHING: &str = "Watching";
+const STORES_AVAILABLE: &str = "StoresAvailable";
+const SERVERS_AVAILABLE: &str = "ServersAvailable";
+const SOURCE_AVAILABLE: &str = "SourceAvailable";
+const WEBHOOKS_READY: &str = "WebhooksReady";
+const STATE_KEY_INTACT: &str = "StateKeyIntact";
+const EFFECTIVE: &str = "Effective";
+const OBJECTS_HEALTHY: &str = "ObjectsHealthy";
+const HOSTS_HEALTHY: &str = "HostsHealthy";
+
+pub(super) const ALL: [&str; 9] = [
+    WATCHING,
+    STORES_AVAILABLE,
+    SERVERS_AVAILABLE,
+    SOURCE_AVAILABLE,
+    WEBHOOKS_READY,
+    STATE_KEY_INTACT,
+    EFFECTIVE,
+    OBJECTS_HEALTHY,
+    HOSTS_HEALTHY,
+];
+
+/// The maximum length of a message, in characters.
+const MAX_MESSAGE: usize = 4096;
+
+/// Returns the conditions that are false on any host. `degraded` is the reason of `Degraded`.
+pub(super) fn of_all_hosts(
+    state: &ObservedState,
+    others: &[HostStatus],
+    degraded: &str,
+) -> Vec<HostCondition> {
+    let on = |host: &HostStatus, message: &str| format!("on host {}: {message}", host.name);
+    let mut found = of_host(state);
+    for host in others {
+        found.extend(
+            host.conditions
+                .iter()
+                .map(|other| condition(&other.type_, (&other.reason, on(host, &other.message)))),
+        );
+    }
+    let objects = objects_trouble(state, others)
+        .filter(|(reason, _)| *reason != degraded && state.running.is_some());
+    found.extend(objects.map(|trouble| condition(OBJECTS_HEALTHY, trouble)));
+    // Another host may refuse what this host runs, and an earlier release reports nothing but this reason.
+    let hidden = others
+        .iter()
+        .filter(|_| degraded != "HostDegraded")
+        .find_map(|host| {
+            let other = host.degraded.as_ref()?;
+            let is_shown = other.reason == degraded
+                || other.reason.starts_with("Objects")
+                || state
+                    .refusal
+                    .as_ref()
+                    .is_some_and(|refusal| refusal.reason == other.reason)
+                || host
+                    .conditions
+                    .iter()
+                    .any(|shown| shown.message == other.message);
+            (!is_shown).then(|| condition(HOSTS_HEALTHY, (&other.reason, on(host, &other.message))))
+        });
+    found.extend(hidden);
+    // What every host says about the manifest must not hide the override of one host.
+    found.sort_by_key(|found| found.reason == "FieldsIgnored");
+    let first = |name: &&str| found.iter().find(|found| found.type_ == *name).cloned();
+    ALL.iter().filter_map(first).collect()
+}
+
+/// Returns the conditions that are false on this host.
+pub(super) fn of_host(state: &ObservedState) -> Vec<HostCondition> {
+    let report = &state.report;
+    let watch = report
+        .watch_error
+        .clone()
+        .map(|error| match report.watch_status {
+            Some(403) => ("WatchForbidden", error),
+            _ => ("WatchFailed", error),
+        });
+    let source = state.running_source_error.as_ref().map(|error| {
+        (
+            "SourceUnavailable",
+            format!("the running module may be stale: {error}"),
+        )
+    });
+    let of_worker = [
+        (WATCHING, watch),
+        (STORES_AVAILABLE, parked(state, true)),
+        (SERVERS_AVAILABLE, parked(state, false)),
+        (SOURCE_AVAILABLE, source),
+        (EFFECTIVE, state.overridden.clone()),
+    ];
+    let lasting = [
+        (
+            WEBHOOKS_READY,
+            state
+                .unregistered
+                .clone()
+                .filter(|(reason, _)| *reason != "Registering"),
+        ),
+        (STATE_KEY_INTACT, state.key_risk.clone()),
+    ];
+    let all = of_worker
+        .into_iter()
+        .filter(|_| state.running.is_some())
+        .chain(lasting);
+    all.filter_map(|(name, trouble)| Some(condition(name, trouble?)))
+        .collect()
+}
+
+/// Describes the unavailable stores, or the other unavailable servers. The reason is the kind of fault of the first.
+fn parked(state: &ObservedState, of_stores: bool) -> Option<(&'static str, String)> {
+    let parked = state.report.parked.iter().filter(|(sink, _)| {
+        matches!(sink, SinkName::Configstore | SinkName::Secretstore) == of_stores
+    });
+    let (first, _) = parked.clone().next()?;
+    let kind = FaultKind::ALL
+        .into_iter()
+        .find(|kind| kind.sink() == Some(*first))?;
+    let messages = Vec::from_iter(parked.map(|(sink, cause)| describe_parked(*sink, cause)));
+    Some((kind.name(), messages.join("; ")))
+}
+
+pub(super) fn describe_parked(sink: SinkName, cause: &str) -> String {
+    format!("runs are parked until the {sink} sink is available again: {cause}")
+}
+
+fn condition(name: &str, (reason, message): (&str, String)) -> HostCondition {
+    HostCondition {
+        type_: name.to_owned(),
+        reason: reason.to_owned(),
+        message: message.chars().take(MAX_MESSAGE).collect(),
+    }
+}
