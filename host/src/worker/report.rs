@@ -138,7 +138,8 @@ impl Worker {
             parked: self.parked(),
             has_cache: self.parts.configurator.cache.is_enabled(),
             uncached: self.parts.context.cache.fallback(),
-            watch_error: self.listing.error().map(str::to_owned),
+            watch_error: self.listing.error().map(|error| error.message.clone()),
+            watch_status: self.listing.error().and_then(|error| error.status),
         };
         self.parts
             .context
@@ -174,6 +175,7 @@ fn delay_status(delayed: DelayedObject<'_>) -> DelayStatus {
         uid: uid.to_owned(),
         request: failure.request_name.clone(),
         kind: failure.fault.kind.name().to_owned(),
+        cause: Some(crate::cause::of_failure(failure)),
         message: failure.fault.message.chars().take(MAX_MESSAGE).collect(),
         refusals,
         time: at.to_string(),

@@ -135,6 +135,7 @@ impl Reconciler {
         self.on_fetched(version);
         match loaded.and_then(|loaded| self.attach_stable_module(&resource, loaded)) {
             Ok(mut loaded) => {
+                self.diagnose_loaded(&resource, &loaded);
                 self.inputs.follow_parameters(loaded.parameters.take());
                 self.loads.failures = 0;
                 self.observed.refusal = None;
@@ -178,6 +179,7 @@ impl Reconciler {
             let usage = &self.host.tenancy.quota_usage;
             usage.set_objects(&resource.key(), &resource.metadata, 0);
         }
+        self.diagnose_refusal(resource, &refusal);
         if is_new {
             self.report_refusal(resource, &refusal);
         }
