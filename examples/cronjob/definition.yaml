@@ -183,3 +183,15 @@ spec:
     storage: true
     subresources:
       status: {}
+  # For GitOps, use `configurator conversions placeholder --service NAMESPACE/NAME`.
+  conversion:
+    strategy: Webhook
+    webhook:
+      clientConfig:
+        service:
+          name: waiting.for.configurator
+          namespace: kube-system
+        url: null
+      conversionReviewVersions:
+      - v1
+      - configurator

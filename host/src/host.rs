@@ -110,7 +110,12 @@ impl Host {
     pub async fn run(self, shutdown: impl Future<Output = ()>) {
         let (tasks, clock, grace) = (self.tasks(), self.context.clock.clone(), self.grace);
         let webhook_server = self.webhooks().and_then(|webhooks| {
-            webhooks.start(&tasks, self.context.shards.clone(), self.context.seed)
+            webhooks.start(
+                &tasks,
+                self.context.shards.clone(),
+                self.context.outputs.publisher.clone(),
+                self.context.seed,
+            )
         });
         self.start();
         shutdown.await;

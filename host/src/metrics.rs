@@ -10,6 +10,7 @@ mod sets;
 mod table;
 #[cfg(test)]
 mod tests;
+mod webhooks;
 
 use std::time::Duration;
 
@@ -33,6 +34,7 @@ pub(crate) use self::handlers::HandlerMetrics;
 pub(crate) use self::series::Series;
 use self::series::{Exported, SeriesCollector};
 pub(crate) use self::sets::{IdleGuard, MemberCounts, SetCounts, SetMetrics};
+pub(crate) use self::webhooks::ReviewTimer;
 use crate::clock::SharedClock;
 use crate::sinks::response_budget::ResponseBudget;
 

@@ -245,7 +245,7 @@ impl Permissions {
                 "admissionregistration.k8s.io",
                 resource,
                 &[name],
-                &verbs,
+                &["create", "get", "list", "patch", "update", "watch"],
             );
         }
         self.grant(
@@ -265,7 +265,7 @@ impl Permissions {
             "apiextensions.k8s.io",
             "customresourcedefinitions",
             &[&definition],
-            &["get", "patch"],
+            &["get", "list", "patch", "watch"],
         );
     }
 

@@ -178,11 +178,12 @@ pub(crate) fn validate(
         return Vec::new();
     }
     let mut errors = Vec::new();
-    // A `clientConfig` is valid but unsupported, because this server calls only webhooks in its own process.
+    // Any other webhook is valid but unsupported, because this server calls only webhooks in its own process.
     if definition
         .pointer("/spec/conversion/webhook/clientConfig")
         .is_some()
         && definition.pointer("/spec/conversion/strategy") == Some(&json!("Webhook"))
+        && !crate::webhooks::is_converted_in_process(definition)
     {
         errors.push(FieldError::not_supported(
             "spec.conversion.strategy",

@@ -30,7 +30,7 @@ pub(crate) async fn create(server: &Arc<Inner>, call: &Call) -> Result<VerbRespo
     let name = object::name(&document).to_owned();
     let prefix = object::meta(&document, "generateName").to_owned();
     if !name.is_empty() || prefix.is_empty() {
-        return insert(server, call, document, &name, warnings).await;
+        return insert(server, call, document, WriteKind::Update, warnings).await;
     }
     let mut errors = admission::generate_name_errors(&call.resource, &prefix);
     if !errors.is_empty() {
@@ -44,7 +44,7 @@ pub(crate) async fn create(server: &Arc<Inner>, call: &Call) -> Result<VerbRespo
         let mut object = document.clone();
         let name = admission::generated_name(server, &prefix);
         object::set_meta(&mut object, "name", json!(name));
-        match insert(server, call, object, &name, warnings.clone()).await {
+        match insert(server, call, object, WriteKind::Generated, warnings.clone()).await {
             Err(status) if status.reason == "AlreadyExists" && attempt < MAX_NAME_ATTEMPTS => {}
             result => return result,
         }
@@ -56,10 +56,11 @@ async fn insert(
     server: &Arc<Inner>,
     call: &Call,
     object: Value,
-    name: &str,
+    write_kind: WriteKind,
     mut warnings: Vec<String>,
 ) -> Result<VerbResponse> {
-    let prepared = prepare(server, call, object, WriteKind::Update, &mut warnings)?;
+    let prepared = prepare(server, call, object, write_kind, &mut warnings)?;
+    let name = object::name(&prepared);
     if quota::applies_to(server, call, name)? {
         quota::admit(server, call, name).await?;
     }
@@ -87,6 +88,8 @@ async fn insert(
 pub(crate) enum WriteKind {
     /// A plain write. Field ownership is not recorded yet.
     Update,
+    /// A plain creation whose name the server has generated.
+    Generated,
     /// A server-side apply, which has already recorded field ownership.
     Applied,
 }
@@ -108,11 +111,11 @@ pub(crate) fn prepare(
     let sent_fields = object::metadata_mut(&mut object).remove("managedFields");
     let applied = match (write_kind, sent_fields) {
         (WriteKind::Applied, fields) => fields,
-        (WriteKind::Update, Some(fields)) => {
+        (_, Some(fields)) => {
             object::set_meta(&mut object, "managedFields", fields);
             None
         }
-        (WriteKind::Update, None) => None,
+        (_, None) => None,
     };
     for field in [
         "resourceVersion",
@@ -140,12 +143,23 @@ pub(crate) fn prepare(
     // No manager owns the fields that the server adds after this point.
     match applied {
         Some(fields) => object::set_meta(&mut object, "managedFields", fields),
-        None if write_kind == WriteKind::Update => {
+        None if write_kind != WriteKind::Applied => {
             record_ownership(call, None, &mut object, Part::Main)
         }
         None => {}
     }
+    // A cluster generates a name only after the webhooks, which may choose one.
+    let hides_name =
+        write_kind == WriteKind::Generated && dynamic_admission::admitting(server, call).is_some();
+    let generated = hides_name.then(|| object::metadata_mut(&mut object).remove("name"));
     mutate(server, call, &mut object, None)?;
+    if let Some(name) = generated
+        .flatten()
+        .filter(|_| object::name(&object).is_empty())
+    {
+        object::set_meta(&mut object, "name", name);
+        set_defaults(resource, &mut object);
+    }
     admission::prepare_create(server, resource, &mut object)?;
     if &*resource.storage == crd::STORAGE {
         crd::prepare_create(server, &mut object, call.now());

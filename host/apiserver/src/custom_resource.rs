@@ -106,6 +106,7 @@ fn served_resource(
             openapi: Arc::new(openapi),
             defaults_on_read: version.get("storage") == Some(&Value::Bool(true))
                 && definition.pointer("/metadata/generation") != Some(&json!(1)),
+            needs_conversion: crate::webhooks::is_converted_in_process(definition),
             table: Arc::new(table),
             deprecation: deprecated.then(|| {
                 let warning = version.get("deprecationWarning").and_then(Value::as_str);

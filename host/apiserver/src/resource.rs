@@ -85,6 +85,8 @@ pub(crate) struct CrdVersion {
     pub(crate) openapi: Arc<Value>,
     /// True for the storage version of a definition that has changed. Its objects may lack newer defaults.
     pub(crate) defaults_on_read: bool,
+    /// True if a request for another version fails unless a webhook converts it.
+    pub(crate) needs_conversion: bool,
     pub(crate) table: Arc<Table>,
     /// The warning for clients that use a deprecated version.
     pub(crate) deprecation: Option<String>,

@@ -99,16 +99,21 @@ impl SharedWebhooks {
         api_version: &str,
     ) -> Result<Option<Value>> {
         let source = object::text(object, "/apiVersion");
-        let Some(webhooks) = self.get().filter(|_| source != api_version) else {
+        if source == api_version {
             return Ok(None);
-        };
+        }
         let failed = |error| {
             Status::unclassified(format!(
                 "conversion webhook for {source}, Kind={} failed: {error}",
                 resource.kind
             ))
         };
-        webhooks.convert(object, api_version).map_err(failed)
+        match self.get().map_or(Ok(None), |webhooks| webhooks.convert(object, api_version)) {
+            Ok(None) if resource.custom.as_ref().is_some_and(|custom| custom.needs_conversion) => {
+                Err(failed("nothing converts this kind yet; start its conversion webhook, or use the storage version".to_owned()))
+            }
+            converted => converted.map_err(failed),
+        }
     }
 
     /// Converts a stored object to the version of the resource. Returns `None` if it needs no conversion.
@@ -149,6 +154,14 @@ impl SharedWebhooks {
         }
         Ok(converted)
     }
+}
+
+/// Returns whether a definition leaves its conversion to [`Webhooks`], as the output of `configurator conversions placeholder` does.
+pub(crate) fn is_converted_in_process(definition: &Value) -> bool {
+    let versions = definition.pointer("/spec/conversion/webhook/conversionReviewVersions");
+    versions
+        .and_then(Value::as_array)
+        .is_some_and(|versions| versions.iter().any(|version| version == "configurator"))
 }
 
 fn pruned(resource: &Resource, mut object: Value) -> Value {

@@ -18,12 +18,31 @@ impl Webhooks for Stamp {
         let operation = write.operation();
         if let Some(object) = write.object.as_deref_mut().filter(|_| write.is_mutating) {
             object["data"]["stamp"] = json!(operation);
+            if object["metadata"]["generateName"] == "choose-"
+                && object["metadata"].get("name").is_none()
+            {
+                object["metadata"]["name"] = json!("chosen");
+            }
         }
         Ok(())
     }
 
     fn convert(&self, _: &Value, _: &str) -> Result<Option<Value>, String> {
         Ok(None)
+    }
+}
+
+#[tokio::test]
+async fn a_webhook_may_choose_the_name_instead_of_the_server() {
+    let (api, path) = (Api::new().await, "/api/v1/namespaces/default/configmaps");
+    api.server.set_webhooks(Arc::new(Stamp));
+    for (prefix, start) in [("choose-", "chosen"), ("other-", "other-")] {
+        let map =
+            json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"generateName": prefix}});
+        let map = api.post(path, map).await.ok();
+        let name = map["metadata"]["name"].as_str().unwrap();
+        assert!(name.starts_with(start), "{name}");
+        assert_eq!(api.get(&format!("{path}/{name}")).await.ok(), map);
     }
 }
 

@@ -12,6 +12,7 @@ mod compat;
 mod configurators;
 mod connection;
 mod console;
+mod conversions;
 mod dev;
 mod doctor;
 mod embedded;
@@ -174,6 +175,8 @@ enum Command {
     },
     /// Print the CustomResourceDefinitions of the host.
     Crds,
+    /// Prepare and list the CRDs whose versions a ClusterConfigurator converts.
+    Conversions(conversions::ConversionsArgs),
     /// Print the JSON Schema of a manifest, a scenario, the settings or a policy, for editors.
     Schema(schema::SchemaArgs),
     /// Print the RBAC rules that the host needs to run these Configurators.
@@ -268,6 +271,7 @@ pub fn main() -> ExitCode {
             compile(&arguments).map(ExitCode::from).map_err(Into::into)
         }
         Command::Crds => manifests::print_crds(),
+        Command::Conversions(args) => conversions::conversions(args),
         Command::Schema(args) => schema::schema(&args),
         Command::Rbac(args) => rbac::rbac(&args),
         Command::Kubeconfig { data_dir, output } => kubeconfig::write(&data_dir, output.as_deref()),

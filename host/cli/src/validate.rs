@@ -144,6 +144,7 @@ fn validate_manifests(
         let name = format!("{} {}", manifest.file.display(), manifest.name());
         print_result(&name, note, &errors);
     }
+    crate::conversions::warn_about_missing_placeholders(&manifests);
     if !others.is_empty() {
         let kinds = BTreeSet::from_iter(others.iter().map(|manifest| manifest.kind()));
         let kinds = Escaped(Vec::from_iter(kinds).join(", "));

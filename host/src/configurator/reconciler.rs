@@ -308,7 +308,7 @@ impl Reconciler {
     async fn write_status(&mut self) {
         let resource = self.desired.borrow().clone();
         self.observed.is_deleting = resource.metadata.deletion_timestamp.is_some();
-        self.observed.unregistered = self.unregistered_webhooks();
+        self.observe_webhooks();
         self.observed.release_command =
             release::has_own_finalizer(&resource).then(|| release::command(&resource.key()));
         let is_up_to_date =

@@ -72,6 +72,8 @@ pub struct ObservedState {
     pub has_volatile_keys: bool,
     /// The reason and the message, while the cluster may not call the webhooks.
     pub unregistered: Option<(&'static str, String)>,
+    /// The reason and the message, while a replacement of the converted CRD would lose fields or go unnoticed.
+    pub unguarded_conversion: Option<(&'static str, String)>,
     /// True if the Configurator is being deleted.
     pub is_deleting: bool,
     /// The reason why finalizers remain that the host should remove.
@@ -124,6 +126,12 @@ pub fn status_of(
     ];
     let conditions = conditions
         .into_iter()
+        .chain(
+            state
+                .unguarded_conversion
+                .clone()
+                .map(|(reason, message)| ("ConversionGuarded", ("False", reason, message))),
+        )
         .chain(
             state
                 .has_volatile_keys
@@ -379,7 +387,9 @@ fn degraded(state: &ObservedState, others: &[HostStatus]) -> (bool, &'static str
     if let Some(rolled_back) = &state.rolled_back {
         return (true, "RolledBack", rolled_back.message.clone());
     }
-    if let Some((reason @ "RegistrationFailed", message)) = state.unregistered.clone() {
+    if let Some((reason @ ("RegistrationFailed" | "CertificateInvalid"), message)) =
+        state.unregistered.clone()
+    {
         return (true, reason, message);
     }
     if let Some((sink, cause)) = report.parked.first_key_value() {

@@ -115,4 +115,13 @@ define! {
         "Requests of handlers that the host did not send, because they would change nothing.";
     CacheWatches: Gauge "read_cache_watches" []
         "Watches that serve cached reads and dependencies.";
+
+    WebhookReviews: Counter "webhook_reviews" ["webhook", "outcome"]
+        "Reviews of the webhooks `default`, `validate` and `convert`, by outcome: `allowed`, `denied`, `failed` (also by a timeout).";
+    WebhookReviewDuration: ShortHistogram "webhook_review_duration_seconds" ["webhook"]
+        "Time from the arrival of a review to its response.";
+    WebhookCertificateExpiry: Gauge "webhook_certificate_expiry_timestamp_seconds" []
+        "Unix time at which the certificate for webhooks, or its CA, expires.";
+    WebhookBroken: Gauge "webhook_broken" ["reason"]
+        "1 while the cluster may be unable to call the webhooks, by reason: `CertificateInvalid`, `RegistrationFailed`.";
 }

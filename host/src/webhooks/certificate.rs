@@ -18,6 +18,8 @@ use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use tokio::sync::watch;
 use tower::BoxError;
 
+use super::trust::{Chain, Flaw};
+
 const DAY: Duration = Duration::from_hours(24);
 const ROTATION_INTERVAL: Duration = DAY.saturating_mul(90);
 const VALIDITY: Duration = DAY.saturating_mul(365);
@@ -32,18 +34,62 @@ pub(super) struct Certificate(watch::Sender<Option<Loaded>>);
 struct Loaded {
     config: Arc<ServerConfig>,
     bundle: String,
+    chain: Chain,
+    is_valid: bool,
 }
 
 impl Certificate {
-    /// Uses the certificate in a Secret for new connections. Keeps the earlier one if the Secret is invalid.
-    pub(super) fn load(&self, data: &Data) -> Result<(), BoxError> {
+    /// Uses the certificate in a Secret for new connections, and returns its flaw. A flawed certificate never replaces a valid one. It
+    /// does serve as the first one, so that the host registers its webhooks and writes do not pass unchecked.
+    pub(super) fn load(
+        &self,
+        data: &Data,
+        server_name: &str,
+        now: Timestamp,
+    ) -> Result<Option<Flaw>, BoxError> {
         let config = Arc::new(server_config(data, "tls")?);
-        certificates(data, "ca.crt")?;
-        self.0.send_replace(Some(Loaded {
-            config,
-            bundle: STANDARD.encode(pem(data, "ca.crt")),
-        }));
-        Ok(())
+        let chain = chain(data)?;
+        let flaw = chain.check(server_name, now).err();
+        self.0.send_modify(|loaded| {
+            if flaw.is_none() || loaded.as_ref().is_none_or(|earlier| !earlier.is_valid) {
+                *loaded = Some(Loaded {
+                    config,
+                    bundle: STANDARD.encode(pem(data, "ca.crt")),
+                    chain,
+                    is_valid: flaw.is_none(),
+                });
+            }
+        });
+        Ok(flaw)
+    }
+
+    /// Checks the presented certificate again, because it may have expired.
+    pub(super) fn recheck(&self, server_name: &str, now: Timestamp) -> Option<Flaw> {
+        let mut flaw = None;
+        self.0.send_modify(|loaded| {
+            if let Some(loaded) = loaded {
+                flaw = loaded.chain.check(server_name, now).err();
+                loaded.is_valid = flaw.is_none();
+            }
+        });
+        flaw
+    }
+
+    pub(super) fn expiry(&self, now: Timestamp) -> Option<Timestamp> {
+        self.0.borrow().as_ref()?.chain.expiry(now)
+    }
+
+    /// Waits until the host presents a certificate that an API server accepts.
+    pub(super) async fn usable(&self) {
+        let mut changes = self.0.subscribe();
+        while !changes
+            .borrow_and_update()
+            .as_ref()
+            .is_some_and(|loaded| loaded.is_valid)
+        {
+            // `self` holds the sender.
+            let _ = changes.changed().await;
+        }
     }
 
     /// Waits for the first certificate, and returns the `caBundle` in Base64.
@@ -87,6 +133,13 @@ fn certificates(data: &Data, key: &str) -> Result<Vec<CertificateDer<'static>>, 
         .ok_or_else(|| format!("{key} must hold certificates in PEM"))
 }
 
+fn chain(data: &Data) -> Result<Chain, String> {
+    Ok(Chain {
+        presented: certificates(data, "tls.crt")?,
+        roots: certificates(data, "ca.crt")?,
+    })
+}
+
 fn server_config(data: &Data, stem: &str) -> Result<ServerConfig, BoxError> {
     let chain = certificates(data, &format!("{stem}.crt"))?;
     let key = PrivateKeyDer::from_pem_slice(&pem(data, &format!("{stem}.key")));
@@ -115,10 +168,17 @@ pub(super) fn rotated(
         // Earlier names stay. Otherwise, replicas with different settings would replace each other's certificates forever.
         names.push(server_name.to_owned());
     }
+    // A replica whose clock is behind must not replace the certificate of the others.
+    let is_valid = chain(data).is_ok_and(|chain| {
+        matches!(
+            chain.check(server_name, now),
+            Ok(()) | Err(Flaw::NotYetValid(_))
+        )
+    });
     let rotated_at = text(data, "rotated-at")
         .parse::<Timestamp>()
         .ok()
-        .filter(|_| is_intact && has_name);
+        .filter(|_| is_intact && has_name && is_valid);
     let (certificate, key) = match rotated_at.map(|at| now.since(at)) {
         Some(age) if age < ROTATION_INTERVAL => return Ok(None),
         Some(age) if age < 2 * ROTATION_INTERVAL => (
@@ -193,9 +253,37 @@ mod tests {
         let mut renamed = on_day(&first, "b", 1).unwrap();
         assert!(on_day(&renamed, "a", 1).is_none());
         renamed.remove("tls.key");
-        assert!(Certificate::default().load(&renamed).is_err());
-        Certificate::default()
-            .load(&on_day(&renamed, "a", 1).unwrap())
-            .unwrap();
+        let load = |data: &Data| {
+            Certificate::default().load(data, "a", Timestamp::from_millis(0).after(DAY * 20_001))
+        };
+        assert!(load(&renamed).is_err());
+        assert_eq!(load(&on_day(&renamed, "a", 1).unwrap()).unwrap(), None);
+
+        let mut untrusted = first;
+        untrusted.insert("ca.crt".to_owned(), renamed["next.crt"].clone());
+        assert_eq!(load(&untrusted).unwrap(), Some(Flaw::Untrusted));
+        assert_eq!(load(&on_day(&untrusted, "a", 1).unwrap()).unwrap(), None);
+    }
+
+    #[test]
+    fn a_valid_certificate_stays_until_it_expires() {
+        use futures::FutureExt as _;
+
+        let now = Timestamp::from_millis(0).after(DAY * 20_000);
+        let certificate = Certificate::default();
+        for (name, is_usable) in [("other", false), ("a", true), ("other", true)] {
+            let data = rotated(&Data::new(), name, now).unwrap().unwrap();
+            assert_eq!(
+                certificate.load(&data, "a", now).unwrap().is_none(),
+                name == "a"
+            );
+            assert_eq!(certificate.usable().now_or_never().is_some(), is_usable);
+        }
+        let expiry = now.after(VALIDITY);
+        assert_eq!(
+            certificate.recheck("a", expiry.after(DAY)),
+            Some(Flaw::Expired(expiry))
+        );
+        assert!(certificate.usable().now_or_never().is_none());
     }
 }

@@ -17,7 +17,7 @@ pub(super) fn webhook_name(ObjectRef { namespace, name }: &ObjectRef) -> String 
     }
 }
 
-fn client_config(options: &WebhookOptions, bundle: &str, route: &Route) -> Value {
+pub(super) fn client_config(options: &WebhookOptions, bundle: &str, route: &Route) -> Value {
     let path = route.to_string();
     match &options.authority {
         Some(authority) => json!({"caBundle": bundle, "url": format!("https://{authority}{path}")}),
@@ -25,12 +25,6 @@ fn client_config(options: &WebhookOptions, bundle: &str, route: &Route) -> Value
             json!({"caBundle": bundle, "service": {"namespace": options.namespace, "name": options.service(), "port": 443, "path": path}})
         }
     }
-}
-
-/// Returns `spec.conversion` of a CustomResourceDefinition.
-pub(super) fn conversion(options: &WebhookOptions, bundle: &str, route: &Route) -> Value {
-    let client = client_config(options, bundle, route);
-    json!({"strategy": "Webhook", "webhook": {"conversionReviewVersions": ["v1"], "clientConfig": client}})
 }
 
 /// Returns the `webhooks` of a configuration. A Configurator whose module is not loaded keeps its `current` webhook, so that a restart does

@@ -44,6 +44,7 @@ impl Webhooks for Registry {
                 continue;
             }
             let name = webhook_name(&handlers.configurator.key);
+            let timer = handlers.series.start_review(hook.name(), &handlers.clock);
             let verdict = match self.review(&handlers, hook, write) {
                 Ok(verdict) => verdict,
                 Err(_) if spec.failure_policy == FailurePolicySpec::Ignore => continue,
@@ -53,6 +54,7 @@ impl Webhooks for Registry {
                     )));
                 }
             };
+            timer.finish(verdict.denied.is_none());
             write.warnings.extend(verdict.warnings);
             if let Some(message) = verdict.denied {
                 return Err(WebhookError::Denied(format!(
@@ -74,7 +76,13 @@ impl Webhooks for Registry {
         let handlers = entry
             .handlers
             .ok_or_else(|| not_running(&entry.declared.key()))?;
-        run_inline(handlers.convert(&CallMode::Inline, &document(object)?, api_version)).map(Some)
+        let timer = handlers
+            .series
+            .start_review(Hook::Convert.name(), &handlers.clock);
+        let converted =
+            run_inline(handlers.convert(&CallMode::Inline, &document(object)?, api_version))?;
+        timer.finish(true);
+        Ok(Some(converted))
     }
 }
 
@@ -206,5 +214,12 @@ fn removes_finalizers(object: &Value, old: &Value) -> bool {
     ]
     .iter()
     .all(|field| object.pointer(field) == old.pointer(field));
-    is_unchanged || kept.is_empty() && old.pointer("/metadata/deletionTimestamp").is_some()
+    let grace = old
+        .pointer("/metadata/deletionGracePeriodSeconds")
+        .and_then(Value::as_i64);
+    is_unchanged
+        || kept.is_empty()
+            && old.pointer("/metadata/deletionTimestamp").is_some()
+            && grace.unwrap_or(0) == 0
+            && text(old, "/kind") != "Namespace"
 }

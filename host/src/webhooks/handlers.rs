@@ -151,6 +151,10 @@ impl WebhookHandlers {
         let mut verdict = self
             .call(mode, hook, input, object.size(), redactor)
             .await?;
+        // An API server drops a warning with a control character.
+        for warning in &mut verdict.warnings {
+            *warning = warning.replace(char::is_control, " ");
+        }
         if let Some(changed) = verdict.object.take() {
             verdict.object = Some(mutation::defaulted(
                 &object.to_value(),

@@ -9,9 +9,10 @@ use super::handlers::WebhookHandlers;
 pub(super) const NAME_LABEL: &str = "kubernetes.io/metadata.name";
 
 /// True for an update that completes a deletion, or that only removes finalizers. If any update that removes a finalizer were exempt, a
-/// client could add one to bypass validation.
+/// client could add one to bypass validation. A Pod in its grace period and a Namespace outlive their last finalizer.
 const REMOVES_FINALIZERS: &str = "request.operation == 'UPDATE' && has(oldObject.metadata.finalizers) && \
-    [object.metadata.?finalizers.orValue([])].all(kept, size(kept) == 0 && has(oldObject.metadata.deletionTimestamp) || \
+    [object.metadata.?finalizers.orValue([])].all(kept, size(kept) == 0 && has(oldObject.metadata.deletionTimestamp) && \
+    oldObject.metadata.?deletionGracePeriodSeconds.orValue(0) == 0 && request.kind.kind != 'Namespace' || \
     size(kept) < size(oldObject.metadata.finalizers) && kept.all(f, f in oldObject.metadata.finalizers) && \
     size(object) == size(oldObject) && object.all(k, k == 'metadata' || k in oldObject && object[k] == oldObject[k]) && \
     ['labels', 'annotations', 'ownerReferences'].all(k, object.metadata[?k] == oldObject.metadata[?k]))";

@@ -1,14 +1,16 @@
 //! Validating, defaulting and conversion webhooks. `docs/how-to/webhooks.md` describes their behavior.
 //!
 //! Each reconciler puts its `handlers` into the `registry`. A cluster calls them through the `server`, after the `registrar` has written
-//! the `certificate` and the webhook `configuration`. An `embedded` API calls them directly.
+//! the `certificate`, the webhook `configuration` and the `conversions`. An `embedded` API calls them directly.
 
 mod certificate;
 mod configuration;
 mod connections;
+mod conversions;
 #[cfg(feature = "test-support")]
 mod embedded;
 pub(crate) mod handlers;
+mod list_items;
 mod matching;
 mod mutation;
 mod registrar;
@@ -17,6 +19,8 @@ pub(crate) mod registry;
 mod reviews;
 mod route;
 mod server;
+pub mod stanza;
+mod trust;
 
 use std::net::TcpListener;
 use std::sync::Arc;
@@ -32,6 +36,7 @@ use self::registration::Registration;
 use self::registry::Registry;
 use self::route::Route;
 use crate::clock::SharedClock;
+use crate::events::Publisher;
 use crate::resource;
 use crate::shards::Shards;
 use crate::tasks::{TaskKind, Tasks};
@@ -122,12 +127,12 @@ impl Webhooks {
         }
     }
 
-    /// Waits until the host has its certificate, and has loaded or refused the webhooks that existed at its start. This does not wait for
+    /// Waits until the host has a valid certificate, and has loaded or refused the webhooks that existed at its start. This does not wait for
     /// watches or runs, which may need the webhooks.
     pub async fn ready(&self) {
         self.registry.started().await;
         if let Some(registrar) = &self.registrar {
-            registrar.certificate.bundle().await;
+            registrar.certificate.usable().await;
         }
     }
 
@@ -162,6 +167,7 @@ impl Webhooks {
         &self,
         tasks: &Tasks,
         shards: Option<Arc<Shards>>,
+        publisher: Publisher,
         seed: u64,
     ) -> Option<RunningServer> {
         let registrar = self.registrar.clone()?;
@@ -169,7 +175,7 @@ impl Webhooks {
             TaskKind::Watch,
             tasks.liveness().essential(
                 "the registration of webhooks",
-                registrar.clone().run(shards, seed),
+                registrar.clone().run(shards, publisher, seed),
             ),
         );
         let own = Tasks::default();

@@ -1,6 +1,11 @@
 //! Combines the object that a handler returns with the one that it received.
 
+use std::collections::HashSet;
+
 use serde_json::{Map, Value};
+
+use super::list_items;
+use crate::objects::text;
 
 /// The fields that a defaulting handler must not change.
 const IDENTITY: [&str; 8] = [
@@ -21,11 +26,15 @@ pub(super) fn defaulted(
     changed: Value,
 ) -> Result<Value, String> {
     let object = match base {
-        Some(base) => merge(original, base, &changed),
+        Some(base) => merge(original, base, &changed).map_err(|path| {
+            format!("the value at {path} has fields that the defaulting handler's type lacks, and its change could lose them or move them to another item; add them to the type, or keep a field that identifies the item")
+        })?,
         None => changed,
     };
+    // A creation with `generateName` has no name yet.
     match IDENTITY
         .iter()
+        .filter(|field| **field != "/metadata/name" || !text(original, field).is_empty())
         .find(|field| object.pointer(field) != original.pointer(field))
     {
         Some(field) => Err(format!("a defaulting handler must not change {field}")),
@@ -33,55 +42,55 @@ pub(super) fn defaulted(
     }
 }
 
-fn merge(original: &Value, base: &Value, changed: &Value) -> Value {
+/// Fails with the path of a value whose unseen fields have no certain place.
+fn merge(original: &Value, base: &Value, changed: &Value) -> Result<Value, String> {
     match (original, base, changed) {
-        _ if base == changed => original.clone(),
-        (_, Value::Object(base), Value::Object(changed)) => {
+        _ if base == changed => Ok(original.clone()),
+        // A type may omit a struct in which it sees no field.
+        (_, Value::Object(_), Value::Object(changed))
+        | (Value::Object(_), Value::Null, Value::Object(changed)) => {
             let mut merged = original.as_object().cloned().unwrap_or_default();
-            merged.retain(|name, _| changed.contains_key(name) || !base.contains_key(name));
+            merged.retain(|name, _| changed.contains_key(name) || base.get(name).is_none());
             for (name, value) in changed
                 .iter()
                 .filter(|(name, value)| base.get(*name) != Some(*value))
             {
                 let [original, base] =
                     [original.get(name), base.get(name)].map(|field| field.unwrap_or(&Value::Null));
-                merged.insert(name.clone(), merge(original, base, value));
+                let value =
+                    merge(original, base, value).map_err(|path| format!("/{name}{path}"))?;
+                merged.insert(name.clone(), value);
             }
-            Value::Object(merged)
+            Ok(Value::Object(merged))
         }
-        (Value::Array(original), Value::Array(base), Value::Array(changed))
-            if original.len() == base.len() =>
-        {
-            let items = changed.iter().enumerate().map(|(index, item)| {
-                let source = source_of(item, index, base, changed.len())
-                    .and_then(|index| original.get(index).zip(base.get(index)));
-                source.map_or_else(
-                    || item.clone(),
-                    |(original, base)| merge(original, base, item),
-                )
-            });
-            items.collect()
+        (Value::Array(original), Value::Array(base), Value::Array(changed)) => {
+            merge_list(original, base, changed)
         }
-        _ => changed.clone(),
+        _ => Ok(changed.clone()),
     }
 }
 
-/// Returns the index that an item of a list had before the change. Prefers an equal item, then the same `name`, then the same position.
-fn source_of(item: &Value, index: usize, base: &[Value], length: usize) -> Option<usize> {
-    /// The distance within which the search finds a moved item. It keeps the work linear.
-    const MAX_MOVE: usize = 64;
-    let nearby = std::iter::once(index).chain(index.saturating_sub(MAX_MOVE)..=index + MAX_MOVE);
-    let find = |matches: &dyn Fn(&Value) -> bool| {
-        nearby
-            .clone()
-            .find(|index| base.get(*index).is_some_and(matches))
-    };
-    find(&|other| other == item)
-        .or_else(|| {
-            item.get("name")
-                .and_then(|name| find(&|other| other.get("name") == Some(name)))
-        })
-        .or((length == base.len()).then_some(index))
+fn merge_list(original: &[Value], base: &[Value], changed: &[Value]) -> Result<Value, String> {
+    let seen: HashSet<_> = base.iter().collect();
+    if original.iter().all(|item| seen.contains(item)) {
+        return Ok(changed.into());
+    }
+    if original.len() != base.len() {
+        // The type skips items, so only an append is certain.
+        let appended = changed.strip_prefix(base).ok_or_else(String::new)?;
+        return Ok([original, appended].concat().into());
+    }
+    let sources =
+        list_items::sources(original, base, changed).map_err(|index| format!("/{index}"))?;
+    let items = changed.iter().zip(sources).map(|(item, source)| {
+        match source.and_then(|index| Some((index, original.get(index)?, base.get(index)?))) {
+            Some((index, original, base)) => {
+                merge(original, base, item).map_err(|path| format!("/{index}{path}"))
+            }
+            None => Ok(item.clone()),
+        }
+    });
+    items.collect()
 }
 
 /// Completes a converted object. Of the metadata, a conversion can change only the labels and annotations.
@@ -128,6 +137,36 @@ mod tests {
             Ok(
                 json!({"unknown": 1, "spec": {"new": 1}, "list": [{"name": "c"}, {"name": "a", "unknown": 2}, {"name": "b", "unknown": 3, "new": 1}]})
             )
+        );
+    }
+
+    #[test]
+    fn a_type_may_omit_a_struct_sort_a_set_and_skip_items() {
+        let original = json!({"struct": {"unknown": 1}, "set": ["b", "a"], "list": [1, "unknown"]});
+        let base = json!({"set": ["a", "b"], "list": [1]});
+        let changed = json!({"struct": {"new": 1}, "set": ["a"], "list": [1, 2]});
+        assert_eq!(
+            defaulted(&original, Some(&base), changed),
+            Ok(
+                json!({"struct": {"unknown": 1, "new": 1}, "set": ["a"], "list": [1, "unknown", 2]})
+            )
+        );
+        assert!(
+            defaulted(&original, Some(&base), json!({"list": [2]}))
+                .unwrap_err()
+                .contains(" /list ")
+        );
+    }
+
+    #[test]
+    fn a_handler_can_name_only_an_unnamed_object() {
+        let named = |name| json!({"metadata": {"generateName": "a-", "name": name}});
+        let unnamed = json!({"metadata": {"generateName": "a-"}});
+        assert_eq!(defaulted(&unnamed, None, named("b")), Ok(named("b")));
+        assert!(
+            defaulted(&named("a"), None, named("b"))
+                .unwrap_err()
+                .ends_with("/metadata/name")
         );
     }
 

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use configurator_core::time::Timestamp;
 use futures::{FutureExt as _, StreamExt as _};
 use k8s_openapi::api::admissionregistration::v1::{
     MutatingWebhookConfiguration, ValidatingWebhookConfiguration,
@@ -10,28 +11,33 @@ use k8s_openapi::api::admissionregistration::v1::{
 use k8s_openapi::api::core::v1::Secret;
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::Client;
-use kube::api::{Api, ApiResource, DynamicObject, PostParams};
-use serde_json::{Value, json};
+use kube::api::{Api, ApiResource, DynamicObject, ObjectMeta, PostParams};
 use tokio::sync::watch;
 use tower::BoxError;
 
 use super::certificate::{self, Certificate};
+use super::conversions::{self, Conversions};
 use super::handlers::Hook;
-use super::registration::Registration;
+use super::registration::{Registration, descriptive_metadata};
 use super::registry::{Entries, Registry};
 use super::route::Route;
+use super::trust::Flaw;
 use super::{WebhookOptions, configuration};
 use crate::clock::SharedClock;
+use crate::events::Publisher;
 use crate::informers::Watch;
 use crate::objects;
 use crate::shards::{Shards, changed};
 
-const RESYNC_INTERVAL: Duration = Duration::from_secs(60);
-const RETRY_DELAY: Duration = Duration::from_secs(5);
+pub(super) const RESYNC_INTERVAL: Duration = Duration::from_secs(60);
+pub(super) const RETRY_DELAY: Duration = Duration::from_secs(5);
 /// The shortest time between two passes.
 const DEBOUNCE: Duration = Duration::from_millis(200);
 /// The time that API servers get to notice a changed CustomResourceDefinition. They do not report when they have.
 const PROPAGATION_DELAY: Duration = Duration::from_secs(1);
+/// The time for which a deleted configuration stays deleted. An uninstall may delete it just before the hosts and their roles, and a
+/// restored one would then refuse writes forever.
+const RESTORE_DELAY: Duration = Duration::from_secs(5);
 
 pub(super) struct Registrar {
     pub(super) options: WebhookOptions,
@@ -39,7 +45,14 @@ pub(super) struct Registrar {
     pub(super) certificate: Certificate,
     pub(super) registration: watch::Sender<Registration>,
     client: Client,
-    clock: SharedClock,
+    pub(super) clock: SharedClock,
+}
+
+/// The last known state of a webhook configuration.
+#[derive(Default)]
+struct LastSeen {
+    metadata: Option<ObjectMeta>,
+    deleted_at: Option<Timestamp>,
 }
 
 impl Registrar {
@@ -59,7 +72,12 @@ impl Registrar {
         }
     }
 
-    pub(super) async fn run(self: Arc<Self>, shards: Option<Arc<Shards>>, seed: u64) {
+    pub(super) async fn run(
+        self: Arc<Self>,
+        shards: Option<Arc<Shards>>,
+        publisher: Publisher,
+        seed: u64,
+    ) {
         let watch = |kind: ApiResource, namespace: &str, name: &str| {
             Watch::new(objects::api_for(self.client.clone(), &kind, namespace))
                 .fields(&objects::name_selector(name))
@@ -76,17 +94,23 @@ impl Registrar {
         ]);
         let mut entries = self.registry.0.subscribe();
         let mut shard_changes = shards.as_ref().map(|shards| shards.changes());
+        let mut conversions = Conversions::new(publisher, seed);
+        let mut last_seen = <[LastSeen; 2]>::default();
         loop {
             // Replicas load a change at different times, so only one of them writes the configurations.
             let is_writer = entries.borrow_and_update().is_listed
                 && shards
                     .as_ref()
                     .is_none_or(|shards| shards.holds_shard_of("webhooks"));
-            let pass = self.sync(is_writer).await;
+            let pass = self.sync(is_writer, &mut last_seen, &mut conversions).await;
             let delay = pass
                 .errors()
                 .next()
                 .map_or(RESYNC_INTERVAL, |_| RETRY_DELAY);
+            let remaining = pass
+                .certificate_expiry
+                .map(|expiry| expiry.since(self.clock.now()));
+            let delay = remaining.map_or(delay, |remaining| delay.min(remaining.max(RETRY_DELAY)));
             self.registration.send_if_modified(|last| {
                 for error in pass
                     .errors()
@@ -101,59 +125,59 @@ impl Registrar {
             self.clock.sleep(DEBOUNCE).await;
             tokio::select! {
                 Some(_) = events.next() => {}
+                () = conversions.changed() => {}
                 _ = entries.changed() => {}
                 () = changed(shard_changes.as_mut()) => {}
                 () = self.clock.sleep(delay) => {}
             }
             while let Some(Some(_)) = events.next().now_or_never() {}
+            while conversions.changed().now_or_never().is_some() {}
         }
     }
 
-    /// Makes one pass. A replica that is not the writer only compares the configurations.
-    async fn sync(&self, is_writer: bool) -> Registration {
+    pub(super) fn api(&self, hook: Hook) -> Api<DynamicObject> {
+        objects::api_for(self.client.clone(), &kind_of(hook), "")
+    }
+
+    /// Makes one pass.
+    async fn sync(
+        &self,
+        is_writer: bool,
+        last_seen: &mut [LastSeen; 2],
+        conversions: &mut Conversions,
+    ) -> Registration {
         let entries = self.registry.0.borrow().entries.clone();
         let mut pass = Registration::new(&entries);
-        if let Err(error) = self.sync_certificate().await {
-            pass.failures
-                .push(describe("Secret", &self.secret_name(), &*error));
-        }
+        self.check_certificate(&mut pass).await;
         let Some(bundle) = self.certificate.bundle().now_or_never() else {
             return pass;
         };
-        for hook in [Hook::Default, Hook::Validate] {
-            if let Err(error) = self
-                .sync_admission(hook, &bundle, &entries, is_writer, &mut pass)
-                .await
-            {
-                pass.failures
-                    .push(describe(&kind_of(hook).kind, &self.options.name, &error));
-            }
-        }
-        if is_writer {
-            for (definition, route) in self.conversions(entries) {
-                if let Err(error) = self.sync_conversion(&definition, &route, &bundle).await {
-                    pass.refused
-                        .insert(configuration::webhook_name(&route.key), error);
-                }
-            }
+        conversions
+            .sync(self, &bundle, &entries, is_writer, &mut pass)
+            .await;
+        for (hook, last_seen) in [Hook::Default, Hook::Validate].into_iter().zip(last_seen) {
+            let synced = self
+                .sync_admission(hook, &bundle, &entries, is_writer, last_seen, &mut pass)
+                .await;
+            pass.failures.extend(synced.err());
         }
         pass
     }
 
-    /// Returns the name of each converted CustomResourceDefinition, with its webhook.
-    fn conversions(&self, entries: Entries) -> Vec<(String, Route)> {
-        let conversions = entries.into_iter().filter_map(|(key, entry)| {
-            let handlers = entry.handlers?;
-            let watch = &handlers.configurator.watch;
-            let converter = self.registry.converter(&watch.group, &watch.kind)?;
-            (converter.declared.key() == key).then(|| {
-                (
-                    format!("{}.{}", handlers.watched.plural, watch.group),
-                    Route::new(Hook::Convert, &handlers.declared),
-                )
-            })
+    async fn check_certificate(&self, pass: &mut Registration) {
+        let (name, server_name) = (self.secret_name(), self.options.server_name());
+        let presented = self.certificate.recheck(&server_name, self.clock.now());
+        let flaw = self.sync_certificate().await.unwrap_or_else(|error| {
+            pass.failures.push(describe("Secret", &name, &*error));
+            presented
         });
-        conversions.collect()
+        pass.invalid_certificate = flaw.map(|flaw| {
+            format!(
+                "the certificate for webhooks in the Secret {}/{name} is invalid: {flaw}; issue one for {server_name}, and put its CA into ca.crt",
+                self.options.namespace
+            )
+        });
+        pass.certificate_expiry = self.certificate.expiry(self.clock.now());
     }
 
     fn secret_name(&self) -> String {
@@ -163,20 +187,22 @@ impl Registrar {
             .unwrap_or_else(|| self.options.service())
     }
 
-    async fn sync_certificate(&self) -> Result<(), BoxError> {
+    async fn sync_certificate(&self) -> Result<Option<Flaw>, BoxError> {
+        let load = |data: &_| {
+            self.certificate
+                .load(data, &self.options.server_name(), self.clock.now())
+        };
         let (api, name) = (
             Api::<Secret>::namespaced(self.client.clone(), &self.options.namespace),
             self.secret_name(),
         );
         if self.options.certificate_secret.is_some() {
-            return self
-                .certificate
-                .load(&api.get(&name).await?.data.unwrap_or_default());
+            return load(&api.get(&name).await?.data.unwrap_or_default());
         }
         let mut secret = api.get_opt(&name).await?.unwrap_or_default();
         let data = secret.data.take().unwrap_or_default();
         // A failed rotation must not prevent the use of the current certificate.
-        let loaded = self.certificate.load(&data);
+        let loaded = load(&data);
         let Some(rotated) =
             certificate::rotated(&data, &self.options.server_name(), self.clock.now())?
         else {
@@ -192,7 +218,7 @@ impl Registrar {
             Err(kube::Error::Api(status)) if status.code == 409 => api.get(&name).await?,
             written => written?,
         };
-        self.certificate.load(&secret.data.unwrap_or_default())
+        load(&secret.data.unwrap_or_default())
     }
 
     async fn sync_admission(
@@ -201,24 +227,54 @@ impl Registrar {
         bundle: &str,
         entries: &Entries,
         is_writer: bool,
+        last_seen: &mut LastSeen,
         pass: &mut Registration,
-    ) -> kube::Result<()> {
-        let (kind, name) = (kind_of(hook), &self.options.name);
-        let api = objects::api_for(self.client.clone(), &kind, "");
-        let mut object = api
+    ) -> Result<(), String> {
+        let (api, resource, name) = (self.api(hook), kind_of(hook), &self.options.name);
+        let (kind, now) = (&resource.kind, self.clock.now());
+        let found = api
             .get_opt(name)
-            .await?
-            .unwrap_or_else(|| DynamicObject::new(name, &kind));
+            .await
+            .map_err(|error| describe(kind, name, &error))?;
+        let exists = found.is_some();
+        let mut object = found.unwrap_or_else(|| DynamicObject::new(name, &resource));
+        if exists {
+            *last_seen = LastSeen {
+                metadata: Some(descriptive_metadata(&object)),
+                deleted_at: None,
+            };
+        } else if let Some(metadata) = &last_seen.metadata {
+            object.metadata = metadata.clone();
+            last_seen.deleted_at.get_or_insert(now);
+        }
         let current = objects::items(&object.data, "/webhooks");
         let webhooks = configuration::admission(&self.options, bundle, hook, entries, current);
-        if is_writer {
-            match pass.write(&api, &mut object, &webhooks).await {
-                // The change that caused the conflict starts the next pass.
-                Err(kube::Error::Api(status)) if status.code == 409 => {}
-                written => return written,
-            }
+        if !webhooks.is_empty()
+            && last_seen
+                .deleted_at
+                .is_some_and(|at| now.since(at) < RESTORE_DELAY)
+        {
+            return Err(format!(
+                "the {kind} {name} was deleted, so writes pass unchecked; the host restores it in a few seconds"
+            ));
         }
-        pass.compare(&object, &webhooks);
+        // Another replica than the writer may report the status. It learns of the writer's error from a dry run.
+        let before = object.clone();
+        match pass.write(&api, &mut object, &webhooks, !is_writer).await {
+            Ok(()) if is_writer => return Ok(()),
+            Ok(()) => {}
+            // The change that caused the conflict starts the next pass.
+            Err(kube::Error::Api(status)) if status.code == 409 => {}
+            Err(kube::Error::Api(status)) if status.code == 403 && !exists => {
+                return Err(format!(
+                    "the {kind} {name} is missing, so writes pass unchecked, and the host needs create and patch on {} {name} to restore it; \
+                     run `helm upgrade`, or apply the output of `configurator rbac --webhooks`: {}",
+                    resource.plural, status.message
+                ));
+            }
+            Err(error) => return Err(describe(kind, name, &error)),
+        }
+        pass.compare(&before, &webhooks);
         Ok(())
     }
 
@@ -235,31 +291,9 @@ impl Registrar {
                 self.secret_name()
             )
         })?;
-        self.sync_conversion(definition, route, &bundle).await?;
+        let client = configuration::client_config(&self.options, &bundle, route);
+        conversions::register(&self.api(Hook::Convert), definition, &client).await?;
         self.clock.sleep(PROPAGATION_DELAY).await;
-        Ok(())
-    }
-
-    async fn sync_conversion(
-        &self,
-        definition: &str,
-        route: &Route,
-        bundle: &str,
-    ) -> Result<(), String> {
-        let kind = kind_of(Hook::Convert);
-        let api = objects::api_for(self.client.clone(), &kind, "");
-        let failed = |error: kube::Error| describe(&kind.kind, definition, &error);
-        let current = objects::get_json::<Value>(&api, definition)
-            .await
-            .map_err(failed)?;
-        let current = current.ok_or_else(|| format!("there is no CustomResourceDefinition {definition}; only custom resources can be converted"))?;
-        let conversion = configuration::conversion(&self.options, bundle, route);
-        if current.pointer("/spec/conversion") != Some(&conversion) {
-            let patch = json!([{"op": "add", "path": "/spec/conversion", "value": conversion}]);
-            objects::json_patch(&api, definition, &patch)
-                .await
-                .map_err(failed)?;
-        }
         Ok(())
     }
 }

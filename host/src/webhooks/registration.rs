@@ -2,14 +2,19 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use configurator_core::field_manager;
+use configurator_core::time::Timestamp;
 use kube::ResourceExt as _;
-use kube::api::{Api, DynamicObject, PostParams};
+use kube::api::{Api, DynamicObject, ObjectMeta, Patch, PatchParams, PostParams};
 use serde_json::{Value, json};
 
 use super::configuration::webhook_name;
 use super::registry::Entries;
 use crate::objects::{self, items};
 use crate::resource;
+
+/// The annotation without which AKS adds selectors to each webhook, which the hosts would remove again.
+const AKS_OPT_OUT: &str = "admissions.enforcer/disabled";
 
 /// The outcome of one pass of the registrar.
 #[derive(Default, PartialEq, Eq)]
@@ -22,6 +27,11 @@ pub(crate) struct Registration {
     pub(super) refused: BTreeMap<String, String>,
     /// The errors that affect all webhooks.
     pub(super) failures: Vec<String>,
+    /// The reason why an API server refuses the certificate.
+    pub(super) invalid_certificate: Option<String>,
+    pub(crate) certificate_expiry: Option<Timestamp>,
+    /// The reasons and messages of the warnings about conversions, by the name of the webhook.
+    pub(super) unguarded: BTreeMap<String, (&'static str, String)>,
 }
 
 impl Registration {
@@ -39,18 +49,51 @@ impl Registration {
         }
     }
 
-    /// Returns whether the cluster has the webhooks of this generation, or the error that prevents it.
-    pub(crate) fn includes(&self, declared: &resource::Configurator) -> Result<bool, &str> {
-        let name = webhook_name(&declared.key());
-        if let Some(error) = self.refused.get(&name).or(self.failures.first()) {
-            return Err(error.as_str());
-        }
+    /// Returns each reason for which the cluster can fail to call a Configurator's webhooks, with the error if it applies.
+    pub(crate) fn problems(
+        &self,
+        declared: &resource::Configurator,
+    ) -> [(&'static str, Option<&String>); 2] {
+        let refused = self.refused.get(&webhook_name(&declared.key()));
+        [
+            ("CertificateInvalid", self.invalid_certificate.as_ref()),
+            ("RegistrationFailed", refused.or(self.failures.first())),
+        ]
+    }
+
+    /// Returns the reason and the message, while the cluster may not call the webhooks of this generation.
+    pub(crate) fn obstacle(
+        &self,
+        declared: &resource::Configurator,
+    ) -> Option<(&'static str, String)> {
         let generation = self.generations.get(&declared.uid().unwrap_or_default());
-        Ok(generation == Some(&declared.metadata.generation) && !self.pending.contains(&name))
+        let is_pending = generation != Some(&declared.metadata.generation)
+            || self.pending.contains(&webhook_name(&declared.key()));
+        self.problems(declared)
+            .into_iter()
+            .find_map(|(reason, error)| Some((reason, error?.clone())))
+            .or_else(|| {
+                is_pending.then(|| {
+                    (
+                        "Registering",
+                        "the hosts are registering the webhooks".to_owned(),
+                    )
+                })
+            })
+    }
+
+    pub(crate) fn unguarded_conversion(
+        &self,
+        declared: &resource::Configurator,
+    ) -> Option<(&'static str, String)> {
+        self.unguarded.get(&webhook_name(&declared.key())).cloned()
     }
 
     pub(super) fn errors(&self) -> impl Iterator<Item = &String> {
-        self.failures.iter().chain(self.refused.values())
+        self.failures
+            .iter()
+            .chain(&self.invalid_certificate)
+            .chain(self.refused.values())
     }
 
     /// Notes the `wanted` webhooks that a configuration lacks. Ignores the selectors, because some clusters rewrite them.
@@ -74,20 +117,21 @@ impl Registration {
         api: &Api<DynamicObject>,
         configuration: &mut DynamicObject,
         wanted: &[Value],
+        dry_run: bool,
     ) -> kube::Result<()> {
         let mut wanted = by_name(wanted);
-        match replace(api, configuration, wanted.clone()).await {
+        match replace(api, configuration, wanted.clone(), dry_run).await {
             Err(error) if is_refusal(&error) => {}
             written => return written,
         }
         let mut kept = by_name(items(&configuration.data, "/webhooks"));
         kept.retain(|name, _| wanted.contains_key(name));
-        replace(api, configuration, kept.clone()).await?;
+        replace(api, configuration, kept.clone(), dry_run).await?;
         wanted.retain(|name, webhook| kept.get(name) != Some(&*webhook));
         for (name, webhook) in wanted {
             let mut webhooks = by_name(items(&configuration.data, "/webhooks"));
             webhooks.insert(name.clone(), webhook);
-            match replace(api, configuration, webhooks).await {
+            match replace(api, configuration, webhooks, dry_run).await {
                 Err(error) if is_refusal(&error) => {
                     let message = format!(
                         "the cluster refuses the webhook {name}; check spec.watch: {}",
@@ -119,18 +163,54 @@ async fn replace(
     api: &Api<DynamicObject>,
     configuration: &mut DynamicObject,
     webhooks: BTreeMap<String, Value>,
+    dry_run: bool,
 ) -> kube::Result<()> {
     let webhooks = Vec::from_iter(webhooks.into_values());
     if webhooks == items(&configuration.data, "/webhooks") {
         return Ok(());
     }
-    let object = configuration.clone().data(json!({"webhooks": webhooks}));
+    let mut object = configuration.clone().data(json!({"webhooks": webhooks}));
+    object
+        .annotations_mut()
+        .entry(AKS_OPT_OUT.to_owned())
+        .or_insert_with(|| "true".to_owned());
+    let (name, params) = (
+        object.name_any(),
+        PostParams {
+            dry_run,
+            ..PostParams::default()
+        },
+    );
     *configuration = match object.metadata.resource_version {
-        Some(_) => {
-            api.replace(&object.name_any(), &PostParams::default(), &object)
-                .await?
-        }
-        None => api.create(&PostParams::default(), &object).await?,
+        Some(_) => api.replace(&name, &params, &object).await?,
+        None => match api.create(&params, &object).await {
+            // A rule with `resourceNames` allows a creation only through an apply.
+            Err(kube::Error::Api(status)) if status.code == 403 => {
+                object.metadata = descriptive_metadata(&object);
+                let params = PatchParams {
+                    dry_run,
+                    ..PatchParams::apply(field_manager::HOST)
+                };
+                api.patch(&name, &params, &Patch::Apply(&object)).await?
+            }
+            created => created?,
+        },
     };
     Ok(())
+}
+
+/// Returns the metadata with which the host restores a configuration. Helm and Argo CD recognize their objects by it.
+pub(super) fn descriptive_metadata(configuration: &DynamicObject) -> ObjectMeta {
+    let ObjectMeta {
+        name,
+        labels,
+        annotations,
+        ..
+    } = configuration.metadata.clone();
+    ObjectMeta {
+        name,
+        labels,
+        annotations,
+        ..ObjectMeta::default()
+    }
 }

@@ -8,6 +8,7 @@ use tokio::sync::watch;
 
 use super::handlers::{Hook, WebhookHandlers};
 use super::route::Route;
+use crate::metrics::Series;
 use crate::resource;
 
 /// The number of removed webhooks that the registry remembers.
@@ -22,6 +23,7 @@ pub(crate) struct Entry {
     pub(crate) declared: Arc<resource::Configurator>,
     pub(crate) is_loading: bool,
     pub(crate) handlers: Option<Arc<WebhookHandlers>>,
+    pub(crate) series: Series,
 }
 
 impl Entry {
@@ -146,6 +148,15 @@ impl Registry {
             (state.entry(route).is_some() || state.removed.contains(route)).then_some(())
         })
         .await;
+    }
+
+    /// Returns the metrics of a route's Configurator. No scrape sees those of a removed one.
+    pub(super) fn series(&self, route: &Route) -> Series {
+        self.0
+            .borrow()
+            .entry(route)
+            .map(|entry| entry.series.clone())
+            .unwrap_or_default()
     }
 
     /// Returns the handlers for a webhook, or `None` if it was removed. Waits for a load, which another replica may have finished first.

@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 
 use super::handlers::{AdmissionRequest, Hook, REVIEW_BYTES, Verdict, WebhookHandlers};
 use crate::call_mode::CallMode;
+use crate::metrics::ReviewTimer;
 
 /// A failed review. The API server applies the failure policy, and shows the text.
 pub(super) type Failure = (StatusCode, String);
@@ -43,6 +44,7 @@ pub(super) async fn admit(
     handlers: Option<&WebhookHandlers>,
     hook: Hook,
     body: &[u8],
+    timer: ReviewTimer,
 ) -> Result<String, Failure> {
     let request: AdmissionRequest = parse(body)?;
     let verdict = match handlers {
@@ -52,6 +54,7 @@ pub(super) async fn admit(
             .map_err(internal)?,
         None => Verdict::default(),
     };
+    timer.finish(verdict.denied.is_none());
     let mut response = match (verdict.denied, verdict.object.zip(request.object)) {
         (Some(message), _) => {
             json!({"allowed": false, "status": {"code": 403, "reason": "Forbidden", "message": message}})
@@ -73,7 +76,11 @@ pub(super) async fn admit(
 }
 
 /// Responds to a ConversionReview, with one call for each object.
-pub(super) async fn convert(handlers: &WebhookHandlers, body: &[u8]) -> Result<String, Failure> {
+pub(super) async fn convert(
+    handlers: &WebhookHandlers,
+    body: &[u8],
+    timer: ReviewTimer,
+) -> Result<String, Failure> {
     let request: ConversionRequest = parse(body)?;
     let mut objects = String::new();
     for object in &request.objects {
@@ -92,6 +99,7 @@ pub(super) async fn convert(handlers: &WebhookHandlers, body: &[u8]) -> Result<S
         }
         tokio::task::yield_now().await;
     }
+    timer.finish(true);
     let uid = Value::from(request.uid);
     let response = format!(
         r#"{{"uid":{uid},"result":{{"status":"Success"}},"convertedObjects":[{objects}]}}"#

@@ -25,6 +25,7 @@ use super::registrar::Registrar;
 use super::registry::{Registry, not_running};
 use super::reviews::{self, Failure, internal};
 use super::route::Route;
+use crate::clock::SharedClock;
 use crate::tasks::{TaskKind, Tasks};
 
 const MAX_CONNECTIONS: usize = 4096;
@@ -44,6 +45,7 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(120);
 #[derive(Clone)]
 struct Reviewer {
     registry: Registry,
+    clock: SharedClock,
     /// The unused part of [`REVIEW_BYTES`] for all removed webhooks together.
     removed_bytes: Arc<Semaphore>,
 }
@@ -60,6 +62,7 @@ pub(super) async fn run(registrar: Arc<Registrar>, tasks: Tasks) {
     let mut connections = Connections::new(MAX_CONNECTIONS);
     let reviewer = Reviewer {
         registry: registrar.registry.clone(),
+        clock: registrar.clock.clone(),
         removed_bytes: Arc::new(Semaphore::new(REVIEW_BYTES)),
     };
     // A replica without a certificate leaves connections in the backlog.
@@ -151,6 +154,10 @@ async fn review(reviewer: &Reviewer, request: Request<Incoming>) -> Result<Strin
         .await
         .map_err(|_| unknown())?;
     let (hook, key) = (route.hook, &route.key);
+    let timer = reviewer
+        .registry
+        .series(&route)
+        .start_review(hook.name(), &reviewer.clock);
     let limit = if hook == Hook::Convert {
         REVIEW_BYTES
     } else {
@@ -187,8 +194,8 @@ async fn review(reviewer: &Reviewer, request: Request<Incoming>) -> Result<Strin
         }
     };
     match (hook, handlers.as_deref()) {
-        (Hook::Convert, Some(handlers)) => reviews::convert(handlers, &body).await,
+        (Hook::Convert, Some(handlers)) => reviews::convert(handlers, &body, timer).await,
         (Hook::Convert, None) => Err(internal(not_running(key))),
-        (_, handlers) => reviews::admit(handlers, hook, &body).await,
+        (_, handlers) => reviews::admit(handlers, hook, &body, timer).await,
     }
 }

@@ -40,7 +40,7 @@
     - apiGroups: [admissionregistration.k8s.io]
       resources: [mutatingwebhookconfigurations, validatingwebhookconfigurations]
       resourceNames: [{{ $name | quote }}]
-      verbs: [get, list, update, watch]
+      verbs: [create, get, list, patch, update, watch]
 - name: certificate
   namespace: {{ .Release.Namespace | quote }}
   rules:

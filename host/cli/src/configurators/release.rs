@@ -59,6 +59,9 @@ pub fn release(args: &ReleaseArgs) -> Result<ExitCode> {
                 holders::release_configurator(client, &found).await?;
             }
             outln!("{verb} the Configurator {key}");
+            if found.spec.webhooks.as_ref().is_some_and(|webhooks| webhooks.convert.is_some()) {
+                outln!("  not removed: the conversion of {}; `configurator conversions list` shows how to end it", Escaped(&watched));
+            }
             return Ok(ExitCode::SUCCESS);
         }
         let lists_other_kinds = found.annotations().get(KINDS_ANNOTATION).is_some_and(|kinds| *kinds != watched);

@@ -170,6 +170,11 @@ impl Reconciler {
                 review_bytes: Arc::new(Semaphore::new(REVIEW_BYTES)),
             })
         });
+        for hook in Hook::ALL {
+            if hook.handler(declared).is_some() {
+                self.series.webhook_served(hook.name());
+            }
+        }
         let serving = self
             .host
             .webhooks
@@ -179,17 +184,22 @@ impl Reconciler {
         self.publish_webhooks(false);
     }
 
-    /// Returns the reason why the cluster may not call the webhooks that the host serves.
-    pub(super) fn unregistered_webhooks(&self) -> Option<(&'static str, String)> {
-        let registration = self.inputs.registration.as_ref()?.borrow();
-        match registration.includes(&self.webhooks.as_ref()?.declared) {
-            Ok(true) => None,
-            Ok(false) => Some((
-                "Registering",
-                "the hosts are registering the webhooks".to_owned(),
-            )),
-            Err(error) => Some(("RegistrationFailed", error.to_owned())),
-        }
+    /// Copies the state of the served webhooks into the status and the metrics.
+    pub(super) fn observe_webhooks(&mut self) {
+        let (Some(registration), Some(handlers)) = (&self.inputs.registration, &self.webhooks)
+        else {
+            self.observed.unregistered = None;
+            self.observed.unguarded_conversion = None;
+            return self.series.webhook_health(None, &[]);
+        };
+        let (registration, declared) = (registration.borrow(), &handlers.declared);
+        self.observed.unregistered = registration.obstacle(declared);
+        self.observed.unguarded_conversion = registration.unguarded_conversion(declared);
+        let reasons = registration
+            .problems(declared)
+            .map(|(reason, error)| (reason, error.is_some()));
+        self.series
+            .webhook_health(registration.certificate_expiry, &reasons);
     }
 
     /// Loads the conversion of a Configurator that was already being deleted when the host started. Removing its finalizers may need it.
@@ -282,6 +292,7 @@ impl Reconciler {
             declared,
             is_loading,
             handlers: self.webhooks.clone(),
+            series: self.series.clone(),
         });
         webhooks.registry.set(&key, entry);
     }

@@ -52,7 +52,7 @@ fn misbehave_or_validate(input: &Input) -> Result<Output, HandlerError> {
 
 fn validate(widget: &Widget, request: &mut webhook::Request<Widget>) -> Result<(), HandlerError> {
     request.warn(format!(
-        "{} by {}",
+        "{}\nby {}",
         request.operation, request.user_info.username
     ));
     let is_recolored = request
