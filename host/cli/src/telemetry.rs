@@ -2,6 +2,7 @@
 
 mod environment;
 mod moved_targets;
+mod repeats;
 
 use std::fmt;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -15,7 +16,7 @@ use opentelemetry_sdk::error::OTelSdkResult;
 use opentelemetry_sdk::trace::{SdkTracerProvider, SpanData, SpanExporter, Tracer};
 use tracing::Level;
 use tracing_subscriber::field::{RecordFields, VisitOutput as _};
-use tracing_subscriber::filter::Targets;
+use tracing_subscriber::filter::{FilterExt as _, Targets};
 use tracing_subscriber::fmt::FormatFields;
 use tracing_subscriber::fmt::format::{DefaultVisitor, Writer, debug_fn};
 use tracing_subscriber::layer::SubscriberExt as _;
@@ -23,6 +24,7 @@ use tracing_subscriber::util::SubscriberInitExt as _;
 use tracing_subscriber::{EnvFilter, Layer as _};
 
 use self::environment::Endpoint;
+use self::repeats::Repeats;
 use crate::escape::Escaped;
 use crate::load_spinner;
 use crate::output::Stream;
@@ -95,7 +97,7 @@ pub fn start(settings: &Settings) -> anyhow::Result<Telemetry> {
             .with_filter(Targets::new().with_target(TRACED, Level::INFO))
     });
     tracing_subscriber::registry()
-        .with(lines.with_filter(filter))
+        .with(lines.with_filter(filter.and(Repeats::default())))
         .with(traces)
         .init();
     Ok(Telemetry { tracers })
