@@ -87,6 +87,15 @@ impl Host {
         }
     }
 
+    /// Returns a check for a readiness probe, in addition to [`HostReport::is_ready`] or [`Webhooks::ready`]. It names what a new replica
+    /// lacks to replace another one. Once it has returned `None`, it always does.
+    pub fn first_readiness_check(
+        &self,
+    ) -> impl Fn() -> Option<String> + Clone + Send + Sync + use<> {
+        let readiness = self.context.first_readiness.clone();
+        move || readiness.awaited()
+    }
+
     /// Returns the host's webhooks, if it serves any.
     #[must_use]
     pub fn webhooks(&self) -> Option<Webhooks> {
@@ -189,6 +198,11 @@ impl Host {
                 "the watch of namespaces",
                 namespaces::run(tenancy.clone(), client.clone(), seed),
             ),
+        );
+        let readiness = context.first_readiness.clone();
+        tasks.spawn_until_drained(
+            watch,
+            readiness.run(reports.subscribe(), context.metrics.clone()),
         );
         tasks.spawn_until_drained(watch, partitions::run(context.clone()));
         tasks.spawn_until_drained(watch, crate::key_monitor::run(context.clone()));

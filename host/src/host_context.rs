@@ -55,6 +55,7 @@ pub(crate) struct HostContext {
     pub(crate) seed: u64,
     /// `None` if the host serves no webhooks.
     pub(crate) webhooks: Option<crate::webhooks::Webhooks>,
+    pub(crate) first_readiness: Arc<crate::first_readiness::FirstReadiness>,
     /// The shards that this host holds, if sharding is enabled.
     pub(crate) shards: Option<Arc<Shards>>,
     /// Claims Configurators for this host's group. `None` if sharding is disabled.

@@ -25,6 +25,7 @@ pub mod deletion;
 mod dry_run;
 mod endpoints;
 pub mod executor;
+mod first_readiness;
 mod host_context;
 mod idempotency;
 mod identity;

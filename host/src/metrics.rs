@@ -5,6 +5,7 @@ mod cache;
 mod definitions;
 mod handlers;
 mod machines;
+mod problems;
 mod series;
 mod sets;
 mod table;
@@ -30,6 +31,7 @@ pub(crate) use self::cache::CacheMetrics;
 use self::definitions::{Metric, SHORT_BUCKETS};
 use self::handlers::HandlerCollector;
 pub(crate) use self::handlers::HandlerMetrics;
+pub(crate) use self::problems::HostProblem;
 pub(crate) use self::series::Series;
 use self::series::{Exported, SeriesCollector};
 pub(crate) use self::sets::{IdleGuard, MemberCounts, SetCounts, SetMetrics};
@@ -51,6 +53,8 @@ pub struct Metrics {
     declarative_refused: Counter,
     log_lines_dropped: Counter,
     shards: Gauge,
+    shards_configured: Gauge,
+    problems: Family<[(&'static str, &'static str); 1], Gauge>,
     shards_lost: Counter,
     lease_rollbacks: Counter,
     partitions: Family<[(&'static str, &'static str); 1], Gauge>,
@@ -98,6 +102,8 @@ impl Metrics {
             declarative_refused: Counter::default(),
             log_lines_dropped: Counter::default(),
             shards: Gauge::default(),
+            shards_configured: Gauge::default(),
+            problems: Family::default(),
             shards_lost: Counter::default(),
             lease_rollbacks: Counter::default(),
             partitions: Family::default(),
@@ -180,6 +186,17 @@ impl Metrics {
             metrics.shards.clone(),
         );
         registry.register(
+            "shards_configured",
+            "Shards that the hosts should hold together. 0 without sharding",
+            metrics.shards_configured.clone(),
+        );
+        registry.register(
+            "host_problem",
+            "1 while the host has a problem, by reason: `LeasesForbidden`, `LeasesUnavailable`, `StoreUnavailable`, `ShardCountDiffers`, \
+             `WebhooksNotLoaded`",
+            metrics.problems.clone(),
+        );
+        registry.register(
             "shards_lost",
             "Shards that the host lost rather than released, because it did not renew the Lease in time or another client wrote the Lease",
             metrics.shards_lost.clone(),
@@ -190,10 +207,10 @@ impl Metrics {
             metrics.lease_rollbacks.clone(),
         );
         registry.register(
-"partitions",
-"Partitions of namespaces that need attention, by state: `held`, `unclaimed`, `expiring`, `unmarked`",
-metrics.partitions.clone(),
-);
+            "partitions",
+            "Partitions of namespaces that need attention, by state: `held`, `unclaimed`, `expiring`, `unmarked`",
+            metrics.partitions.clone(),
+        );
         registry.register(
             "state_key_at_risk",
             "1 while the secret store lacks the state key that this host uses",
@@ -298,6 +315,16 @@ metrics.partitions.clone(),
 
     pub(crate) fn shards(&self, number: usize) {
         self.shards.set(i64::try_from(number).unwrap_or(i64::MAX));
+    }
+
+    pub(crate) fn shards_configured(&self, number: u16) {
+        self.shards_configured.set(number.into());
+    }
+
+    pub(crate) fn problem(&self, problem: HostProblem, is_present: bool) {
+        self.problems
+            .get_or_create(&[("reason", problem.name())])
+            .set(is_present.into());
     }
 
     pub(crate) fn shard_lost(&self) {

@@ -1,5 +1,6 @@
 //! `/metrics`, `/livez` and `/readyz`.
 
+mod api_server;
 mod process;
 
 use std::future::ready;
@@ -19,12 +20,15 @@ use futures::FutureExt as _;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
+use self::api_server::ApiCheck;
+
 const METRICS_TYPE: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 
 /// The state behind the endpoints. They respond before the host exists, because the choice of its stores can wait for the cluster.
 #[derive(Default)]
 pub struct Probes {
     host: OnceLock<ProbedHost>,
+    api_server: ApiCheck,
     startup_error: watch::Sender<Option<String>>,
 }
 
@@ -32,6 +36,7 @@ struct ProbedHost {
     webhooks: Option<Webhooks>,
     metrics: Arc<Metrics>,
     report: watch::Receiver<HostReport>,
+    first_readiness: Box<dyn Fn() -> Option<String> + Send + Sync>,
     stalled_loops: Box<dyn Fn() -> Vec<String> + Send + Sync>,
 }
 
@@ -58,14 +63,17 @@ pub async fn serve(
         ready(([(header::CONTENT_TYPE, METRICS_TYPE)], text))
     };
     let liveness = |State(probes): State<Arc<Probes>>| ready(probes.liveness());
-    let readiness = |State(probes): State<Arc<Probes>>| ready(probes.readiness());
+    let readiness =
+        |State(probes): State<Arc<Probes>>| ready(probes.readiness(ProbedHost::pending_runs));
     let router: Router = Router::new()
         .route("/metrics", get(metrics))
         .route("/livez", get(liveness))
         .route("/readyz", get(readiness))
         .route(
             "/readyz/webhooks",
-            get(|State(probes): State<Arc<Probes>>| ready(probes.webhook_readiness())),
+            get(|State(probes): State<Arc<Probes>>| {
+                ready(probes.readiness(ProbedHost::pending_webhooks))
+            }),
         )
         .with_state(probes);
     tokio::spawn(async move {
@@ -86,7 +94,21 @@ impl Probes {
             webhooks: host.webhooks(),
             metrics: host.metrics(),
             report: host.report(),
+            first_readiness: Box::new(host.first_readiness_check()),
             stalled_loops: Box::new(host.liveness_check()),
+        });
+    }
+
+    /// Reports on the API server until `stop` is canceled.
+    pub(crate) fn check_api_server(
+        self: &Arc<Self>,
+        client: kube::Client,
+        stop: CancellationToken,
+    ) {
+        let probes = self.clone();
+        tokio::spawn(async move {
+            stop.run_until_cancelled(probes.api_server.run(client))
+                .await
         });
     }
 
@@ -96,9 +118,19 @@ impl Probes {
     }
 
     fn metrics(&self) -> String {
-        self.host
+        let name = "configurator_start_blocked";
+        let is_blocked = self
+            .host
             .get()
-            .map_or_else(|| "# EOF\n".to_owned(), |host| host.metrics.encode())
+            .is_none_or(|host| !host.report.borrow().is_listed);
+        let (is_blocked, api_server) = (u8::from(is_blocked), self.api_server.encode());
+        let host = self
+            .host
+            .get()
+            .map_or_else(|| "# EOF\n".to_owned(), |host| host.metrics.encode());
+        format!(
+            "# HELP {name} 1 until the host has listed the Configurators.\n# TYPE {name} gauge\n{name} {is_blocked}\n{api_server}{host}"
+        )
     }
 
     fn liveness(&self) -> (StatusCode, String) {
@@ -112,41 +144,44 @@ impl Probes {
         }
     }
 
-    fn webhook_readiness(&self) -> (StatusCode, &'static str) {
-        let webhooks = self.host.get().and_then(|host| host.webhooks.as_ref());
-        match webhooks.and_then(|webhooks| webhooks.ready().now_or_never()) {
-            Some(()) => (StatusCode::OK, "ok\n"),
-            None => (
-                StatusCode::SERVICE_UNAVAILABLE,
-                "not ready: webhooks are off, or wait for their certificate or modules\n",
-            ),
-        }
-    }
-
-    fn readiness(&self) -> (StatusCode, String) {
-        let report = self
-            .host
-            .get()
-            .map(|host| host.report.borrow().clone())
-            .unwrap_or_default();
-        if report.is_ready() {
-            return (StatusCode::OK, "ok\n".to_owned());
-        }
-        let waiting: Vec<&str> = report
-            .reconcilers
-            .iter()
-            .filter(|(_, reconciler)| !reconciler.is_bootstrapped)
-            .map(|(name, _)| name.as_str())
-            .collect();
-        let startup_error = self.startup_error.borrow().clone();
-        let awaited = match startup_error.or(report.watch_error) {
-            Some(error) => format!("the cluster: {error}"),
-            None if waiting.is_empty() => "the first listing".into(),
-            None => waiting.join(", "),
+    /// Responds to a readiness probe. `pending` returns what that probe waits for, besides the checks that both share.
+    fn readiness(&self, pending: fn(&ProbedHost) -> Option<String>) -> (StatusCode, String) {
+        let host = self.host.get();
+        let awaited = match host {
+            Some(host) if host.report.borrow().is_listed => {
+                pending(host).or_else(&host.first_readiness)
+            }
+            _ => Some("the first listing".to_owned()),
         };
+        let Some(awaited) = awaited else {
+            return (StatusCode::OK, "ok\n".to_owned());
+        };
+        let startup_error = self.startup_error.borrow().clone();
+        let error = startup_error.or_else(|| host?.report.borrow().watch_error.clone());
+        let awaited = error.map_or(awaited, |error| format!("the cluster: {error}"));
         (
             StatusCode::SERVICE_UNAVAILABLE,
             format!("not ready: waiting for {awaited}\n"),
         )
+    }
+}
+
+impl ProbedHost {
+    fn pending_runs(&self) -> Option<String> {
+        let report = self.report.borrow();
+        let waiting = report
+            .reconcilers
+            .iter()
+            .filter(|(_, reconciler)| !reconciler.is_bootstrapped);
+        let names = Vec::from_iter(waiting.map(|(name, _)| name.as_str()));
+        (!names.is_empty()).then(|| names.join(", "))
+    }
+
+    fn pending_webhooks(&self) -> Option<String> {
+        let Some(webhooks) = &self.webhooks else {
+            return Some("webhooks, which are off".to_owned());
+        };
+        let is_pending = webhooks.ready().now_or_never().is_none();
+        is_pending.then(|| "the certificate or the modules of the webhooks".to_owned())
     }
 }

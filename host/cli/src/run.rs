@@ -155,6 +155,9 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
     let mut signals = StopSignals::listen()?;
     if let Some(address) = settings.metrics_listen {
         let bound = probes::serve(address, probes.clone(), stop.clone()).await?;
+        if is_cluster {
+            probes.check_api_server(client.clone(), stop.clone());
+        }
         if is_interactive {
             outln!("{FAINT}metrics and health at http://{bound}/metrics, /livez, /readyz{FAINT:#}");
         }

@@ -32,6 +32,8 @@ pub mod desired;
 pub mod digest;
 pub mod endpoint;
 pub mod field_manager;
+#[doc(hidden)]
+pub mod first_readiness;
 pub mod glob;
 pub mod graph;
 pub mod kubernetes_call;

@@ -9,12 +9,15 @@
 //! in this process.
 
 mod assignment;
+#[doc(hidden)]
+pub mod census;
 mod lease;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 pub use self::assignment::{MAX_SHARDS, assign, shard_of};
+use self::census::Restriction;
 pub use self::lease::{Lease, LeaseId};
 use self::lease::{is_newer, is_older};
 use crate::time::Timestamp;
@@ -121,6 +124,7 @@ pub struct Ring {
     learned: u64,
     /// The Leases that the server rolled back to an older state.
     rolled_back: Vec<LeaseId>,
+    restriction: Restriction,
     is_listed: bool,
     is_leaving: bool,
 }
@@ -140,6 +144,7 @@ impl Ring {
             newly_claimed: Vec::new(),
             learned: 0,
             rolled_back: Vec::new(),
+            restriction: Restriction::default(),
             is_listed: false,
             is_leaving: false,
         }
@@ -293,6 +298,12 @@ impl Ring {
         self.busy.remove(&shard);
     }
 
+    /// Sets the limits that hosts with another number of shards cause.
+    #[doc(hidden)]
+    pub fn restrict(&mut self, restriction: Restriction) {
+        self.restriction = restriction;
+    }
+
     /// Starts leaving the ring. The host claims no more shards, and releases the shards that it holds.
     pub fn leave(&mut self) {
         self.is_leaving = true;
@@ -341,8 +352,25 @@ impl Ring {
             let is_assigned = assigned_shards.contains(&shard);
             self.act_on_shard(shard, is_assigned, now, &mut actions);
         }
+        self.release_surplus(now, &mut actions);
         self.act_on_hosts(now, &mut actions);
         actions
+    }
+
+    /// Releases the expired leases of shards from a larger number. Otherwise each new host would wait for their dead holder.
+    fn release_surplus(&mut self, now: Timestamp, actions: &mut Vec<RingAction>) {
+        let surplus = self.known.range(LeaseId::Shard(self.options.shards)..);
+        let expired = surplus.filter(|(_, known)| {
+            known.lease.holder.is_some()
+                && now >= known.observed_at.after(known.lease.duration * 3 / 2)
+        });
+        for (lease, version) in
+            Vec::from_iter(expired.map(|(id, known)| (id.clone(), known.lease.version.clone())))
+        {
+            if !self.is_leaving && self.may_write(&lease, now) {
+                actions.push(RingAction::Release { lease, version });
+            }
+        }
     }
 
     fn drop_lost_shards(&mut self, now: Timestamp, actions: &mut Vec<RingAction>) {
@@ -368,11 +396,14 @@ impl Ring {
 
     /// Returns the shards that are assigned to this host.
     fn assigned_shards(&self, now: Timestamp) -> BTreeSet<u16> {
-        if self.is_leaving || !self.is_alive(&self.options.host, now) {
+        if self.is_leaving || self.restriction.must_wait || !self.is_alive(&self.options.host, now)
+        {
             return BTreeSet::new();
         }
+        let mut members = self.members(now);
+        members.retain(|member| !self.restriction.differing.contains(*member));
         (0..)
-            .zip(assign(&self.members(now), self.options.shards))
+            .zip(assign(&members, self.options.shards))
             .filter(|(_, member)| *member == self.options.host)
             .map(|(shard, _)| shard)
             .collect()

@@ -335,6 +335,7 @@ impl Supervisor {
                 let before = self.ending.remove(&key);
                 let (desired, receiver) = watch::channel(resource);
                 let (hosts, host_statuses) = watch::channel(hosts);
+                self.host.first_readiness.follow(&key, &host_statuses);
                 let reporter = Reporter::new(self.reports.clone(), &key.to_string());
                 let leaving = CancellationToken::new();
                 let handle = reconciler::start(

@@ -27,6 +27,7 @@ use crate::cluster::{self, Cluster};
 use crate::declarative::DeclarativeRequests;
 use crate::events::Publisher;
 use crate::executor::Executor;
+use crate::first_readiness::FirstReadiness;
 use crate::host_context::{Handlers, HostContext, HostStores, Outputs, Requests, Settings};
 use crate::informers::Informers;
 use crate::machine::pending::CommandLimits;
@@ -592,11 +593,13 @@ impl HostBuilder {
         });
         let requesters = Arc::new(Requesters::new(retrying_client.clone(), clock.clone()));
         let run_rates = RunRates::new(shards.clone());
+        let webhooks = self
+            .webhooks
+            .map(|caller| Webhooks::new(caller, retrying_client.clone(), clock.clone()));
         let context = Arc::new(HostContext {
             arrivals: Arc::default(),
-            webhooks: self
-                .webhooks
-                .map(|caller| Webhooks::new(caller, retrying_client.clone(), clock.clone())),
+            first_readiness: FirstReadiness::new(shards.clone(), webhooks.clone()),
+            webhooks,
             tenancy: Arc::new(Tenancy {
                 policies,
                 requesters,

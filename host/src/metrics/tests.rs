@@ -19,6 +19,7 @@ fn sampled_metrics() -> Metrics {
         .with_configurators(std::sync::Arc::new(crate::clock::SystemClock));
     metrics.request_sent(SinkName::Http, None, Duration::ZERO);
     metrics.parked(SinkName::Http, false);
+    metrics.problem(HostProblem::LeasesForbidden, false);
     metrics.partitions("held", 0);
     let series = metrics.new_series();
     for metric in Metric::ALL {

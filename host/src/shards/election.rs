@@ -11,6 +11,7 @@ use configurator_core::backoff::jittered;
 use configurator_core::fault::Fault;
 use configurator_core::field_manager;
 use configurator_core::request::ObjectRef;
+use configurator_core::ring::census::{Census, Profile};
 use configurator_core::ring::{Lease, LeaseId, QueryMarker, Ring, RingAction};
 use configurator_core::time::Timestamp;
 use futures::future::{AbortHandle, BoxFuture, abortable};
@@ -20,15 +21,18 @@ use k8s_openapi::api::coordination::v1 as api;
 use kube::api::{Api, Patch, PatchParams, PostParams};
 use kube::runtime::watcher::Event;
 use kube::{Client, ResourceExt as _};
+use parking_lot::Mutex;
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
 use super::Shards;
+use super::health::{LeaseError, LeaseHealth, problem_of};
 use super::leases::{self, GROUP_LABEL, fence_name, wall_clock};
 use crate::clock::SharedClock;
 use crate::events::{HostEvent, Publisher, Subject};
 use crate::informers::{Watch, WatchEvent};
-use crate::metrics::Metrics;
+use crate::metrics::{HostProblem, Metrics};
+use crate::objects::describe_error;
 use crate::sinks::configstore::{ConfigStore, CurrentFence, Fence};
 use crate::tasks::Tasks;
 
@@ -36,13 +40,17 @@ use crate::tasks::Tasks;
 pub(crate) struct Election {
     shards: Arc<Shards>,
     ring: Ring,
+    census: Census,
+    health: Arc<Mutex<LeaseHealth>>,
+    /// True while this host waits for hosts with another number of shards.
+    is_excluded: bool,
     leases: Api<api::Lease>,
     store: Arc<dyn ConfigStore>,
     clock: SharedClock,
     metrics: Arc<Metrics>,
     started: Instant,
     in_flight: FuturesUnordered<BoxFuture<'static, Completion>>,
-    listing: Vec<(LeaseId, Lease)>,
+    listing: BTreeMap<LeaseId, (Lease, Option<Profile>)>,
     /// The shards that are draining or lost. The election notifies the ring when one of them has no more work in progress.
     ending: BTreeSet<u16>,
     listing_marker: QueryMarker,
@@ -103,6 +111,19 @@ enum WriteError {
 }
 
 impl WriteError {
+    fn describe(&self) -> LeaseError {
+        match self {
+            Self::Api(error @ kube::Error::Api(status)) => {
+                (problem_of(Some(status.code)), describe_error(error))
+            }
+            Self::Api(_) | Self::Changed => (problem_of(None), describe_error(self)),
+            Self::Store(fault) => (
+                HostProblem::StoreUnavailable,
+                format!("the store of their fences fails: {fault}"),
+            ),
+        }
+    }
+
     fn is_conflict(&self) -> bool {
         match self {
             Self::Api(kube::Error::Api(status)) => matches!(status.code, 404 | 409),
@@ -120,17 +141,21 @@ impl Election {
         metrics: Arc<Metrics>,
         publisher: Publisher,
     ) -> Self {
+        metrics.shards_configured(shards.shard_count());
         let ring = Ring::new(shards.ring_options());
         Self {
             listing_marker: ring.query_marker(),
             ring,
+            census: Census::new(shards.ring_options()),
+            health: Arc::default(),
+            is_excluded: false,
             leases: Api::namespaced(client, &shards.sharding.namespace),
             store,
             clock: shards.clock.clone(),
             metrics,
             started: Instant::now(),
             in_flight: FuturesUnordered::new(),
-            listing: Vec::new(),
+            listing: BTreeMap::new(),
             ending: BTreeSet::new(),
             previous_fences: BTreeMap::new(),
             fencing_tasks: BTreeMap::new(),
@@ -171,6 +196,8 @@ impl Election {
             if self.ring.has_left(now) {
                 return;
             }
+            self.restrict();
+            self.report_health(now);
             for action in self.ring.act(now) {
                 self.execute(action);
             }
@@ -191,33 +218,72 @@ impl Election {
 
     /// Returns the milliseconds since the start, on a monotonic clock.
     fn now(&self) -> Timestamp {
-        let elapsed = self.started.elapsed().as_millis();
-        Timestamp::from_millis(i64::try_from(elapsed).unwrap_or(i64::MAX))
+        Timestamp::default().after(self.started.elapsed())
+    }
+
+    fn restrict(&mut self) {
+        let restriction = self.census.restriction();
+        let was_excluded = self.is_excluded;
+        self.is_excluded = restriction.must_wait && !restriction.differing.is_empty();
+        if self.is_excluded && !was_excluded {
+            tracing::warn!(hosts = ?restriction.differing, "other hosts use another number of shards; this host holds none until they have stopped");
+        }
+        self.metrics
+            .problem(HostProblem::ShardCountDiffers, self.is_excluded);
+        self.ring.restrict(restriction);
+    }
+
+    fn report_health(&self, now: Timestamp) {
+        let report = self
+            .health
+            .lock()
+            .report(&self.shards.sharding, &self.census, now);
+        let current = report.error.as_ref().map(|(problem, _)| *problem);
+        for problem in HostProblem::OF_LEASES {
+            self.metrics.problem(problem, current == Some(problem));
+        }
+        *self.shards.lease_report.lock() = report;
     }
 
     fn on_event(&mut self, event: WatchEvent<api::Lease>) {
+        let now = self.now();
         match event {
             Ok(Event::Init) => {
                 self.listing.clear();
                 self.listing_marker = self.ring.query_marker();
             }
-            Ok(Event::InitApply(lease)) => self.listing.extend(self.read(&lease)),
+            Ok(Event::InitApply(lease)) => {
+                if let Some((id, state)) = self.read(&lease) {
+                    self.listing.insert(id, (state, leases::profile_of(&lease)));
+                }
+            }
             Ok(Event::InitDone) => {
                 let listed = std::mem::take(&mut self.listing);
-                self.ring.listed(listed, self.listing_marker, self.now());
+                self.census.retain(|id| listed.contains_key(id));
+                for (id, (state, profile)) in listed.clone() {
+                    self.census.observe(id, state, profile, now);
+                }
+                let listed = listed.into_iter().map(|(id, (state, _))| (id, state));
+                self.ring.listed(listed.collect(), self.listing_marker, now);
+                self.health.lock().watch = Some(Ok(()));
             }
             Ok(Event::Apply(lease)) => {
-                if let Some((id, lease)) = self.read(&lease) {
-                    self.ring.observe(id, lease, self.now());
+                self.health.lock().watch = Some(Ok(()));
+                if let Some((id, state)) = self.read(&lease) {
+                    self.census
+                        .observe(id.clone(), state.clone(), leases::profile_of(&lease), now);
+                    self.ring.observe(id, state, now);
                 }
             }
             Ok(Event::Delete(lease)) => {
                 if let Some(id) = self.id_of(&lease.name_any()) {
+                    self.census.retain(|other| *other != id);
                     self.ring.gone(&id);
                 }
             }
             Err(error) => {
                 tracing::warn!(%error, "the Leases cannot be watched; the host retries");
+                self.health.lock().watch = Some(Err((problem_of(error.status), error.message)));
             }
         }
     }
@@ -238,6 +304,9 @@ impl Election {
                         .as_ref()
                         .and_then(|written| written.spec.as_ref()?.holder_identity.as_deref())
                         == Some(self.shards.identity());
+                    if let (LeaseId::Host(_), true) = (&lease, is_mine) {
+                        self.health.lock().written(now);
+                    }
                     if let (LeaseId::Shard(shard), true) = (&lease, is_mine) {
                         self.shards.record_renewal(*shard, sent);
                         if let Some(previous_fence) = previous_fence {
@@ -267,6 +336,10 @@ impl Election {
                 }
                 Err(error) => {
                     tracing::warn!(lease = self.name_of(&lease), %error, "the Lease could not be written; the host retries");
+                    // The host works even if it cannot remove the Lease of a dead one.
+                    if !matches!(&lease, LeaseId::Host(host) if host != self.shards.identity()) {
+                        self.health.lock().failed = Some((now, error.describe()));
+                    }
                     self.ring.on_write_failed(&lease, now);
                 }
             },
@@ -373,7 +446,16 @@ impl Election {
                     }
                     LeaseId::Shard(_) | LeaseId::Host(_) => None,
                 };
+                let is_joining = matches!(lease, LeaseId::Host(_)) && seen.is_none();
+                let first_fence = is_joining.then(|| self.fence_name(0));
                 self.write(lease, async move {
+                    // The others release shards to a host that joins, so it first tries the reads that it needs to take them.
+                    if let Some(fence) = first_fence {
+                        leases.get_opt(&name).await?;
+                        CurrentFence::read(store.as_ref(), &fence)
+                            .await
+                            .map_err(WriteError::Store)?;
+                    }
                     // Read the fence before claiming the shard. The host replaces the fence afterward.
                     let previous_fence = match fence {
                         Some(fence) => {
@@ -466,6 +548,7 @@ impl Election {
         let store = self.store.clone();
         let clock = self.clock.clone();
         let mut previous_fence = self.previous_fences.remove(&shard);
+        let (health, started) = (self.health.clone(), self.started);
         let raise = async move {
             let mut failures = 0;
             loop {
@@ -494,6 +577,8 @@ impl Election {
                     Err(fault) => {
                         failures += 1;
                         tracing::warn!(shard, %fault, "the shard waits for the config store");
+                        let now = Timestamp::default().after(started.elapsed());
+                        health.lock().failed = Some((now, WriteError::Store(fault).describe()));
                         let wait = Duration::from_millis(500 << failures.min(3));
                         let seed = failures ^ u64::from(shard);
                         clock.sleep(jittered(wait, seed)).await;
@@ -546,6 +631,7 @@ impl Election {
             "metadata": {
                 "name": self.name_of(lease),
                 "resourceVersion": version,
+                "annotations": leases::annotations(self.shards.identity(), self.shards.profile()),
                 "labels": {GROUP_LABEL: sharding.name, "app.kubernetes.io/managed-by": field_manager::HOST},
             },
             "spec": spec,

@@ -1,16 +1,36 @@
-//! The label, names and informational fields of a group's Leases.
+//! The label, annotations, names and informational fields of a group's Leases.
 //!
 //! A *group* consists of the hosts with the same `sharding.name`. A *fence* is a config store key that names the host that may write.
 
+use configurator_core::ring::census::Profile;
 use k8s_openapi::api::coordination::v1::Lease;
 use k8s_openapi::jiff::Timestamp;
 use kube::api::{Api, DeleteParams, Preconditions};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::clock::SharedClock;
 
 /// The label on a group's Leases. Its value is the name of the group.
 pub(super) const GROUP_LABEL: &str = "configurator.dev/ring";
+
+const SHARDS: &str = "configurator.dev/shards";
+const STARTING: &str = "configurator.dev/starting";
+/// The host that the other annotations describe. A host of an earlier release leaves them in place when it takes a Lease over.
+const ANNOTATED_BY: &str = "configurator.dev/annotated-by";
+
+pub(super) fn annotations(host: &str, profile: Profile) -> Value {
+    json!({ANNOTATED_BY: host, SHARDS: profile.shards.to_string(), STARTING: profile.is_starting.to_string()})
+}
+
+/// Returns the profile of a Lease's holder.
+pub(super) fn profile_of(lease: &Lease) -> Option<Profile> {
+    let annotations = lease.metadata.annotations.as_ref()?;
+    let holder = lease.spec.as_ref()?.holder_identity.as_ref()?;
+    (annotations.get(ANNOTATED_BY)? == holder).then_some(Profile {
+        shards: annotations.get(SHARDS)?.parse().ok()?,
+        is_starting: annotations.get(STARTING)?.parse().ok()?,
+    })
+}
 
 /// Returns the shard number in a Lease's name, or `None` if the Lease is not one of this group's shard Leases.
 pub(super) fn shard_of(group: &str, lease: &str) -> Option<u16> {

@@ -9,14 +9,16 @@
 mod claim_client;
 mod configurator_claim;
 mod election;
+mod health;
 mod leases;
 mod permit;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
+use configurator_core::ring::census::Profile;
 use configurator_core::ring::{MAX_SHARDS, RingOptions, shard_of};
 use configurator_core::time::Timestamp;
 use parking_lot::{Mutex, MutexGuard};
@@ -28,6 +30,7 @@ pub(crate) use self::claim_client::{ClaimClient, ClaimFault};
 pub(crate) use self::configurator_claim::ConfiguratorClaim;
 use self::configurator_claim::FIRST_TENURE;
 pub(crate) use self::election::Election;
+pub(crate) use self::health::LeaseReport;
 pub(crate) use self::permit::{Permit, RequiredShards};
 use crate::clock::SharedClock;
 use crate::sinks::configstore::Fence;
@@ -39,7 +42,7 @@ use crate::sinks::configstore::Fence;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Sharding {
     /// The number of shards to split the objects into, from 1 to 256. Choose a few per host for the largest number of hosts you expect.
-    /// Change it only while no host is running.
+    /// A host holds no shard while hosts with another number work.
     pub shards: u16,
     /// The name of the group of hosts. It is the name prefix of the group's Leases.
     pub name: String,
@@ -156,6 +159,9 @@ pub(crate) struct Shards {
     shards: Mutex<Vec<Shard>>,
     /// The live hosts, as far as this host knows.
     members: Mutex<BTreeSet<String>>,
+    lease_report: Mutex<LeaseReport>,
+    /// True until the host has passed the checks of its first readiness.
+    is_starting: AtomicBool,
     /// The tenure: a counter that increases when this host gains a shard while holding no other. Before each such gain, another group may
     /// have considered this host dead and claimed its Configurators. The counter changes only while `shards` is locked.
     tenure: AtomicU64,
@@ -191,6 +197,8 @@ impl Shards {
             clock,
             shards: Mutex::new(shards),
             members: Mutex::default(),
+            lease_report: Mutex::default(),
+            is_starting: AtomicBool::new(true),
             tenure: AtomicU64::new(FIRST_TENURE),
             changed: watch::Sender::default(),
             renewed: watch::Sender::default(),
@@ -234,6 +242,22 @@ impl Shards {
     /// Returns the live hosts, as far as this host knows.
     pub(crate) fn members(&self) -> BTreeSet<String> {
         self.members.lock().clone()
+    }
+
+    pub(crate) fn lease_report(&self) -> LeaseReport {
+        self.lease_report.lock().clone()
+    }
+
+    /// Tells the other hosts, with the next renewal, that this one serves.
+    pub(crate) fn mark_started(&self) {
+        self.is_starting.store(false, Ordering::Relaxed);
+    }
+
+    fn profile(&self) -> Profile {
+        Profile {
+            shards: self.sharding.shards,
+            is_starting: self.is_starting.load(Ordering::Relaxed),
+        }
     }
 
     fn record_members(&self, members: &BTreeSet<&str>) {

@@ -1,6 +1,6 @@
 //! The webhooks that a host serves, by Configurator.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use configurator_core::request::ObjectRef;
@@ -52,6 +52,8 @@ impl Entry {
 pub(super) struct State {
     pub(super) is_listed: bool,
     has_started: bool,
+    /// The entries whose first load has ended, until the start. Their retries do not delay it.
+    attempted: BTreeSet<ObjectRef>,
     pub(super) entries: Entries,
     /// The webhooks that the API server may still call, because it learns of their removal later.
     removed: VecDeque<Route>,
@@ -65,11 +67,14 @@ impl State {
     }
 
     fn update_started(&mut self) {
-        self.has_started |= self.is_listed
-            && self
-                .entries
-                .values()
-                .all(|entry| entry.handlers.is_some() || !entry.is_loading);
+        if self.has_started {
+            return;
+        }
+        let ended = self.entries.iter().filter(|(key, entry)| {
+            entry.handlers.is_some() || !entry.is_loading || self.attempted.contains(key)
+        });
+        self.attempted = ended.map(|(key, _)| key.clone()).collect();
+        self.has_started = self.is_listed && self.attempted.len() == self.entries.len();
     }
 }
 
@@ -131,7 +136,17 @@ impl Registry {
             .cloned()
     }
 
-    pub(super) async fn started(&self) {
+    /// Returns the Configurators whose webhooks this host should serve, but has not loaded.
+    pub(crate) fn unloaded(&self) -> Vec<Arc<resource::Configurator>> {
+        let state = self.0.borrow();
+        let unloaded = state
+            .entries
+            .values()
+            .filter(|entry| entry.handlers.is_none());
+        unloaded.map(|entry| entry.declared.clone()).collect()
+    }
+
+    pub(crate) async fn started(&self) {
         self.wait_for(|state| state.has_started.then_some(())).await;
     }
 

@@ -1,0 +1,151 @@
+//! Gathers the facts for [a new replica's first readiness](configurator_core::first_readiness).
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use configurator_core::first_readiness::{Facts, Lack, Unloaded, Wait, decide};
+use configurator_core::request::ObjectRef;
+use parking_lot::Mutex;
+use tokio::sync::watch;
+use tokio::time::Instant;
+
+use crate::metrics::{HostProblem, Metrics};
+use crate::report::HostReport;
+use crate::resource::HostStatus;
+use crate::shards::{LeaseReport, Shards};
+use crate::webhooks::Webhooks;
+
+const INTERVAL: Duration = Duration::from_millis(500);
+
+/// The checks that a host passes once.
+pub(crate) struct FirstReadiness {
+    shards: Option<Arc<Shards>>,
+    webhooks: Option<Webhooks>,
+    /// `None` once the host has passed.
+    pending: Mutex<Option<Pending>>,
+}
+
+struct Pending {
+    awaited: String,
+    statuses: BTreeMap<ObjectRef, watch::Receiver<Vec<HostStatus>>>,
+}
+
+impl FirstReadiness {
+    pub(crate) fn new(shards: Option<Arc<Shards>>, webhooks: Option<Webhooks>) -> Arc<Self> {
+        // An embedded API has no other replica to call.
+        let webhooks = webhooks.filter(|webhooks| webhooks.registration().is_some());
+        let pending = (shards.is_some() || webhooks.is_some()).then(|| Pending {
+            awaited: "the Configurators and their modules".to_owned(),
+            statuses: BTreeMap::new(),
+        });
+        Arc::new(Self {
+            shards,
+            webhooks,
+            pending: Mutex::new(pending),
+        })
+    }
+
+    /// Describes what the host waits for.
+    pub(crate) fn awaited(&self) -> Option<String> {
+        Some(self.pending.lock().as_ref()?.awaited.clone())
+    }
+
+    /// Follows the entries of the hosts in a Configurator's status.
+    pub(crate) fn follow(&self, key: &ObjectRef, hosts: &watch::Receiver<Vec<HostStatus>>) {
+        if let Some(pending) = &mut *self.pending.lock() {
+            pending.statuses.insert(key.clone(), hosts.clone());
+        }
+    }
+
+    /// Runs until the host has passed.
+    pub(crate) async fn run(
+        self: Arc<Self>,
+        mut report: watch::Receiver<HostReport>,
+        metrics: Arc<Metrics>,
+    ) {
+        if self.awaited().is_none() || report.wait_for(|report| report.is_listed).await.is_err() {
+            return;
+        }
+        if let Some(webhooks) = &self.webhooks {
+            webhooks.registry.started().await;
+        }
+        let mut since = Instant::now();
+        while self.check(&mut since, &metrics).is_some() {
+            tokio::time::sleep(INTERVAL).await;
+        }
+        *self.pending.lock() = None;
+        metrics.problem(HostProblem::WebhooksNotLoaded, false);
+        if let Some(shards) = &self.shards {
+            shards.mark_started();
+        }
+    }
+
+    /// Decides once. Returns `None` if the host passes.
+    fn check(&self, since: &mut Instant, metrics: &Metrics) -> Option<()> {
+        let mut pending = self.pending.lock();
+        let pending = pending.as_mut()?;
+        pending
+            .statuses
+            .retain(|_, hosts| hosts.has_changed().is_ok());
+        let leases = self.shards.as_ref().map(|shards| shards.lease_report());
+        let facts = self.facts(pending, leases.as_ref(), since.elapsed());
+        let (lack, wait) = decide(&facts)?;
+        metrics.problem(HostProblem::WebhooksNotLoaded, lack != Lack::Leases);
+        let lack = match (lack, leases.and_then(|leases| leases.error)) {
+            (Lack::Leases, Some((_, error))) => format!("Leases: {error}"),
+            (Lack::Leases, None) => "the first renewal of its Lease".to_owned(),
+            (Lack::Webhooks(key), _) => format!(
+                "the webhooks of {key}, which this host cannot load (see `configurator status {key}`)"
+            ),
+        };
+        pending.awaited = match wait {
+            Wait::WhileServed(peer) => {
+                *since = Instant::now();
+                format!("{lack}; another replica serves: {peer}")
+            }
+            Wait::AtMost(rest) => format!(
+                "{lack}; the wait ends in {}s at the latest",
+                rest.as_secs() + 1
+            ),
+        };
+        Some(())
+    }
+
+    fn facts(&self, pending: &Pending, leases: Option<&LeaseReport>, waited: Duration) -> Facts {
+        let own = self.shards.as_ref().map(|shards| shards.identity());
+        let others = |key: &ObjectRef, counts: fn(&HostStatus) -> bool| {
+            let Some(hosts) = pending.statuses.get(key).map(watch::Receiver::borrow) else {
+                return BTreeSet::new();
+            };
+            let others = hosts
+                .iter()
+                .filter(|host| Some(host.name.as_str()) != own && counts(host));
+            others.map(|host| host.name.clone()).collect()
+        };
+        let unloaded = self
+            .webhooks
+            .iter()
+            .flat_map(|webhooks| webhooks.registry.unloaded());
+        let unloaded = unloaded.map(|declared| Unloaded {
+            has_run: declared
+                .status
+                .as_ref()
+                .is_some_and(|status| status.module_digest.is_some()),
+            run_by: others(&declared.key(), |host| host.is_listed),
+            key: declared.key(),
+        });
+        Facts {
+            lacks_leases: leases.is_some_and(|leases| !leases.is_renewed || leases.error.is_some()),
+            // A host without shards runs alone.
+            peers: leases.map_or(Some(BTreeSet::new()), |leases| leases.peers.clone()),
+            reported_peers: pending
+                .statuses
+                .keys()
+                .flat_map(|key| others(key, |host| host.shards > 0))
+                .collect(),
+            unloaded: unloaded.collect(),
+            waited,
+        }
+    }
+}
