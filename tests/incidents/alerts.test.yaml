@@ -197,3 +197,126 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical}
             exp_annotations: {summary: "The secret store lacks the state key that the hosts use."}
+  - interval: 1m
+    input_series:
+      - {series: 'configurator_shards_configured{job="configurator", instance="a"}', values: 16+0x200}
+      - {series: 'configurator_shards_configured{job="configurator", instance="b"}', values: 16+0x200}
+      - {series: 'configurator_shards{job="configurator", instance="a"}', values: 16+0x20 8+0x180}
+      - {series: 'configurator_shards{job="configurator", instance="b"}', values: 0+0x200}
+    alert_rule_test:
+      - {alertname: ConfiguratorShardsUnheld, eval_time: 20m, exp_alerts: []}
+      - alertname: ConfiguratorShardsUnheld
+        eval_time: 3h
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations: {summary: "Some shards have no holder, so nothing reconciles their objects."}
+  - interval: 1m
+    input_series:
+      - {series: 'configurator_host_problem{job="configurator", instance="a", reason="LeasesForbidden"}', values: 1+0x200}
+      - {series: 'configurator_host_problem{job="configurator", instance="b", reason="ShardCountDiffers"}', values: 1 1 0+0x200}
+    alert_rule_test:
+      - {alertname: ConfiguratorHostImpaired, eval_time: 4m, exp_alerts: []}
+      - alertname: ConfiguratorHostImpaired
+        eval_time: 3h
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a, reason: LeasesForbidden}
+            exp_annotations: {summary: "The host a cannot do its share of the work (LeasesForbidden)."}
+  - interval: 1m
+    input_series:
+      - {series: 'configurator_api_unavailable{job="configurator", instance="a", reason="Unauthorized"}', values: 1+0x200}
+      - {series: 'configurator_api_unavailable{job="configurator", instance="a", reason="Unreachable"}', values: 0+0x200}
+    alert_rule_test:
+      - {alertname: ConfiguratorApiUnavailable, eval_time: 4m, exp_alerts: []}
+      - alertname: ConfiguratorApiUnavailable
+        eval_time: 3h
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a, reason: Unauthorized}
+            exp_annotations: {summary: "The host a cannot use the API server (Unauthorized)."}
+  - interval: 1m
+    input_series:
+      - {series: 'configurator_start_blocked{job="configurator", instance="a"}', values: 1+0x200}
+      - {series: 'configurator_start_blocked{job="configurator", instance="b"}', values: 1 0+0x200}
+    alert_rule_test:
+      - {alertname: ConfiguratorHostNotStarted, eval_time: 4m, exp_alerts: []}
+      - alertname: ConfiguratorHostNotStarted
+        eval_time: 3h
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a}
+            exp_annotations: {summary: "The host a waits for the cluster, and has not started."}
+  - interval: 1m
+    input_series:
+      - {series: 'configurator_condition{job="configurator", configurator_namespace="shop", configurator="bad", type="Ready", status="False", reason="PolicyDenied"}', values: 1+0x200}
+      - {series: 'configurator_condition{job="configurator", configurator_namespace="shop", configurator="good", type="Ready", status="False", reason="Suspended"}', values: 1+0x200}
+    alert_rule_test:
+      - {alertname: ConfiguratorBlocked, eval_time: 4m, exp_alerts: []}
+      - alertname: ConfiguratorBlocked
+        eval_time: 3h
+        exp_alerts:
+          - exp_labels: {severity: warning, configurator_namespace: shop, configurator: bad, reason: PolicyDenied}
+            exp_annotations: {summary: "The Configurator shop/bad cannot work (PolicyDenied)."}
+  - interval: 1m
+    input_series:
+      - {series: 'configurator_condition{job="configurator", configurator_namespace="shop", configurator="bad", type="SourceAvailable", status="False", reason="SourceUnavailable"}', values: 1+0x200}
+      - {series: 'configurator_condition{job="configurator", configurator_namespace="shop", configurator="good", type="Degraded", status="False", reason="AsExpected"}', values: 1+0x200}
+    alert_rule_test:
+      - {alertname: ConfiguratorDependencyFailing, eval_time: 9m, exp_alerts: []}
+      - alertname: ConfiguratorDependencyFailing
+        eval_time: 3h
+        exp_alerts:
+          - exp_labels: {severity: warning, configurator_namespace: shop, configurator: bad, type: SourceAvailable, reason: SourceUnavailable}
+            exp_annotations: {summary: "The condition SourceAvailable of shop/bad is false (SourceUnavailable)."}
+  - interval: 1m
+    input_series:
+      - {series: 'configurator_webhook_broken{job="configurator", configurator_namespace="shop", configurator="bad", reason="CertificateInvalid"}', values: 1+0x200}
+      - {series: 'configurator_webhook_broken{job="configurator", configurator_namespace="shop", configurator="bad", reason="RegistrationFailed"}', values: 0+0x200}
+    alert_rule_test:
+      - {alertname: ConfiguratorWebhookBroken, eval_time: 4m, exp_alerts: []}
+      - alertname: ConfiguratorWebhookBroken
+        eval_time: 3h
+        exp_alerts:
+          - exp_labels: {severity: critical, configurator_namespace: shop, configurator: bad, reason: CertificateInvalid}
+            exp_annotations: {summary: "The API server cannot call the webhooks of shop/bad (CertificateInvalid)."}
+  - interval: 1m
+    input_series:
+      - {series: 'configurator_webhook_reviews_total{job="configurator", configurator_namespace="shop", configurator="bad", webhook="validate", outcome="failed"}', values: 0+1x200}
+      - {series: 'configurator_webhook_reviews_total{job="configurator", configurator_namespace="shop", configurator="bad", webhook="validate", outcome="allowed"}', values: 0+9x200}
+      - {series: 'configurator_webhook_reviews_total{job="configurator", configurator_namespace="shop", configurator="good", webhook="validate", outcome="denied"}', values: 0+9x200}
+    alert_rule_test:
+      - {alertname: ConfiguratorWebhookFailing, eval_time: 9m, exp_alerts: []}
+      - alertname: ConfiguratorWebhookFailing
+        eval_time: 3h
+        exp_alerts:
+          - exp_labels: {severity: warning, configurator_namespace: shop, configurator: bad, webhook: validate}
+            exp_annotations: {summary: "More than 5% of the calls of the webhook validate of shop/bad fail."}
+  - interval: 1m
+    input_series:
+      - {series: 'configurator_webhook_certificate_expiry_timestamp_seconds{job="configurator", configurator_namespace="shop", configurator="bad"}', values: 608400+0x200}
+    alert_rule_test:
+      - {alertname: ConfiguratorCertificateExpiring, eval_time: 60m, exp_alerts: []}
+      - alertname: ConfiguratorCertificateExpiring
+        eval_time: 3h
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations: {summary: "The certificate of the webhooks has less than 7 days left."}
+  - interval: 1m
+    input_series:
+      - {series: 'configurator_set_unready_since_seconds{job="configurator", configurator_namespace="shop", configurator="bad"}', values: 60+0x200}
+      - {series: 'configurator_set_unready_since_seconds{job="configurator", configurator_namespace="shop", configurator="good"}', values: 0+0x200}
+    alert_rule_test:
+      - {alertname: ConfiguratorSetUnready, eval_time: 30m, exp_alerts: []}
+      - alertname: ConfiguratorSetUnready
+        eval_time: 3h
+        exp_alerts:
+          - exp_labels: {severity: warning, configurator_namespace: shop, configurator: bad}
+            exp_annotations: {summary: "A desired set of shop/bad has not been ready for 30 minutes."}
+  - interval: 1m
+    input_series:
+      - {series: 'configurator_objects{job="configurator", configurator_namespace="shop", configurator="bad", state="delayed"}', values: 1+0x170 0 1+0x30}
+      - {series: 'configurator_objects{job="configurator", configurator_namespace="shop", configurator="good", state="delayed"}', values: 0+0x200}
+    alert_rule_test:
+      - {alertname: ConfiguratorObjectsDelayed, eval_time: 14m, exp_alerts: []}
+      - alertname: ConfiguratorObjectsDelayed
+        eval_time: 3h
+        exp_alerts:
+          - exp_labels: {severity: warning, configurator_namespace: shop, configurator: bad}
+            exp_annotations: {summary: "A quota or another temporary refusal delays objects of shop/bad."}

@@ -17,6 +17,84 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: A server of the sink {{ $labels.sink }} is unavailable, and runs wait for it.
+      - alert: ConfiguratorShardsUnheld
+        expr: >-
+          max(configurator_shards_configured{job="configurator"}) - sum(configurator_shards{job="configurator"}) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: Some shards have no holder, so nothing reconciles their objects.
+      - alert: ConfiguratorHostImpaired
+        expr: >-
+          max by (instance, reason) (max_over_time(configurator_host_problem{job="configurator"}[1m])) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: The host {{ $labels.instance }} cannot do its share of the work ({{ $labels.reason }}).
+      - alert: ConfiguratorApiUnavailable
+        expr: >-
+          max by (instance, reason) (configurator_api_unavailable{job="configurator"}) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: The host {{ $labels.instance }} cannot use the API server ({{ $labels.reason }}).
+      - alert: ConfiguratorHostNotStarted
+        expr: >-
+          max by (instance) (configurator_start_blocked{job="configurator"}) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: The host {{ $labels.instance }} waits for the cluster, and has not started.
+      - alert: ConfiguratorBlocked
+        expr: >-
+          max by (configurator_namespace, configurator, reason) (configurator_condition{job="configurator", type="Ready", status="False", reason!~"Suspended|RunningPrevious"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: The Configurator {{ $labels.configurator_namespace }}/{{ $labels.configurator }} cannot work ({{ $labels.reason }}).
+      - alert: ConfiguratorDependencyFailing
+        expr: >-
+          max by (configurator_namespace, configurator, type, reason) (configurator_condition{job="configurator", status="False", reason!="RolledBack",
+          type=~"ModuleLoaded|Watching|StoresAvailable|ServersAvailable|SourceAvailable|WebhooksReady|StateKeyIntact|HostsHealthy"}) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: The condition {{ $labels.type }} of {{ $labels.configurator_namespace }}/{{ $labels.configurator }} is false ({{ $labels.reason }}).
+      - alert: ConfiguratorWebhookBroken
+        expr: >-
+          max by (configurator_namespace, configurator, reason) (configurator_webhook_broken{job="configurator"}) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: The API server cannot call the webhooks of {{ $labels.configurator_namespace }}/{{ $labels.configurator }} ({{ $labels.reason }}).
+      - alert: ConfiguratorWebhookFailing
+        expr: >-
+          sum by (configurator_namespace, configurator, webhook) (rate(configurator_webhook_reviews_total{job="configurator", outcome="failed"}[10m]))
+          / sum by (configurator_namespace, configurator, webhook) (rate(configurator_webhook_reviews_total{job="configurator"}[10m])) > 0.05
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: More than 5% of the calls of the webhook {{ $labels.webhook }} of {{ $labels.configurator_namespace }}/{{ $labels.configurator }} fail.
+      - alert: ConfiguratorCertificateExpiring
+        expr: >-
+          (min(configurator_webhook_certificate_expiry_timestamp_seconds{job="configurator"}) - time()) / 86400 < 7
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: The certificate of the webhooks has less than 7 days left.
+      - alert: ConfiguratorSetUnready
+        expr: >-
+          time() - min by (configurator_namespace, configurator) (configurator_set_unready_since_seconds{job="configurator"} > 0) > 1800
+        labels: {severity: warning}
+        annotations:
+          summary: A desired set of {{ $labels.configurator_namespace }}/{{ $labels.configurator }} has not been ready for 30 minutes.
+      - alert: ConfiguratorObjectsDelayed
+        expr: >-
+          sum by (configurator_namespace, configurator) (max_over_time(configurator_objects{job="configurator", state="delayed"}[2m])) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: A quota or another temporary refusal delays objects of {{ $labels.configurator_namespace }}/{{ $labels.configurator }}.
       - alert: ConfiguratorNotReady
         expr: >-
           max by (configurator_namespace, configurator) (configurator_condition{job="configurator", type="Ready", status!="True", reason!="Suspended"}) > 0
