@@ -1,6 +1,6 @@
 //! Finds and loads manifest files. The crate `configurator-yaml` parses them.
 
-use std::fs::{self, File};
+use std::fs;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
@@ -53,9 +53,9 @@ pub fn skip_warnings(folder: &Path, named: &[PathBuf]) -> Vec<String> {
 /// Returns the content of a file, as [`load_from`] does.
 ///
 /// # Errors
-/// Fails if the file is unreadable.
+/// Fails if the file is unreadable, or exceeds the parser's limit.
 pub fn load(file: &Path) -> io::Result<Vec<u8>> {
-    load_from(File::open(file)?)
+    load_from(configurator_files::open(file, MAX_BYTES as u64)?)
 }
 
 /// Returns the content of a stream. Stops one byte past the parser's limit, so that the parser refuses an endless stream.

@@ -61,7 +61,7 @@ impl Source {
             let found = api.get_opt(name).await?;
             return Ok(found.map(|secret| {
                 let data = secret.data.unwrap_or_default().into_iter();
-                let data = data.map(|(key, value)| (key, String::from_utf8(value.0).ok()));
+                let data = data.map(|(key, value)| (key, text_of(&value.0)));
                 (secret.metadata.resource_version, data.collect())
             }));
         }
@@ -69,9 +69,10 @@ impl Source {
         let found = api.get_opt(name).await?;
         Ok(found.map(|map| {
             let data = map.data.unwrap_or_default().into_iter();
-            let data = data.map(|(key, value)| (key, Some(value)));
-            let binary = map.binary_data.unwrap_or_default().into_keys();
-            let binary = binary.map(|key| (key, None));
+            let data = data.map(|(key, value)| (key, text_of(value.as_bytes())));
+            let binary = map.binary_data.unwrap_or_default().into_iter();
+            // kubectl stores a file in UTF-16 here.
+            let binary = binary.map(|(key, value)| (key, text_of(&value.0)));
             (map.metadata.resource_version, data.chain(binary).collect())
         }))
     }
@@ -103,6 +104,10 @@ impl Source {
         });
         versions.boxed()
     }
+}
+
+fn text_of(value: &[u8]) -> Option<String> {
+    String::from_utf8(configurator_files::to_utf8(value)).ok()
 }
 
 /// The resource version of an object, and its values. A value is `None` if it is not UTF-8.

@@ -85,7 +85,7 @@ pub fn build(
     tool::run(&mut command, &mut |line| progress(Progress::Output(line)))?;
     for file in missing {
         let core = work.join("target").join(TARGET).join("release").join(file);
-        let core = fs::read(&core).map_err(BuildError::file("read", &core))?;
+        let core = component::read(&core)?;
         let encoded = component::encode(&core, Imports::Nothing).map_err(|message| {
             let subject = package_of(file);
             BuildError::Component { subject, message }

@@ -93,7 +93,7 @@ pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, Bu
         .arg(&core)
         .current_dir(&folder);
     context.run(&mut command)?;
-    let core = fs::read(&core).map_err(BuildError::file("read", &core))?;
+    let core = component::read(&core)?;
     let component = component::encode(&core, imports(&core));
     let header = folder
         .join(&manifest.sdk)

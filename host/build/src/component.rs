@@ -1,6 +1,5 @@
 //! Encodes a core module as a component, checks its imports, and embeds its metadata.
 
-use std::fs;
 use std::path::Path;
 
 use wasm_metadata::{AddMetadata, AddMetadataField, Revision, Source, Version};
@@ -157,10 +156,16 @@ impl Metadata {
 /// # Errors
 /// Fails if it cannot write the file.
 pub fn write(path: &Path, bytes: &[u8]) -> Result<(), BuildError> {
-    if fs::read(path).is_ok_and(|old| old == bytes) {
+    if read(path).is_ok_and(|old| old == bytes) {
         return Ok(());
     }
     configurator_files::write(path, bytes).map_err(BuildError::file("write", path))
+}
+
+/// Reads a file that a compiler or an earlier build wrote.
+pub(crate) fn read(path: &Path) -> Result<Vec<u8>, BuildError> {
+    const MAX_BYTES: u64 = 1 << 30;
+    configurator_files::read(path, MAX_BYTES).map_err(BuildError::file("read", path))
 }
 
 #[cfg(test)]

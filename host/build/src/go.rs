@@ -156,7 +156,7 @@ pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, Bu
         .env("GOWORK", context.work.join("go/go.work"))
         .env("GOFLAGS", "");
     context.run(&mut command)?;
-    let core = fs::read(&core).map_err(BuildError::file("read", &core))?;
+    let core = component::read(&core)?;
     let mut core = snapshot(context, &name, core)?;
     let component = wit_component::embed_component_metadata(
         &mut core,

@@ -85,7 +85,7 @@ pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, Bu
         .arg(&output)
         .current_dir(&folder);
     context.run(&mut command)?;
-    let component = fs::read(&output).map_err(BuildError::file("read", &output))?;
+    let component = component::read(&output)?;
     component::check(&component, Imports::Wasi)
         .map_err(|message| context.component_error(&manifest.name, message))?;
     Ok(CompilerOutput {
@@ -157,7 +157,7 @@ fn write_script(modules: &Path) -> Result<PathBuf, BuildError> {
     let folder = modules.join(".cache/configurator");
     fs::create_dir_all(&folder).map_err(BuildError::file("create", &folder))?;
     let path = folder.join("componentize.mjs");
-    if !fs::read(&path).is_ok_and(|old| old == SCRIPT.as_bytes()) {
+    if !component::read(&path).is_ok_and(|old| old == SCRIPT.as_bytes()) {
         configurator_files::write(&path, SCRIPT).map_err(BuildError::file("write", &path))?;
     }
     Ok(path)

@@ -205,7 +205,7 @@ pub(crate) fn write_if_changed(path: &Path, content: &[u8]) -> Result<(), BuildE
     if let Some(parent) = path.parent() {
         fs::create_dir_all(parent).map_err(BuildError::file("create", parent))?;
     }
-    if !fs::read(path).is_ok_and(|old| old == content) {
+    if !component::read(path).is_ok_and(|old| old == content) {
         configurator_files::write(path, content).map_err(BuildError::file("write", path))?;
     }
     Ok(())

@@ -2,7 +2,6 @@
 
 mod immortal;
 
-use std::fs;
 use std::path::PathBuf;
 use std::process::Command;
 
@@ -114,7 +113,7 @@ pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, Bu
         command.env("VIRTUAL_ENV", venv);
     }
     context.run(&mut command)?;
-    let component = fs::read(&output).map_err(BuildError::file("read", &output))?;
+    let component = component::read(&output)?;
     component::check(&component, Imports::Wasi)
         .map_err(|message| context.component_error(&project.name, message))?;
     let component = immortal::immortalize(&component)

@@ -1,6 +1,5 @@
 //! Builds a Rust module from a crate with the library type `cdylib`.
 
-use std::fs;
 use std::path::PathBuf;
 
 use serde::Deserialize;
@@ -75,7 +74,7 @@ pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, Bu
             "the crate produces no WebAssembly file: under [lib], set crate-type = [\"cdylib\"]",
         )
     })?;
-    let core = fs::read(&core).map_err(BuildError::file("read", &core))?;
+    let core = component::read(&core)?;
     let component = component::encode(&core, Imports::Nothing);
     Ok(CompilerOutput {
         component: component.map_err(|message| context.component_error(&package.name, message))?,

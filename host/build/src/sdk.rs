@@ -1,6 +1,5 @@
 //! Finds the version of the SDK that a module uses. The version is empty if the search finds nothing.
 
-use std::fs;
 use std::path::{Path, PathBuf};
 
 use serde::Deserialize;
@@ -25,7 +24,7 @@ struct Package {
 /// Returns the SDK version from the lock file of a crate, or of its enclosing workspace.
 pub(crate) fn version_from_lock_file(folder: &Path) -> String {
     let mut locks = folder.ancestors().map(|folder| folder.join("Cargo.lock"));
-    let lock = locks.find_map(|path| fs::read_to_string(path).ok());
+    let lock = locks.find_map(|path| configurator_files::read_text(path).ok());
     let lock = lock.and_then(|text| toml::from_str::<Lock>(&text).ok());
     let locked = lock.into_iter().flat_map(|lock| lock.package);
     let mut matching = locked.filter(|package| package.name == NAME);
@@ -38,7 +37,7 @@ pub(crate) fn version_from_lock_file(folder: &Path) -> String {
 /// Returns the version from the first of these manifests that exists and describes the SDK.
 pub(crate) fn version_from_manifests(manifests: impl IntoIterator<Item = PathBuf>) -> String {
     let packages = manifests.into_iter().filter_map(|path| {
-        let text = fs::read(path).ok()?;
+        let text = configurator_files::read_utf8(path).ok()?;
         serde_json::from_slice::<Package>(&text).ok()
     });
     let mut matching = packages.filter(|package| package.name == NAME);
@@ -54,7 +53,7 @@ pub(crate) fn version_from_sources(
     prefix: &str,
 ) -> String {
     let declared = files.into_iter().find_map(|path| {
-        let text = fs::read_to_string(path).ok()?;
+        let text = configurator_files::read_text(path).ok()?;
         let line = text.lines().find_map(|line| line.strip_prefix(prefix))?;
         let mut parts = line.split('"');
         let version = parts.nth(1)?;

@@ -18,7 +18,7 @@ pub fn write(data_dir: &Path, output: Option<&Path>) -> anyhow::Result<ExitCode>
         "no host has served the API from {folder} yet; start one with `configurator run --data-dir {folder} --listen 127.0.0.1:0`",
         folder = data_dir.display()
     );
-    let text = std::fs::read_to_string(&file)
+    let text = configurator_files::read_text(&file)
         .with_context(|| format!("cannot read {}", file.display()))?;
     match output {
         Some(output) => write_private(output, &text)?,

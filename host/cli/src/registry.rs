@@ -220,7 +220,10 @@ fn registry(reference: &Reference, access: &Access) -> anyhow::Result<Registry> 
 
 fn signing_key(file: &Path) -> anyhow::Result<SigningKey> {
     let password = std::env::var("COSIGN_PASSWORD").unwrap_or_default();
-    let key = SigningKey::from_pem(&read(file)?, &password);
+    let pem = read(file)?;
+    // cosign keeps a byte order mark when it encrypts a key.
+    let key = SigningKey::from_pem(&pem, configurator_files::without_mark(&password))
+        .or_else(|_| SigningKey::from_pem(&pem, &password));
     key.with_context(|| file.display().to_string())
 }
 

@@ -169,7 +169,7 @@ pub fn add_to_module(module: &Path) -> Result<()> {
 fn prepend_comment(file: &Path, module: &str, kind: FileKind) -> Result<()> {
     let schema = format!("{module}/{FOLDER}/{}", kind.file_name());
     let comment = format!("# yaml-language-server: $schema={schema}\n");
-    fs::read_to_string(file)
+    configurator_files::read_text(file)
         .and_then(|text| configurator_files::write(file, comment + text.as_str()))
         .with_context(|| format!("cannot write {}", file.display()))
 }

@@ -182,8 +182,8 @@ pub fn sharding(settings: &Settings, default_namespace: &str) -> Option<Sharding
 
 /// Returns the name of the computer or Pod, converted to a valid Kubernetes name.
 pub fn default_host_name() -> String {
-    let name = std::env::var("HOSTNAME")
-        .or_else(|_| std::fs::read_to_string("/etc/hostname"))
+    let name = configurator_files::variable("HOSTNAME")
+        .or_else(|| configurator_files::read_text("/etc/hostname").ok())
         .unwrap_or_default();
     let plain = |letter: char| match letter.to_ascii_lowercase() {
         letter @ ('a'..='z' | '0'..='9') => letter,

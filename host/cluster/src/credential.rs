@@ -97,7 +97,7 @@ fn read_token(file: &str) -> Result<HeaderValue, AccessError> {
 
 /// Returns the header value for a token. `origin` names the token's source in an error.
 pub(crate) fn bearer(token: &str, origin: &str) -> Result<HeaderValue, AccessError> {
-    match token.trim_start_matches('\u{feff}').trim() {
+    match configurator_files::without_mark(token).trim() {
         "" => Err(AccessError::new(format!(
             "the token from {origin} is empty"
         ))),

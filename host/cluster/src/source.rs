@@ -32,13 +32,15 @@ impl ConfigSource {
     pub fn kubeconfig(files: Vec<PathBuf>, context: Option<&str>) -> Result<Self, AccessError> {
         let mut merged = Kubeconfig::default();
         for file in &files {
-            // kube reads without a limit. A pipe must be opened only once.
-            if file.is_file() {
-                configurator_files::open(file, configurator_files::MAX_TEXT).map_err(|error| {
-                    AccessError::caused(format!("cannot read {}", file.display()), &error)
-                })?;
-            }
-            merged = Kubeconfig::read_from(file)
+            let text = configurator_files::read_text(file).map_err(|error| {
+                AccessError::caused(format!("cannot read {}", file.display()), &error)
+            })?;
+            // kube resolves relative paths only if it reads the file itself. A pipe must be read only once.
+            let next = match file.is_file() {
+                true => Kubeconfig::read_from(file),
+                false => Kubeconfig::from_yaml(&text),
+            };
+            merged = next
                 .and_then(|next| merged.merge(next))
                 .map_err(|error| unreadable(file, &error))?;
             merged.current_context.take_if(|name| name.is_empty());

@@ -44,7 +44,10 @@ fn check_size(size: u64, limit: u64) -> io::Result<()> {
     match size > limit {
         true => Err(io::Error::new(
             ErrorKind::FileTooLarge,
-            format!("the file has more than {limit} bytes"),
+            match limit % (1 << 20) {
+                0 => format!("the file has more than {} MiB", limit >> 20),
+                _ => format!("the file has more than {limit} bytes"),
+            },
         )),
         false => Ok(()),
     }
@@ -87,6 +90,18 @@ pub fn to_utf8(bytes: &[u8]) -> Vec<u8> {
         text.extend_from_slice(line.strip_prefix("\u{feff}".as_bytes()).unwrap_or(line));
     }
     text
+}
+
+/// Returns a text without its byte order mark.
+#[must_use]
+pub fn without_mark(text: &str) -> &str {
+    text.trim_start_matches('\u{feff}')
+}
+
+/// Returns an environment variable that is UTF-8 and not empty. Drops the byte order mark of a value that came from a file or a Secret.
+#[must_use]
+pub fn variable(name: &str) -> Option<String> {
+    Some(without_mark(&std::env::var(name).ok()?).to_owned()).filter(|value| !value.is_empty())
 }
 
 #[cfg(test)]

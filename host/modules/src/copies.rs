@@ -91,7 +91,8 @@ impl ModuleCopies {
     #[must_use]
     pub fn get(&self, digest: &str) -> Option<ModuleBytes> {
         let path = self.path(digest, MODULE_SUFFIX)?;
-        let bytes = ModuleBytes::from(fs::read(&path).ok()?);
+        let bytes =
+            ModuleBytes::from(configurator_files::read(&path, crate::MAX_MODULE_SIZE).ok()?);
         if bytes.digest().to_string() != digest {
             tracing::warn!(path = %path.display(), "removing a damaged module copy");
             let _ = fs::remove_file(&path);
@@ -120,7 +121,7 @@ impl ModuleCopies {
     #[must_use]
     pub fn record<R: DeserializeOwned>(&self, name: &str) -> Option<R> {
         let path = self.record_path(name)?;
-        let record = serde_json::from_slice(&fs::read(&path).ok()?).ok()?;
+        let record = serde_json::from_slice(&configurator_files::read_utf8(&path).ok()?).ok()?;
         touch(&path);
         Some(record)
     }
@@ -133,7 +134,7 @@ impl ModuleCopies {
         let Ok(text) = serde_json::to_vec(record) else {
             return;
         };
-        if fs::read(&path).is_ok_and(|old| old == text) {
+        if configurator_files::read_utf8(&path).is_ok_and(|old| old == text) {
             return touch(&path);
         }
         let stored = self.write(&path, &text).and_then(|()| self.evict_records());

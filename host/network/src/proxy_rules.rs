@@ -7,11 +7,8 @@ use ipnet::IpNet;
 /// Returns the value of an environment variable, or else of its twin in lower case.
 #[must_use]
 pub fn variable(name: &str) -> Option<String> {
-    let names = [name.to_owned(), name.to_lowercase()];
-    names
-        .iter()
-        .flat_map(std::env::var)
-        .find(|value| !value.is_empty())
+    configurator_files::variable(name)
+        .or_else(|| configurator_files::variable(&name.to_lowercase()))
 }
 
 /// Returns whether the server is on loopback, or matches an entry of `NO_PROXY`. An invalid entry matches nothing.

@@ -102,7 +102,7 @@ impl Index {
             path: folder.to_owned(),
             reason: error.to_string(),
         })?;
-        let text = fs::read_to_string(folder.join(INDEX)).unwrap_or_default();
+        let text = configurator_files::read_text(folder.join(INDEX)).unwrap_or_default();
         let listed = text
             .lines()
             .filter_map(|line| serde_json::from_str::<IndexEntry>(line).ok());

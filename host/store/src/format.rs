@@ -50,7 +50,7 @@ pub enum FormatError {
 /// Fails if the version is newer than [`VERSION`], or is not a number.
 pub fn check(marker: &str, place: &str) -> Result<(), FormatError> {
     let place = place.to_owned();
-    match marker.trim().parse() {
+    match configurator_files::without_mark(marker).trim().parse() {
         Ok(1..=VERSION) => Ok(()),
         Ok(0) | Err(_) => Err(FormatError::Malformed { place }),
         Ok(found) => Err(FormatError::Newer { place, found }),
@@ -63,7 +63,7 @@ pub fn check(marker: &str, place: &str) -> Result<(), FormatError> {
 /// Fails if the marker is unreadable, or [`check`] refuses it.
 pub fn check_folder(folder: &Path) -> Result<(), FormatError> {
     let path = folder.join(MARKER);
-    match std::fs::read_to_string(&path) {
+    match configurator_files::read_text(&path) {
         Ok(marker) => check(&marker, &format!("the folder {}", folder.display())),
         // This includes an inaccessible folder, which the caller reports when it opens the data.
         Err(_) if !path.exists() => Ok(()),

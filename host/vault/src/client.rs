@@ -378,7 +378,7 @@ impl Client {
 
 /// Returns the proxy that the `vault` command would use. Its own variables apply to every address, regardless of `NO_PROXY`.
 fn environment_proxy() -> Result<Proxy, VaultError> {
-    let variable = |name: &str| std::env::var(name).ok().filter(|url| !url.is_empty());
+    let variable = configurator_files::variable;
     match variable("VAULT_PROXY_ADDR").or_else(|| variable("VAULT_HTTP_PROXY")) {
         Some(url) => Proxy::all(proxy::resolving_remotely(&url))
             .map_err(|error| VaultError::Client(error.without_url())),

@@ -109,6 +109,36 @@ fn the_program_prints_in_one_place() {
 }
 
 #[test]
+fn only_the_listed_files_read_without_the_shared_limits_and_decoder() {
+    // Use `configurator_files`. The others read from the kernel or a child process, set their own limit, or need the exact bytes.
+    check(
+        &["host"],
+        r"fs::read\b|read_to_(string|end)|_pem_file|pem_file_iter|env::vars?\b|\{feff\}",
+        expect![[r#"
+            host/background/src/memory.rs
+            host/background/src/platform.rs
+            host/background/src/priority.rs
+            host/build/src/tool.rs
+            host/cli/src/registry.rs
+            host/cluster/src/login/exec.rs
+            host/files/src/reading.rs
+            host/guest/src/compiler.rs
+            host/modules/src/directory.rs
+            host/src/manifest_files.rs
+            host/yaml/src/stream.rs"#]],
+    );
+}
+
+#[test]
+fn every_parser_of_pem_drops_byte_order_marks() {
+    for (path, text) in sources("host") {
+        let code = joined_code(&text);
+        let parses = code.contains("pem_slice") || code.contains("pem_bundle");
+        assert!(!parses || code.contains("configurator_files::"), "{path}");
+    }
+}
+
+#[test]
 fn only_the_listed_files_open_a_file_for_writing() {
     // Use `configurator_files`. The others take a lock, or manage a folder or a format with its own rules for links, syncs and leftovers.
     check(
@@ -502,7 +532,7 @@ fn crates_depend_on_each_other_as_the_diagram_shows() {
         host/schema:
         host/simulator: apiserver core files guest host store yaml
         host/sinks: background cluster core files network store
-        host/store:
+        host/store: files
         host/tasks: core
         host/vault: core files network sinks store tasks
         host/yaml:

@@ -19,7 +19,7 @@ pub fn merge(mut settings: Figment, ignored: &[String]) -> Figment {
             let setting = name.replace("__", ".");
             settings = settings.merge(Serialized::default(
                 &setting,
-                value(&schema, &setting, &text),
+                value(&schema, &setting, configurator_files::without_mark(&text)),
             ));
         }
     }

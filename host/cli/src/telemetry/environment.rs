@@ -92,7 +92,7 @@ pub fn service_name() -> String {
 
 /// Reads a variable. An empty one counts as unset.
 pub fn variable(name: &str) -> Option<String> {
-    std::env::var(name).ok().filter(|value| !value.is_empty())
+    configurator_files::variable(name)
 }
 
 #[cfg(test)]

@@ -21,7 +21,8 @@ pub(super) fn save(
 ) -> Result<(), AccessError> {
     let (files, user) = source.user_entry();
     let edited = |file: &Path| {
-        let mut kubeconfig: Value = configurator_yaml::from_slice(&fs::read(file).ok()?).ok()?;
+        let mut kubeconfig: Value =
+            configurator_yaml::from_slice(&configurator_files::read_utf8(file).ok()?).ok()?;
         let users = kubeconfig.get_mut("users")?.as_array_mut()?;
         let entry = users
             .iter_mut()

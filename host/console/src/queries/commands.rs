@@ -98,6 +98,6 @@ pub(crate) async fn current_user(client: &Client) -> String {
     let user = review
         .ok()
         .and_then(|review| review.status?.user_info?.username);
-    let shell = || std::env::var("USER").unwrap_or_else(|_| "unknown".to_owned());
+    let shell = || configurator_files::variable("USER").unwrap_or_else(|| "unknown".to_owned());
     user.unwrap_or_else(shell)
 }

@@ -60,7 +60,7 @@ impl SealingKey {
     /// Fails if the text is not 32 bytes in Base64.
     pub fn from_text(text: &str, origin: &str) -> Result<Self, KeyError> {
         STANDARD
-            .decode(text.trim_start_matches('\u{feff}').trim())
+            .decode(configurator_files::without_mark(text).trim())
             .ok()
             .and_then(|bytes| <[u8; 32]>::try_from(bytes).ok())
             .map(|bytes| Self(bytes.into()))
