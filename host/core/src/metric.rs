@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use serde::Deserialize;
 use serde_json::Value;
 
-use crate::handler::HandlerOutput;
 use crate::request::{ExtensionRequest, ObjectRef, Operation, Request};
 
-const EXTENSION: &str = "configurator.dev/metrics";
+/// The name of the reserved extension.
+pub const EXTENSION: &str = "configurator.dev/metrics";
 const MAX_NAME: usize = 64;
 const MAX_LABELS: usize = 8;
 const MAX_BUCKETS: usize = 32;
@@ -52,8 +52,8 @@ struct Body {
 }
 
 /// Moves the samples among the requests of an output to `samples`, of which at most `limit` count. No sample fails the output.
-pub(crate) fn extract(output: &mut HandlerOutput, samples: &mut Vec<Sample>, limit: usize) {
-    output.requests.resource_requests.retain(|request| {
+pub fn extract(requests: &mut Vec<Request>, samples: &mut Vec<Sample>, limit: usize) {
+    requests.retain(|request| {
         let Some(report) = report_of(request) else {
             return true;
         };
@@ -74,7 +74,7 @@ pub(crate) fn extract(output: &mut HandlerOutput, samples: &mut Vec<Sample>, lim
     });
 }
 
-fn report_of(request: &Request) -> Option<&ExtensionRequest> {
+pub(crate) fn report_of(request: &Request) -> Option<&ExtensionRequest> {
     match &request.operation {
         Operation::Extension(report) if report.extension == EXTENSION => Some(report),
         _ => None,

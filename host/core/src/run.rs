@@ -429,7 +429,7 @@ impl Run {
         now: Timestamp,
     ) -> Step {
         let is_suspended = result.as_ref().is_ok_and(crate::rounds::is_suspension);
-        self.rounds.take_if(|_| !is_suspended);
+        let rounds = self.rounds.take_if(|_| !is_suspended);
         if let Ok(HandlerOutput {
             outcome: Outcome::Failed(_),
             ..
@@ -439,7 +439,12 @@ impl Run {
             self.samples.clear();
         }
         if !is_suspended && let Ok(output) = &mut result {
-            metric::extract(output, &mut self.samples, self.configurator.max_requests);
+            self.samples.extend(rounds.unwrap_or_default().samples);
+            metric::extract(
+                &mut output.requests.resource_requests,
+                &mut self.samples,
+                self.configurator.max_requests,
+            );
         }
         match result {
             Err(fault) => self.on_call_fault(&fault),

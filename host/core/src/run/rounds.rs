@@ -6,6 +6,7 @@ use std::sync::Arc;
 use super::{Run, Step};
 use crate::fault::{Fault, FaultKind};
 use crate::handler::{HandlerInput, HandlerOutput};
+use crate::metric::{self, Sample};
 use crate::output::{self, invalid, unsupported};
 use crate::plan::{self, EarlierSuccesses, Plan, PlannedAction};
 use crate::request::{OnError, Request, Requests, SinkName};
@@ -21,6 +22,8 @@ pub(super) struct Rounds {
     /// True if the latest round has writes instead of reads.
     is_writing: bool,
     answers: Vec<(String, ResultEntry)>,
+    /// The samples of metrics that the handler passed to `send`. They count with its final output.
+    pub(super) samples: Vec<Sample>,
 }
 
 impl Run {
@@ -78,7 +81,7 @@ impl Run {
             )));
         }
         match rounds.is_writing {
-            true => self.plan_writes(requests),
+            true => self.plan_writes(requests, now),
             false => self.plan_reads(requests, now),
         }
     }
@@ -98,28 +101,31 @@ impl Run {
                         .to_owned(),
                 ));
             }
-            step.action = PlannedAction::Keep(RequestResult {
-                request_name: step.request.name.clone(),
-                sink: SinkName::Kubernetes,
-                is_declarative: false,
-                query_objects: Vec::new(),
-                created: now,
-                finished: Some(now),
-                error: None,
-                http_response: None,
-            });
+            step.action = empty_answer(&step.request, SinkName::Kubernetes, now);
         }
         Ok(plan)
     }
 
-    fn plan_writes(&self, writes: Vec<Request>) -> Result<Plan, Fault> {
+    fn plan_writes(&mut self, writes: Vec<Request>, now: Timestamp) -> Result<Plan, Fault> {
         let keys = self.keys();
         let rules = self.output_rules(&keys);
         if self.pipeline.is_some() || rules.is_once {
             return Err(unsupported("`send` is not valid in a pipeline or in a node with `once`; return the request in the output".to_owned()));
         }
         output::check_parallel(&writes, rules)?;
-        self.plan_parallel(writes, &self.successes)
+        let mut plan = self.plan_parallel(writes, &self.successes)?;
+        let samples = &mut self.rounds.get_or_insert_default().samples;
+        for step in &mut plan.steps {
+            if metric::report_of(&step.request).is_some() {
+                metric::extract(
+                    &mut vec![step.request.clone()],
+                    samples,
+                    self.configurator.max_requests,
+                );
+                step.action = empty_answer(&step.request, SinkName::Extension, now);
+            }
+        }
+        Ok(plan)
     }
 
     fn plan_parallel(
@@ -176,4 +182,18 @@ impl Run {
         let phase = self.phase().to_owned();
         self.applied.retain(|_, applied_by| *applied_by != phase);
     }
+}
+
+/// Returns the action for a request that succeeds without reaching its sink.
+fn empty_answer(request: &Request, sink: SinkName, now: Timestamp) -> PlannedAction {
+    PlannedAction::Keep(RequestResult {
+        request_name: request.name.clone(),
+        sink,
+        is_declarative: false,
+        query_objects: Vec::new(),
+        created: now,
+        finished: Some(now),
+        error: None,
+        http_response: None,
+    })
 }

@@ -211,3 +211,23 @@ fn a_single_handler_requeues_with_a_delay_except_in_a_deletion() {
     };
     check_fails(Harness::of(deletion, again(delay)), "cannot be requeued");
 }
+
+#[test]
+fn a_sample_in_a_round_counts_once_and_fails_nothing() {
+    let sample = |(name, target): (&str, &str)| {
+        let report = crate::request::ExtensionRequest {
+            extension: crate::metric::EXTENSION.into(),
+            verb: "remove".into(),
+            target: target.into(),
+            body: None,
+        };
+        send(Request::new(name, Operation::Extension(report)))
+    };
+    let mut harness = harness(phases(&["root"]), [("a", "valid"), ("b", "\n")].map(sample));
+    assert_eq!(harness.run_to_end(), Finish::Succeeded, "{}", harness.text);
+    let samples = harness.run.take_samples().into_iter();
+    assert_eq!(
+        Vec::from_iter(samples.map(|sample| sample.violation.is_some())),
+        [false, true]
+    );
+}

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use configurator_core::document::Document;
 use configurator_core::request as req;
 
 use super::super::bindings::configurator::handler::requests as wit_requests;
@@ -139,11 +140,20 @@ impl Reader {
                 })?,
             }),
             Wit::Extension(request) => req::Operation::Extension(req::ExtensionRequest {
+                body: match request.extension == configurator_core::metric::EXTENSION {
+                    // C prints `nan`, for example. The core drops and reports a sample whose body is `null`.
+                    true => self.optional_text(request.body)?.and_then(|text| {
+                        Document::parse(text)
+                            .ok()
+                            .or_else(|| Document::of(&()).ok())
+                    }),
+                    false => self.optional_json(request.body, || {
+                        format!("request {request_name:?}: body")
+                    })?,
+                },
                 extension: self.text(request.extension)?,
                 verb: self.text(request.verb)?,
                 target: self.text(request.target)?,
-                body: self
-                    .optional_json(request.body, || format!("request {request_name:?}: body"))?,
             }),
         })
     }
