@@ -209,19 +209,38 @@ fn normalized(header: &str) -> String {
 /// Returns whether no common server reads a segment of the path as `..`.
 fn stays_below(path: &str) -> bool {
     let mut path = path.to_owned();
-    for _ in 0..MAX_DECODINGS {
-        let Ok(decoded) = percent_decode_str(&path).decode_utf8() else {
+    for count in 0..MAX_DECODINGS {
+        let Some(decoded) = decoded(&path, count > 0) else {
             return false;
         };
         if decoded == path {
             // URL parsers drop tabs and trailing spaces, and servlet containers drop the part after `;`.
             let mut segments = path.split(['/', '\\', ';', '?', '#']);
-            return !path.contains(char::is_control)
-                && !segments.any(|segment| segment.trim() == "..");
+            return !segments.any(|segment| segment.trim() == "..");
         }
-        path = decoded.into_owned();
+        path = decoded;
     }
     false
+}
+
+/// Decodes a path once. A repeated decoding makes a stray byte of a literal `%`, as in `50%25ab`. The result omits such a byte, as a
+/// lenient server may, unless it could end the path or start an overlong form of `.` or `/`.
+fn decoded(path: &str, is_repeated: bool) -> Option<String> {
+    let bytes = Vec::from_iter(percent_decode_str(path));
+    if !is_repeated {
+        return String::from_utf8(bytes)
+            .ok()
+            .filter(|text| !text.contains(char::is_control));
+    }
+    let is_overlong = |pair: &[u8]| {
+        matches!(
+            pair,
+            [0xc0 | 0xc1, _] | [0xe0 | 0xf0 | 0xf8 | 0xfc, 0x80 | 0x81]
+        )
+    };
+    let text = String::from_iter(bytes.utf8_chunks().map(|chunk| chunk.valid()));
+    let is_safe = !bytes.windows(2).any(is_overlong) && !text.contains(['\0', '\r', '\n']);
+    is_safe.then(|| text.replace(char::is_control, ""))
 }
 
 #[cfg(test)]
@@ -282,6 +301,8 @@ mod tests {
             ("/a%2Fb/c..d", "a%2Fb/c..d"),
             ("//other.example", "/other.example"),
             ("/100%25", "100%25"),
+            ("/tags/50%25ab", "tags/50%25ab"),
+            ("/5%2510/%25face", "5%2510/%25face"),
         ] {
             let authorized = check(&get(rest), &rules("shop")).unwrap();
             assert_eq!(
@@ -306,6 +327,12 @@ mod tests {
             "/.. ",
             "/..%00",
             "/%c0%ae%c0%ae",
+            "/%25c0%25ae%25c0%25ae",
+            "/%25e0%2580%25ae.",
+            "/.%25ff.",
+            "/.%2509.",
+            "/..%2500a",
+            "/%25ab/%252e%252e",
             "/..?a",
             "2",
             ":1/",

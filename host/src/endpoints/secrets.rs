@@ -160,18 +160,51 @@ impl Secrets {
                     ));
                 }
                 let pair = format!("{user}:{password}");
-                // Some APIs take a token as the user name, with an empty or dummy password.
-                let token = if password.len() < MIN_LENGTH {
-                    user
-                } else {
-                    password
-                };
+                let mut confidential = vec![pair.clone(), password.to_owned()];
+                confidential.extend(is_token(user, password).then(|| user.to_owned()));
                 Ok((
                     "authorization",
                     format!("Basic {}", STANDARD.encode(&pair)),
-                    vec![pair, token.to_owned()],
+                    confidential,
                 ))
             }
+        }
+    }
+}
+
+/// Returns whether a user name is confidential. Some APIs take a token there, with an empty or dummy password.
+fn is_token(user: &str, password: &str) -> bool {
+    const MIN_TOKEN: usize = 16;
+    let is_word = |part: &str| {
+        let word = part.trim_end_matches(char::is_numeric);
+        part.len() < MIN_TOKEN
+            && part.len() - word.len() <= 3
+            && word.chars().skip(1).all(char::is_lowercase)
+    };
+    match password {
+        "" | "x-oauth-basic" | "api_token" => true,
+        "x" | "X" if user.len() >= MIN_TOKEN => true,
+        _ => password.len() < MIN_LENGTH && !user.split(['-', '_', '.', '@']).all(is_word),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_user_name_is_confidential_only_as_a_token() {
+        for (user, password, expected) in [
+            ("monitoring", "x", false),
+            ("Prometheus-reader01@example.org", "admin", false),
+            ("k3Jd8sLq0ZpX", "a long password", false),
+            ("k3Jd8sLq0ZpX", "none", true),
+            ("9f86d081-884c-7d65", "-", true),
+            ("k3Jd8sLq0ZpX", "x-oauth-basic", true),
+            ("correct-horse-battery", "X", true),
+            ("monitoring", "", true),
+        ] {
+            assert_eq!(is_token(user, password), expected, "{user}:{password}");
         }
     }
 }
