@@ -27,21 +27,27 @@ pub struct Policy {
 pub fn read(file: &Path) -> anyhow::Result<Policy> {
     let bytes = configurator_host::manifest_files::load(file)
         .with_context(|| format!("cannot read the policy {}", file.display()))?;
-    let invalid = |problem: &dyn std::fmt::Display| {
-        anyhow::anyhow!(
-            "the policy {} does not have the form of spec.capabilities: {problem}",
-            file.display()
-        )
-    };
     let mut value: Value =
-        configurator_yaml::from_slice(&bytes).map_err(|error| invalid(&error))?;
+        configurator_yaml::from_slice(&bytes).map_err(|error| invalid(file, &error))?;
     crate::compat::files::upgrade_policy(file, &mut value);
+    parse(file, value)
+}
+
+fn invalid(file: &Path, problem: &dyn std::fmt::Display) -> anyhow::Error {
+    anyhow::anyhow!(
+        "the policy {} does not have the form of spec.capabilities: {problem}",
+        file.display()
+    )
+}
+
+/// Parses the document of a policy file, in its current form.
+pub(crate) fn parse(file: &Path, mut value: Value) -> anyhow::Result<Policy> {
     let modules = value
         .as_object_mut()
         .and_then(|value| value.remove("modules"));
     let has_nothing_else = modules.is_some() && value == json!({});
     let modules = modules.map(serde_json::from_value).transpose();
-    let modules = modules.map_err(|error| invalid(&format!("modules: {error}")))?;
+    let modules = modules.map_err(|error| invalid(file, &format!("modules: {error}")))?;
     let modules = modules.unwrap_or_default();
     if has_nothing_else {
         return Ok(Policy {
@@ -52,10 +58,10 @@ pub fn read(file: &Path) -> anyhow::Result<Policy> {
     // A misspelled field would allow more than intended.
     let mut manifest = json!({"spec": {"capabilities": value}});
     if let Some(path) = manifests::schema()?.prune(&mut manifest).first() {
-        return Err(invalid(&format!("{path}: unknown field")));
+        return Err(invalid(file, &format!("{path}: unknown field")));
     }
-    let spec = serde_json::from_value(value).map_err(|error| invalid(&error))?;
-    let capabilities = declaration::capabilities(&spec).map_err(|error| invalid(&error))?;
+    let spec = serde_json::from_value(value).map_err(|error| invalid(file, &error))?;
+    let capabilities = declaration::capabilities(&spec).map_err(|error| invalid(file, &error))?;
     Ok(Policy {
         capabilities: Some(capabilities),
         modules,

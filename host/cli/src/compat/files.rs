@@ -118,6 +118,10 @@ fn read(file: &Path) -> Result<Vec<Manifest>> {
                     "a scenario refers to the files around it; pass its path instead of `-`"
                 );
                 Converter::of(&Scenario::read(file)?).document(file, &mut object)?;
+            } else if let Err(error) = crate::policy::parse(input::name(file), object.clone()) {
+                input::warn(format_args!(
+                    "a document without a `kind` counts as a policy, but {error}; check its spelling"
+                ));
             }
         }
         let file = input::name(file).to_owned();

@@ -91,7 +91,8 @@ impl Rules {
         let (kind, version) = (manifest.kind(), text(&manifest.object, "/apiVersion"));
         match self.kinds.get(kind).filter(|_| is_own(manifest)) {
             Some((_, schema)) => unknown_fields(schema, &mut manifest.object.clone()),
-            None if version.starts_with("configurator.dev/")
+            None if version.to_lowercase().starts_with("configurator.")
+                || version.is_empty() && !kind.is_empty()
                 || matches!(kind, "Configurator" | "ClusterConfigurator") =>
             {
                 vec![format!("unknown kind {kind:?} in {version:?}")]
