@@ -236,7 +236,7 @@ async fn apply_crd(client: &Client, object: Value) -> anyhow::Result<()> {
         Err(error) if live.is_some() && is_forbidden(&error) => {
             tracing::warn!(
                 "the cluster's CustomResourceDefinition for {kind} differs from the output of `configurator crds`, and this host lacks \
-                 permission to update it; run `configurator crds | kubectl apply --server-side -f -`"
+                 permission to update it; run `configurator crds | kubectl apply --server-side --force-conflicts -f -`"
             );
             Ok(())
         }

@@ -46,6 +46,13 @@ pub struct RbacArgs {
     /// Namespace of the ServiceAccount.
     #[arg(long, default_value = "configurator")]
     namespace: String,
+    /// Name of the host's ServiceAccount, if it differs from NAME.
+    #[arg(long, value_name = "ACCOUNT")]
+    service_account: Option<String>,
+    /// Give each Configurator its own roles, or its own key of the values. Without this flag, the output replaces the permissions of all
+    /// Configurators.
+    #[arg(long, requires = "files")]
+    separate: bool,
     /// Omit the permission to write the status of watched objects. Use this if no handler returns `statuses`.
     #[arg(long)]
     no_statuses: bool,
@@ -83,16 +90,11 @@ pub fn rbac(args: &RbacArgs) -> anyhow::Result<ExitCode> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()?;
-    let permissions = runtime.block_on(permissions(args))?;
-    let text = match args.output {
-        Format::Manifests => permissions.manifests(&args.name, &args.namespace)?,
-        Format::Values => permissions.values()?,
-    };
-    crate::output::data(&text);
+    crate::output::data(&runtime.block_on(render(args))?);
     Ok(ExitCode::SUCCESS)
 }
 
-async fn permissions(args: &RbacArgs) -> anyhow::Result<AllPermissions> {
+async fn render(args: &RbacArgs) -> anyhow::Result<String> {
     let mut manifests = manifests::read(&args.files)?;
     let flows = manifests::flows(&manifests)?;
     let configurators: Vec<Manifest> = manifests
@@ -103,6 +105,58 @@ async fn permissions(args: &RbacArgs) -> anyhow::Result<AllPermissions> {
         "there is no Configurator in these files"
     );
     let client = discovery_client(&args.connection, manifests).await?;
+    let would_revoke = args.output == Format::Values
+        && !args.separate
+        && !configurators.is_empty()
+        && appends_to_permissions();
+    if would_revoke {
+        crate::input::warn(
+            "a second key `rbac` would replace the permissions in this file, so the output adds to them as with --separate; to remove one of them, write the file again",
+        );
+    }
+    let mut groups = BTreeMap::<_, Vec<_>>::new();
+    if args.separate || would_revoke {
+        for manifest in configurators {
+            let read = manifest
+                .configurator()
+                .with_context(|| manifest.file.display().to_string())?;
+            let owner = match read.metadata.namespace.filter(|name| !name.is_empty()) {
+                Some(namespace) => format!("{namespace}:{}", manifest.name()),
+                None => manifest.name().to_owned(),
+            };
+            groups.entry(Some(owner)).or_default().push(manifest);
+        }
+    } else {
+        groups.insert(None, configurators);
+    }
+    let mut texts = Vec::new();
+    for (owner, configurators) in groups {
+        let all = permissions(args, &client, &flows, configurators).await?;
+        texts.push(match args.output {
+            Format::Manifests => all.manifests(args, owner.as_deref())?,
+            Format::Values => all.values(owner.as_deref())?,
+        });
+    }
+    Ok(texts.join(match args.output {
+        Format::Manifests => "---\n",
+        Format::Values => "",
+    }))
+}
+
+/// Returns whether the standard output is a file that may already have the key `rbac`. Helm silently takes the last of two equal keys.
+fn appends_to_permissions() -> bool {
+    const OUTPUT: &str = "/dev/stdout";
+    let has_key = |text: String| text.lines().any(|line| line.starts_with("rbac:"));
+    std::fs::metadata(OUTPUT).is_ok_and(|file| file.is_file() && file.len() > 0)
+        && configurator_files::read_text(OUTPUT).map_or(true, has_key)
+}
+
+async fn permissions(
+    args: &RbacArgs,
+    client: &Client,
+    flows: &declaration::FlowSet,
+    configurators: Vec<Manifest>,
+) -> anyhow::Result<AllPermissions> {
     let mut all = AllPermissions::default();
     all.host.grant_host(&args.namespace);
     if args.cluster_store {
@@ -116,9 +170,8 @@ async fn permissions(args: &RbacArgs) -> anyhow::Result<AllPermissions> {
         let read = manifest
             .configurator()
             .with_context(|| description.clone())?;
-        let configurator =
-            declaration::check(&read, &flows).with_context(|| description.clone())?;
-        let watched = watched_resource(&client, &configurator.watch)
+        let configurator = declaration::check(&read, flows).with_context(|| description.clone())?;
+        let watched = watched_resource(client, &configurator.watch)
             .await
             .with_context(|| description.clone())?;
         all.host.grant_configurator(&configurator, &watched);
@@ -292,27 +345,31 @@ fn manifests_for(
 }
 
 impl AllPermissions {
-    /// Renders all roles and bindings. `name` and `namespace` identify the host's ServiceAccount.
-    fn manifests(&self, name: &str, namespace: &str) -> anyhow::Result<String> {
+    /// Renders all roles and bindings. `owner` names their Configurator, if they are separate.
+    fn manifests(&self, args: &RbacArgs, owner: Option<&str>) -> anyhow::Result<String> {
+        let name = &args.name;
+        let suffix = owner
+            .map(|owner| format!(":for:{owner}"))
+            .unwrap_or_default();
         let host = ServiceAccount {
-            namespace: namespace.to_owned(),
-            name: name.to_owned(),
+            namespace: args.namespace.clone(),
+            name: args.service_account.as_ref().unwrap_or(name).clone(),
         };
-        let mut documents = manifests_for(&self.host, name, &host)?;
+        let mut documents = manifests_for(&self.host, &format!("{name}{suffix}"), &host)?;
         documents.extend(manifests_for(
             &self.finalizers,
-            &format!("{name}-finalizers"),
+            &format!("{name}-finalizers{suffix}"),
             &host,
         )?);
         for (account, permissions) in &self.accounts {
-            let name = format!("{name}-{}", account.name);
+            let name = format!("{name}-{}{suffix}", account.name);
             documents.extend(manifests_for(permissions, &name, account)?);
         }
         Ok(format!("{}{}", self.comments(), documents.join("---\n")))
     }
 
     /// Renders the permissions as values for the Helm chart.
-    fn values(&self) -> anyhow::Result<String> {
+    fn values(&self, owner: Option<&str>) -> anyhow::Result<String> {
         let mut rbac = Values {
             finalizers: self
                 .finalizers
@@ -338,12 +395,15 @@ impl AllPermissions {
             let rules = granted.flat_map(merged_rules).collect();
             accounts.or_default().insert(account.name.clone(), rules);
         }
-        let values = BTreeMap::from([("rbac", rbac)]);
-        Ok(format!(
-            "{}{}",
-            self.comments(),
-            configurator_yaml::to_string(&values)?
-        ))
+        let values = match owner {
+            // Helm merges maps with those of the last release, but replaces lists.
+            Some(owner) => configurator_yaml::to_string(&BTreeMap::from([(
+                format!("rbac:for:{owner}"),
+                [rbac],
+            )]))?,
+            None => configurator_yaml::to_string(&BTreeMap::from([("rbac", rbac)]))?,
+        };
+        Ok(format!("{}{values}", self.comments()))
     }
 
     fn comments(&self) -> String {
