@@ -1,7 +1,17 @@
+# The objects are named RELEASE-configurator, or RELEASE if it contains `configurator`. nameOverride replaces that word, and
+# fullnameOverride the whole name. Neither changes a label. Stop the hosts before you rename the objects of a release.
+nameOverride: ""
+fullnameOverride: ""
+# For the Pods and all other objects, except the CRDs. No label overrides app.kubernetes.io/name or app.kubernetes.io/instance.
+commonLabels: {}
+commonAnnotations: {}
+
 image:
   repository: configurator
   # Defaults to the version of the chart.
   tag: ""
+  # A digest such as sha256:… replaces the tag.
+  digest: ""
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
@@ -66,8 +76,8 @@ cache:
   volume: {}
 
 # The permissions that the Configurators need. This command prints them:
-#   configurator rbac --output values --name NAME --namespace NAMESPACE --filename configurators/pod-config
-# NAME is the name of the chart's resources: RELEASE-configurator, or RELEASE if it already contains `configurator`.
+#   configurator rbac --output values --namespace NAMESPACE --filename configurators/pod-config
+# Pass all Configurators at once. With --separate, the command prints a key rbac:for:NAME for each, and the chart adds up these keys.
 rbac:
   # Creates the roles. With the cluster store, they include the host's own permissions. If false, apply the output of
   # `configurator rbac` yourself, with --cluster-store for that store.
@@ -84,8 +94,13 @@ rbac:
 serviceAccount:
   create: true
   name: ""
+  labels: {}
   annotations: {}
 
+# The Service of the metrics.
+service:
+  labels: {}
+  annotations: {}
 metrics:
   port: 9090
 serviceMonitor:
@@ -133,6 +148,9 @@ networkPolicy:
           kubernetes.io/metadata.name: monitoring
   # The TCP ports that the host may reach at any address: the Kubernetes API, etcd and Vault. An empty list leaves only DNS and extraEgress.
   egressPorts: [443, 6443, 2379, 8200]
+  # The resolvers besides the cluster's DNS Pods, such as an ipBlock for NodeLocal DNSCache. null allows port 53 at any address, unless
+  # egressPorts is empty.
+  dnsTo: null
   # Additional egress rules, such as for the hosts of the http sink. Kubernetes reads an empty `to` or `ports` in a rule as "all".
   extraEgress: []
 
@@ -149,12 +167,33 @@ podSecurityContext:
   runAsUser: 65532
   runAsGroup: 65532
   fsGroup: 65532
+# Fields of the container's securityContext. By default, it has a read-only root and no privileges.
+securityContext: {}
 
 nodeSelector: {}
 tolerations: []
 # Overrides the default anti-affinity, which keeps replicas apart.
 affinity: {}
+# An item needs only topologyKey. The defaults are the Pods of the release, maxSkew: 1 and whenUnsatisfiable: ScheduleAnyway.
+topologySpreadConstraints: []
+priorityClassName: ""
+runtimeClassName: ""
+schedulerName: ""
+podLabels: {}
 podAnnotations: {}
+
+# Opens metrics.port and webhooks.port on the node, so each replica needs its own node. See deploy/README.md.
+hostNetwork: false
+# With hostNetwork, the default is ClusterFirstWithHostNet.
+dnsPolicy: ""
+dnsConfig: {}
+hostAliases: []
+
+deploymentAnnotations: {}
+# Overrides the Deployment's strategy. It needs shards.
+strategy: {}
+revisionHistoryLimit: null
+minReadySeconds: null
 
 # Use these to pass the credentials of stores, such as CONFIGURATOR_ETCD__PASSWORD or a file that a setting names.
 extraEnv: []

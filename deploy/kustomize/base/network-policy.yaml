@@ -14,11 +14,8 @@ spec:
       ports:
         - port: metrics
   egress:
-    - to:
-        - namespaceSelector:
-            matchLabels:
-              kubernetes.io/metadata.name: kube-system
-      ports:
+    # No selector matches a resolver on the node or of the cloud.
+    - ports:
         - port: 53
           protocol: UDP
         - port: 53

@@ -1,6 +1,8 @@
 {{- define "configurator.name" -}}
-{{- if contains .Chart.Name .Release.Name }}{{ .Release.Name | trunc 63 | trimSuffix "-" }}
-{{- else }}{{ printf "%s-%s" .Release.Name .Chart.Name | trunc 63 | trimSuffix "-" }}
+{{- $name := .Values.nameOverride | default .Chart.Name }}
+{{- if .Values.fullnameOverride }}{{ .Values.fullnameOverride | trunc 63 | trimSuffix "-" }}
+{{- else if contains $name .Release.Name }}{{ .Release.Name | trunc 63 | trimSuffix "-" }}
+{{- else }}{{ printf "%s-%s" .Release.Name $name | trunc 63 | trimSuffix "-" }}
 {{- end }}
 {{- end }}
 
@@ -19,15 +21,27 @@
 {{- .Values.serviceAccount.name | default (include "configurator.name" .) }}
 {{- end }}
 
+{{- /* No value changes these labels. A selector is immutable, and commands find the Pods by the first. */ -}}
 {{- define "configurator.selector" -}}
 app.kubernetes.io/name: {{ .Chart.Name | quote }}
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end }}
 
-{{- define "configurator.labels" -}}
-{{ include "configurator.selector" . }}
-app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
-app.kubernetes.io/managed-by: {{ .Release.Service }}
+{{- /* The labels and annotations of an object. Takes the root, and then any maps with its own `labels` and `annotations`. */ -}}
+{{- define "configurator.metadata" -}}
+{{- $root := first . }}
+{{- $standard := dict "app.kubernetes.io/version" $root.Chart.AppVersion "app.kubernetes.io/managed-by" $root.Release.Service }}
+{{- $common := dict "labels" $root.Values.commonLabels "annotations" $root.Values.commonAnnotations }}
+{{- $selector := dict "labels" (include "configurator.selector" $root | fromYaml) }}
+{{- $metadata := dict }}
+{{- range $layer := concat (list (dict "labels" $standard) $common) (rest .) (list $selector) | compact }}
+{{- range $field := list "labels" "annotations" }}
+{{- with index $layer $field | include "configurator.strings" | fromYaml }}
+{{- $_ := mergeOverwrite $metadata (dict $field .) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- toYaml $metadata }}
 {{- end }}
 
 {{- /* The settings file. The chart's own settings override those in the values. */ -}}
@@ -51,6 +65,9 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- $_ := set $settings "admin_socket" "/cache/admin.sock" }}
 {{- if (.Values.webhooks).enabled }}
 {{- $listen := printf "0.0.0.0:%d" (int (.Values.webhooks.port | default 9443)) }}
+{{- if eq $listen $settings.metrics_listen }}
+{{- fail "webhooks.port and metrics.port are equal; change one of them" }}
+{{- end }}
 {{- $webhooks := dict "enabled" true "listen" $listen "name" (include "configurator.webhooks" .) "namespace" .Release.Namespace }}
 {{- if .Values.webhooks.issuerRef }}
 {{- $_ := set $webhooks "certificate_secret" (printf "%s-webhooks-tls" $webhooks.name) }}

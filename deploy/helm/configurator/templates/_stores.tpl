@@ -30,6 +30,9 @@ records in {{ $records }} and secrets in {{ contains "\n[vault]" . | ternary "Va
 {{- $rendered := include "configurator.settings" . }}
 {{- $old := include "configurator.layout" $installed }}
 {{- $new := include "configurator.layout" $rendered }}
+{{- if and .Release.IsUpgrade (not $installed) }}
+{{- include "configurator.checkRename" . }}
+{{- end }}
 {{- if and (eq $old $new) (ne (contains "\n[etcd]" $installed) (contains "\n[etcd]" $rendered)) }}
 {{- if lookup "apps/v1" "Deployment" .Release.Namespace $name | dig "spec" "replicas" 0 }}
 {{- fail "adding or removing etcd moves the fences, so the new hosts could not stop late writes of the running ones; first stop the hosts with replicas: 0" }}
@@ -38,6 +41,23 @@ records in {{ $records }} and secrets in {{ contains "\n[vault]" . | ternary "Va
 {{- if and (ne $old $new) (ne $old (include "configurator.layout" "")) (contains "namespace" (print $old $new)) }}
 {{- if lookup "apps/v1" "Deployment" .Release.Namespace $name | dig "spec" "replicas" 0 }}
 {{- fail (printf "the running hosts keep %s, but these values keep %s; pass the values of the release, or first stop the hosts with replicas: 0 and move the data with `configurator store export` and `import`" $old $new) }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- /* Refuses a new name for the objects of a release while its hosts run, or if the new hosts would get an empty volume. */ -}}
+{{- define "configurator.checkRename" -}}
+{{- $selector := include "configurator.selector" . | fromYaml }}
+{{- range (lookup "apps/v1" "Deployment" .Release.Namespace "").items }}
+{{- if and (deepEqual .spec.selector.matchLabels $selector) (ne .metadata.name (include "configurator.name" $)) }}
+{{- if .spec.replicas }}
+{{- fail (printf "these values rename the Deployment %s and its Leases; first stop the hosts with replicas: 0" .metadata.name) }}
+{{- end }}
+{{- range .spec.template.spec.volumes }}
+{{- if and (eq .name "data") .persistentVolumeClaim ($.Values.persistence).enabled (not ($.Values.persistence).existingClaim) }}
+{{- fail (printf "under a new name, the host would get an empty volume; set persistence.existingClaim: %s" .persistentVolumeClaim.claimName) }}
+{{- end }}
+{{- end }}
 {{- end }}
 {{- end }}
 {{- end }}

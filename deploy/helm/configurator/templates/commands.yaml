@@ -5,8 +5,7 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
   name: {{ printf "%s-commands" (include "configurator.name" .) | quote }}
-  labels:
-    {{- include "configurator.labels" . | nindent 4 }}
+  {{- include "configurator.metadata" (list $) | nindent 2 }}
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -27,8 +26,7 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: {{ printf "%s-commands" (include "configurator.name" .) | quote }}
-  labels:
-    {{- include "configurator.labels" . | nindent 4 }}
+  {{- include "configurator.metadata" (list $) | nindent 2 }}
 spec:
   policyName: {{ printf "%s-commands" (include "configurator.name" .) | quote }}
   validationActions: [Deny]

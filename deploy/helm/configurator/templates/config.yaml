@@ -4,8 +4,7 @@ kind: ConfigMap
 metadata:
   name: {{ include "configurator.name" . | quote }}
   namespace: {{ .Release.Namespace | quote }}
-  labels:
-    {{- include "configurator.labels" . | nindent 4 }}
+  {{- include "configurator.metadata" (list $) | nindent 2 }}
 data:
   config.toml: |
     {{- include "configurator.settings" . | nindent 4 }}

@@ -5,9 +5,7 @@ kind: ConfigMap
 metadata:
   name: {{ printf "%s-dashboard" (include "configurator.name" .) | quote }}
   namespace: {{ $options.namespace | default .Release.Namespace | quote }}
-  labels:
-    {{- include "configurator.labels" . | nindent 4 }}
-    {{- include "configurator.strings" ($options.labels | default (dict "grafana_dashboard" "1")) | trim | nindent 4 }}
+  {{- include "configurator.metadata" (list $ (dict "labels" ($options.labels | default (dict "grafana_dashboard" "1")))) | nindent 2 }}
 data:
   configurator.json: |
     {{- .Files.Get "files/dashboard.json" | trim | nindent 4 }}

@@ -3,14 +3,30 @@ kind: Deployment
 metadata:
   name: {{ include "configurator.name" . | quote }}
   namespace: {{ .Release.Namespace | quote }}
-  labels:
-    {{- include "configurator.labels" . | nindent 4 }}
+  {{- include "configurator.metadata" (list $ (dict "annotations" .Values.deploymentAnnotations)) | nindent 2 }}
 spec:
   replicas: {{ .Values.replicas }}
-  {{- if include "configurator.clusterStore" . }}
+  {{- range $field, $value := pick .Values "revisionHistoryLimit" "minReadySeconds" }}
+  {{- if not (kindIs "invalid" $value) }}
+  {{ $field }}: {{ int $value }}
+  {{- end }}
+  {{- end }}
+  {{- $isSharded := and .Values.shards (not (.Values.persistence).enabled) }}
+  {{- if and .Values.strategy (not $isSharded) }}
+  {{- fail "without shards, only one host may run at a time; remove strategy" }}
+  {{- else if .Values.strategy }}
+  strategy:
+    {{- toYaml .Values.strategy | nindent 4 }}
+  {{- else if or (include "configurator.clusterStore" .) .Values.hostNetwork (not $isSharded) }}
   {{- $installed := lookup "apps/v1" "Deployment" .Release.Namespace (include "configurator.name" .) }}
   strategy:
-    {{- if and .Values.shards (not (.Values.persistence).enabled) }}
+    {{- if or (and $isSharded .Values.hostNetwork) (not (include "configurator.clusterStore" .)) }}
+    # An additional Pod may find no node whose ports are free. Without shards, it would process the same objects.
+    type: RollingUpdate
+    rollingUpdate:
+      maxSurge: 0
+      maxUnavailable: 1
+    {{- else if $isSharded }}
     # These are the defaults. Helm must own the fields to remove them when it switches to Recreate.
     type: RollingUpdate
     rollingUpdate:
@@ -32,15 +48,30 @@ spec:
       {{- include "configurator.selector" . | nindent 6 }}
   template:
     metadata:
-      labels:
-        {{- include "configurator.labels" . | nindent 8 }}
-      annotations:
-        # The host reads its settings and its policy only when it starts.
-        checksum/config: {{ print (include "configurator.settings" .) (toYaml .Values.policy) | sha256sum | quote }}
-        {{- with .Values.podAnnotations }}
-        {{- include "configurator.strings" . | trim | nindent 8 }}
-        {{- end }}
+      {{- /* The host reads its settings and its policy only when it starts. */}}
+      {{- $checksum := dict "checksum/config" (print (include "configurator.settings" .) (toYaml .Values.policy) | sha256sum) }}
+      {{- $own := dict "labels" .Values.podLabels "annotations" .Values.podAnnotations }}
+      {{- include "configurator.metadata" (list $ (dict "annotations" $checksum) $own) | nindent 6 }}
     spec:
+      {{- $pod := pick .Values "priorityClassName" "runtimeClassName" "schedulerName" "hostNetwork" "hostAliases" "dnsPolicy" "dnsConfig" }}
+      {{- if and .Values.hostNetwork (not .Values.dnsPolicy) }}
+      {{- $_ := set $pod "dnsPolicy" "ClusterFirstWithHostNet" }}
+      {{- end }}
+      {{- range $field, $value := $pod }}
+      {{- if $value }}
+      {{- dict $field $value | toYaml | nindent 6 }}
+      {{- end }}
+      {{- end }}
+      {{- with .Values.topologySpreadConstraints }}
+      topologySpreadConstraints:
+        {{- range . }}
+        {{- $defaults := dict "maxSkew" 1 "whenUnsatisfiable" "ScheduleAnyway" }}
+        {{- if not (hasKey . "labelSelector") }}
+        {{- $_ := set $defaults "labelSelector" (dict "matchLabels" (include "configurator.selector" $ | fromYaml)) }}
+        {{- end }}
+        {{- mergeOverwrite $defaults . | list | toYaml | nindent 8 }}
+        {{- end }}
+      {{- end }}
       serviceAccountName: {{ include "configurator.serviceAccount" . | quote }}
       automountServiceAccountToken: true
       enableServiceLinks: false
@@ -82,7 +113,8 @@ spec:
         {{- end }}
       containers:
         - name: configurator
-          image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
+          {{- $version := empty .Values.image.digest | ternary (print ":" (.Values.image.tag | default .Chart.AppVersion)) (print "@" .Values.image.digest) }}
+          image: {{ print .Values.image.repository $version | quote }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           args:
             - run
@@ -131,11 +163,8 @@ spec:
             {{- toYaml . | nindent 12 }}
           {{- end }}
           securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop:
-                - ALL
+            {{- $restricted := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
+            {{- mergeOverwrite $restricted (.Values.securityContext | default dict) | toYaml | nindent 12 }}
           volumeMounts:
             - name: config
               mountPath: /config

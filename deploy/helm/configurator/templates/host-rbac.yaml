@@ -62,7 +62,7 @@
 {{- $kind := empty .namespace | ternary "ClusterRole" "Role" }}
 {{- /* No name of a ServiceAccount has a colon, so these names differ from those in rbac.yaml. */}}
 {{- $name := printf "%s:%s" (include "configurator.name" $) .name }}
-{{- $metadata := merge (dict "name" $name "labels" (include "configurator.labels" $ | fromYaml)) (pick . "namespace") }}
+{{- $metadata := merge (dict "name" $name) (include "configurator.metadata" (list $) | fromYaml) (pick . "namespace") }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: {{ $kind }}

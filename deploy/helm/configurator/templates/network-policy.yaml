@@ -4,8 +4,7 @@ kind: NetworkPolicy
 metadata:
   name: {{ include "configurator.name" . | quote }}
   namespace: {{ .Release.Namespace | quote }}
-  labels:
-    {{- include "configurator.labels" . | nindent 4 }}
+  {{- include "configurator.metadata" (list $) | nindent 2 }}
 spec:
   podSelector:
     matchLabels:
@@ -50,6 +49,19 @@ spec:
           protocol: UDP
         - port: 5353
           protocol: TCP
+    {{- /* No selector matches a resolver on the node or of the cloud, and its address depends on the cluster. */}}
+    {{- $resolvers := .Values.networkPolicy.dnsTo }}
+    {{- if or $resolvers (and (kindIs "invalid" $resolvers) .Values.networkPolicy.egressPorts) }}
+    - ports:
+        - port: 53
+          protocol: UDP
+        - port: 53
+          protocol: TCP
+      {{- with $resolvers }}
+      to:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+    {{- end }}
     {{- /* A rule without ports would allow all traffic. */}}
     {{- with .Values.networkPolicy.egressPorts }}
     - ports:

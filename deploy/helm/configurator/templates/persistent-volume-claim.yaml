@@ -4,10 +4,7 @@ kind: PersistentVolumeClaim
 metadata:
   name: {{ include "configurator.name" . | quote }}
   namespace: {{ .Release.Namespace | quote }}
-  labels:
-    {{- include "configurator.labels" . | nindent 4 }}
-  annotations:
-    helm.sh/resource-policy: keep
+  {{- include "configurator.metadata" (list $ (dict "annotations" (dict "helm.sh/resource-policy" "keep"))) | nindent 2 }}
 spec:
   accessModes:
     - ReadWriteOnce

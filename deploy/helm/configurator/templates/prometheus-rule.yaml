@@ -28,11 +28,7 @@ kind: PrometheusRule
 metadata:
   name: {{ include "configurator.name" . | quote }}
   namespace: {{ .Release.Namespace | quote }}
-  labels:
-    {{- include "configurator.labels" . | nindent 4 }}
-    {{- with $options.labels }}
-    {{- include "configurator.strings" . | trim | nindent 4 }}
-    {{- end }}
+  {{- include "configurator.metadata" (list $ $options) | nindent 2 }}
 spec:
   groups:
     - name: {{ $group.name }}

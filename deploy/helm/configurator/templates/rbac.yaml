@@ -1,14 +1,34 @@
+{{- /* Adds the rules of the second map to the first, in place. */}}
+{{- define "configurator.addRules" }}
+{{- $all := first . }}
+{{- range $key, $value := last . }}
+{{- if kindIs "map" $value }}
+{{- $_ := set $all $key (get $all $key | default dict) }}
+{{- include "configurator.addRules" (list (get $all $key) $value) }}
+{{- else if kindIs "slice" $value }}
+{{- $_ := set $all $key (concat (get $all $key | default list) $value | uniq) }}
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{- if .Values.rbac.create }}
+{{- $rbac := deepCopy .Values.rbac }}
+{{- range $key, $parts := .Values }}
+{{- if hasPrefix "rbac:for:" $key }}
+{{- range $parts }}
+{{- include "configurator.addRules" (list $rbac .) }}
+{{- end }}
+{{- end }}
+{{- end }}
 {{- $name := include "configurator.name" . }}
-{{- range $name, $rules := dict $name .Values.rbac.cluster (printf "%s-finalizers" $name) .Values.rbac.finalizers }}
+{{- range $name, $rules := dict $name $rbac.cluster (printf "%s-finalizers" $name) $rbac.finalizers }}
 {{- with $rules }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: {{ $name | quote }}
-  labels:
-    {{- include "configurator.labels" $ | nindent 4 }}
+  {{- include "configurator.metadata" (list $) | nindent 2 }}
 rules:
   {{- toYaml . | nindent 2 }}
 ---
@@ -16,8 +36,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
   name: {{ $name | quote }}
-  labels:
-    {{- include "configurator.labels" $ | nindent 4 }}
+  {{- include "configurator.metadata" (list $) | nindent 2 }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -28,15 +47,14 @@ subjects:
     namespace: {{ $.Release.Namespace | quote }}
 {{- end }}
 {{- end }}
-{{- range $namespace, $rules := .Values.rbac.namespaces }}
+{{- range $namespace, $rules := $rbac.namespaces }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: {{ $name | quote }}
   namespace: {{ $namespace | quote }}
-  labels:
-    {{- include "configurator.labels" $ | nindent 4 }}
+  {{- include "configurator.metadata" (list $) | nindent 2 }}
 rules:
   {{- toYaml $rules | nindent 2 }}
 ---
@@ -45,8 +63,7 @@ kind: RoleBinding
 metadata:
   name: {{ $name | quote }}
   namespace: {{ $namespace | quote }}
-  labels:
-    {{- include "configurator.labels" $ | nindent 4 }}
+  {{- include "configurator.metadata" (list $) | nindent 2 }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -56,7 +73,7 @@ subjects:
     name: {{ include "configurator.serviceAccount" $ | quote }}
     namespace: {{ $.Release.Namespace | quote }}
 {{- end }}
-{{- range $namespace, $accounts := .Values.rbac.serviceAccounts }}
+{{- range $namespace, $accounts := $rbac.serviceAccounts }}
 {{- range $account, $rules := $accounts }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -64,8 +81,7 @@ kind: Role
 metadata:
   name: {{ printf "%s-%s" $name $account | quote }}
   namespace: {{ $namespace | quote }}
-  labels:
-    {{- include "configurator.labels" $ | nindent 4 }}
+  {{- include "configurator.metadata" (list $) | nindent 2 }}
 rules:
   {{- toYaml $rules | nindent 2 }}
 ---
@@ -74,8 +90,7 @@ kind: RoleBinding
 metadata:
   name: {{ printf "%s-%s" $name $account | quote }}
   namespace: {{ $namespace | quote }}
-  labels:
-    {{- include "configurator.labels" $ | nindent 4 }}
+  {{- include "configurator.metadata" (list $) | nindent 2 }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role

@@ -4,11 +4,7 @@ kind: ServiceMonitor
 metadata:
   name: {{ include "configurator.name" . | quote }}
   namespace: {{ .Release.Namespace | quote }}
-  labels:
-    {{- include "configurator.labels" . | nindent 4 }}
-    {{- with .Values.serviceMonitor.labels }}
-    {{- include "configurator.strings" . | trim | nindent 4 }}
-    {{- end }}
+  {{- include "configurator.metadata" (list $ .Values.serviceMonitor) | nindent 2 }}
 spec:
   selector:
     matchLabels:

@@ -3,8 +3,7 @@ kind: Service
 metadata:
   name: {{ include "configurator.service" . | quote }}
   namespace: {{ .Release.Namespace | quote }}
-  labels:
-    {{- include "configurator.labels" . | nindent 4 }}
+  {{- include "configurator.metadata" (list $ .Values.service) | nindent 2 }}
 spec:
   selector:
     {{- include "configurator.selector" . | nindent 4 }}

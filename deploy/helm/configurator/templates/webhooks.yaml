@@ -1,8 +1,7 @@
 {{- if (.Values.webhooks).enabled }}
 {{- $name := include "configurator.webhooks" . }}
 {{- $service := printf "%s-webhooks" $name }}
-{{- $labels := include "configurator.labels" . | fromYaml }}
-{{- $metadata := dict "name" $service "namespace" .Release.Namespace "labels" $labels }}
+{{- $metadata := merge (dict "name" $service "namespace" .Release.Namespace) (include "configurator.metadata" (list $) | fromYaml) }}
 apiVersion: v1
 kind: Service
 metadata:
@@ -21,11 +20,8 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: {{ . }}WebhookConfiguration
 metadata:
   name: {{ $name | quote }}
-  labels:
-    {{- toYaml $labels | nindent 4 }}
-  annotations:
-    # AKS would otherwise add selectors, which the hosts would remove again.
-    admissions.enforcer/disabled: "true"
+  # Without the annotation, AKS would add selectors, which the hosts would remove again.
+  {{- include "configurator.metadata" (list $ (dict "annotations" (dict "admissions.enforcer/disabled" "true"))) | nindent 2 }}
 {{- end }}
 ---
 {{- with .Values.webhooks.issuerRef }}
