@@ -417,6 +417,7 @@ pub(crate) fn check_operation(request: &Request, default_namespace: &str) -> Res
                 None => Err(invalid(NO_URL.to_owned())),
             }
         }
+        Operation::Extension(sample) if sample.extension == crate::metric::EXTENSION => Ok(()),
         Operation::Extension(extension) => check_extension(extension),
     }
 }
