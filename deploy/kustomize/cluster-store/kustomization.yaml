@@ -2,9 +2,9 @@
 #
 #   kubectl apply --server-side --kustomize deploy/kustomize/cluster-store
 #
-# rbac.yaml has only the host's own permissions. To add those of your Configurators, run:
+# rbac.yaml has only the host's own permissions. To add those of your Configurators, pass all of them at once:
 #
-#   configurator rbac --cluster-store --filename configurator.yaml > rbac.yaml
+#   configurator rbac --cluster-store --filename first.yaml --filename second.yaml > rbac.yaml
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
