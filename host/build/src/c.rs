@@ -1,6 +1,5 @@
 //! Builds C modules from sources with a `module.toml`.
 
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -214,6 +213,8 @@ fn compiler(context: &BuildContext<'_>) -> Result<(Command, String), BuildError>
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use expect_test::{Expect, expect};
 
     use super::*;
