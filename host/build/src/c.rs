@@ -1,6 +1,5 @@
 //! Builds C modules from sources with a `module.toml`.
 
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -93,7 +92,7 @@ pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, Bu
         .arg(&core)
         .current_dir(&folder);
     context.run(&mut command)?;
-    let core = fs::read(&core).map_err(BuildError::file("read", &core))?;
+    let core = component::read(&core)?;
     let component = component::encode(&core, imports(&core));
     let header = folder
         .join(&manifest.sdk)
@@ -214,6 +213,8 @@ fn compiler(context: &BuildContext<'_>) -> Result<(Command, String), BuildError>
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use expect_test::{Expect, expect};
 
     use super::*;
