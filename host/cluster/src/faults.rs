@@ -39,6 +39,8 @@ struct StatusBodyDetails {
     #[serde(default)]
     name: String,
     #[serde(default)]
+    kind: String,
+    #[serde(default)]
     causes: Vec<StatusBodyCause>,
 }
 
@@ -58,6 +60,7 @@ impl StatusBody {
             reason: status.reason.clone(),
             details: status.details.as_ref().map(|details| StatusBodyDetails {
                 name: details.name.clone(),
+                kind: details.kind.clone(),
                 retry_after_seconds: (details.retry_after_seconds > 0)
                     .then(|| details.retry_after_seconds.into()),
                 causes: details
@@ -80,11 +83,24 @@ impl StatusBody {
 
     /// Returns whether a 404 with this body is about an object. Otherwise the server does not serve the path, and the object may exist.
     pub fn names_object(&self) -> bool {
-        objects::names_object(
-            self.details.as_ref().map(|details| &*details.name),
-            &self.reason,
-            &self.message,
-        )
+        let has_name = self
+            .details
+            .as_ref()
+            .is_some_and(|details| !details.name.is_empty());
+        let is_about_path = self
+            .message
+            .starts_with("the server could not find the requested resource");
+        !self.is_from_webhook() && (has_name || self.reason == "NotFound" && !is_about_path)
+    }
+
+    /// Returns whether a webhook chose the code and the reason. Only the start of the message comes from the server.
+    pub(crate) fn is_from_webhook(&self) -> bool {
+        self.message.starts_with("admission webhook \"")
+    }
+
+    /// Returns the plural of the resource that the error is about, or an empty text.
+    pub(crate) fn resource(&self) -> &str {
+        self.details.as_ref().map_or("", |details| &details.kind)
     }
 
     fn is_terminating(&self) -> bool {
@@ -173,6 +189,7 @@ fn kind_of(status: StatusCode, body: &StatusBody, mutating: bool) -> FaultKind {
         403 if mutating && body.message.ends_with(TERMINATING_CRD) => FaultKind::ResourceMutation,
         401 => FaultKind::ApiServerUnavailable,
         403 => FaultKind::ResourcePermission,
+        404 | 409 if body.is_from_webhook() => refused,
         404 => FaultKind::ResourceNotFound,
         405 | 406 | 415 => FaultKind::UnsupportedResourceOperation,
         409 => FaultKind::ResourceConflict,

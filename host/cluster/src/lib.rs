@@ -11,6 +11,7 @@ pub mod faults;
 pub mod identification;
 pub mod impersonation;
 pub mod objects;
+pub mod race;
 pub mod reserved_secrets;
 
 mod connections;

@@ -162,24 +162,12 @@ pub fn api_for(client: Client, resource: &ApiResource, namespace: &str) -> Api<D
 pub fn if_exists<T>(response: Result<T, kube::Error>) -> Result<Option<T>, kube::Error> {
     match response {
         Err(kube::Error::Api(status))
-            if status.code == 404
-                && names_object(
-                    status.details.as_ref().map(|details| &*details.name),
-                    &status.reason,
-                    &status.message,
-                ) =>
+            if status.code == 404 && crate::faults::StatusBody::of(&status).names_object() =>
         {
             Ok(None)
         }
         response => response.map(Some),
     }
-}
-
-/// Returns whether a 404 with these parts is about an object, as opposed to a path.
-pub(crate) fn names_object(name: Option<&str>, reason: &str, message: &str) -> bool {
-    name.is_some_and(|name| !name.is_empty())
-        || reason == "NotFound"
-            && !message.starts_with("the server could not find the requested resource")
 }
 
 /// Returns the field selector for the object with this name.

@@ -47,6 +47,7 @@ pub(super) async fn write(
     let generation = random::<16>()
         .map_err(|error| Fault::new(FaultKind::ResourceGeneric, error.to_string()))?;
     let generation = format!("{:032x}", u128::from_be_bytes(generation));
+    let mut created = Vec::new();
     for (index, part) in content.chunks(CHUNK_SIZE).enumerate() {
         let labels = [(CLASS, "chunk"), (HEAD, base.name())];
         let annotations = [
@@ -63,10 +64,33 @@ pub(super) async fn write(
             immutable: Some(true),
             ..secret_of(metadata, part)
         };
-        // If the name exists, it comes from an earlier delivery of this request.
-        requests.put(&chunk).await?;
+        match create(requests, &chunk).await {
+            Ok(metadata) => created.push(metadata),
+            Err(fault) => {
+                // No head will point at these chunks, and they may fill the quota. A later sweep removes what remains.
+                for metadata in &created {
+                    if requests.delete(metadata).await.is_err() {
+                        break;
+                    }
+                }
+                return Err(fault);
+            }
+        }
     }
     Ok(generation)
+}
+
+/// Creates a chunk, and succeeds only when the server has shown it.
+async fn create(requests: &Requests, chunk: &Secret) -> Result<ObjectMeta, Fault> {
+    if let Some(metadata) = requests.put(chunk).await? {
+        return Ok(metadata);
+    }
+    // The name is random, so only an earlier delivery of this request can have taken it.
+    let name = chunk.name_any();
+    requests.get_metadata(&name).await?.ok_or_else(|| {
+        let message = format!("the API refused the Secret {}/{name} as a duplicate, but does not have it; the stored value is unchanged", requests.namespace());
+        Fault::new(FaultKind::ResourceMutation, message)
+    })
 }
 
 /// Appends the chunks of a head to its content. Returns `None` if one is missing.

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use configurator_cluster::objects::{describe_error, if_exists, next_page};
+use configurator_cluster::race::Race;
 use configurator_core::fault::{Fault, FaultKind};
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
@@ -14,6 +15,10 @@ use kube::{Api, Client, ResourceExt as _};
 const TIMEOUT: Duration = Duration::from_secs(30);
 /// The number of Secrets in one page of a list.
 const PAGE_SIZE: u32 = 250;
+/// The number of times that the store repeats a write after a 409 of admission. A busy ResourceQuota causes those.
+const MAX_RESENDS: usize = 3;
+/// The races that a write of a known version can lose.
+const OUTDATED: [Race; 2] = [Race::Changed, Race::Deleted];
 
 pub(super) struct Requests {
     api: Api<Secret>,
@@ -72,28 +77,30 @@ impl Requests {
         Ok(all)
     }
 
-    /// Replaces the version that a Secret names, or creates a Secret without a version. Returns `None` after a conflict.
+    /// Replaces the version that a Secret names, or creates a Secret without a version. Returns `None` if another write came first.
     pub(super) async fn put(&self, secret: &Secret) -> Result<Option<ObjectMeta>, Fault> {
         let (name, params) = (secret.name_any(), PostParams::default());
-        let (verb, request) = match secret.metadata.resource_version {
-            // A 404 for a new Secret means that the namespace is missing.
-            None => (
-                "create",
-                self.api
-                    .create(&params, secret)
-                    .map(|created| created.map(Some))
-                    .boxed(),
-            ),
-            Some(_) => (
-                "update",
-                self.api
-                    .replace(&name, &params, secret)
-                    .map(if_exists)
-                    .boxed(),
-            ),
+        let is_new = secret.metadata.resource_version.is_none();
+        let request = async {
+            let mut resends = 0;
+            loop {
+                // A 404 for a new Secret means that the namespace is missing.
+                let response = match is_new {
+                    true => unless_lost(self.api.create(&params, secret).await, &[Race::Created]),
+                    false => unless_lost(self.api.replace(&name, &params, secret).await, &OUTDATED),
+                };
+                match response {
+                    Err(kube::Error::Api(status))
+                        if status.code == 409 && resends < MAX_RESENDS =>
+                    {
+                        resends += 1
+                    }
+                    response => return response,
+                }
+            }
         };
         let written = self
-            .send(verb, request.map(unless_conflict).boxed())
+            .send(if is_new { "create" } else { "update" }, request.boxed())
             .await?;
         Ok(written.map(|secret| secret.metadata))
     }
@@ -110,7 +117,9 @@ impl Requests {
         let deleted = self
             .send(
                 "delete",
-                request.map(if_exists).map(unless_conflict).boxed(),
+                request
+                    .map(|response| unless_lost(response, &OUTDATED))
+                    .boxed(),
             )
             .await?;
         Ok(deleted.is_some())
@@ -142,9 +151,12 @@ fn first_page(selector: &str) -> ListParams {
     ListParams::default().labels(selector).limit(PAGE_SIZE)
 }
 
-fn unless_conflict<T>(response: kube::Result<Option<T>>) -> kube::Result<Option<T>> {
+/// Returns `None` for a write that has lost one of these races.
+fn unless_lost<T>(response: kube::Result<T>, races: &[Race]) -> kube::Result<Option<T>> {
     match response {
-        Err(kube::Error::Api(status)) if status.code == 409 => Ok(None),
-        response => response,
+        Err(error) if Race::of(&error, "secrets").is_some_and(|race| races.contains(&race)) => {
+            Ok(None)
+        }
+        response => response.map(Some),
     }
 }

@@ -4,6 +4,7 @@ use configurator_background::owners::Owner;
 use configurator_cluster::faults::{classify, is_mismatch};
 use configurator_cluster::identification::identify;
 use configurator_cluster::impersonation::impersonate;
+use configurator_cluster::race::Race;
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::field;
@@ -22,8 +23,6 @@ use super::versions::version_of;
 use super::{KubernetesSink, document, generic, metadata, requested_part};
 use crate::response_budget::{MAX_RESPONSE_SIZE, ResponseReservation};
 
-/// The reason that a server reports for an object that already exists.
-const ALREADY_EXISTS: &str = "AlreadyExists";
 /// The text that replaces the server's message about an object that the handler may not read.
 const WITHHELD_MESSAGE: &str =
     "the server's message is withheld, because no rule grants `get` on the object";
@@ -50,14 +49,12 @@ pub(super) struct Sender<'a> {
 /// An unsuccessful response.
 struct Refusal {
     fault: Fault,
-    /// The server's reason, such as `AlreadyExists`.
-    reason: String,
+    race: Option<Race>,
 }
 
 impl From<Fault> for Refusal {
     fn from(fault: Fault) -> Self {
-        let reason = String::new();
-        Self { fault, reason }
+        Self { fault, race: None }
     }
 }
 
@@ -178,7 +175,7 @@ impl Sender<'_> {
         }
         match self.send().await {
             Ok(body) => self.write_response(body).await,
-            Err(refusal) if keeps_existing && refusal.reason == ALREADY_EXISTS => {
+            Err(refusal) if keeps_existing && refusal.race == Some(Race::Created) => {
                 match self.may_read {
                     true => self.get().await,
                     false => self.existing(),
@@ -340,7 +337,11 @@ impl Sender<'_> {
             &parts.headers,
             &status_body,
         );
-        let is_unknown_path = parts.status == StatusCode::NOT_FOUND
+        let race = Race::of_response(parts.status.as_u16(), &status_body, &self.request().plural);
+        if is_mutating && fault.kind == FaultKind::ResourceConflict && race.is_none() {
+            fault.kind = FaultKind::ResourceMutation;
+        }
+        let is_unknown_path = fault.kind == FaultKind::ResourceNotFound
             && (verb == KubernetesVerb::List || !status_body.names_object());
         if is_unknown_path {
             self.note_unserved(&fault);
@@ -368,10 +369,7 @@ impl Sender<'_> {
                 ),
             };
         }
-        Err(Refusal {
-            fault,
-            reason: status_body.reason,
-        })
+        Err(Refusal { fault, race })
     }
 }
 

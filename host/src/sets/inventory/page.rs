@@ -16,6 +16,7 @@ use serde_json::json;
 
 use super::InventoryStore;
 use crate::cluster::faults::fault_of;
+use crate::cluster::race::Race;
 use crate::objects::{WrittenObject, hash};
 use crate::resource::object_set::{ObjectSet, ObjectSetSpec};
 use crate::seal::StateKey;
@@ -237,7 +238,7 @@ impl InventoryStore {
         let name = &page.object_set.name;
         let description = format!("the ObjectSet {}", page.object_set);
         let is_not_found =
-            |error: &kube::Error| matches!(error, kube::Error::Api(status) if status.code == 404);
+            |error: &kube::Error| Race::of(error, "objectsets") == Some(Race::Deleted);
         let patch = json!({"metadata": {
             "uid": page.uid,
             "resourceVersion": page.resource_version,
