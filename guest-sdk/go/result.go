@@ -176,8 +176,11 @@ func (r *RequestResult) Succeeded() error {
 
 // Object parses the first document of the response. It returns an error if the request failed or the response has no document. If the
 // object may be absent, use [RequestResult.Found].
+//
+// It also returns an error if the host has withheld the content, because no rule grants get. A struct with only the identity and the version
+// is always readable.
 func (r *RequestResult) Object(into any) error {
-	text, err := r.ObjectJSON()
+	text, err := r.first(into)
 	if err != nil {
 		return err
 	}
@@ -185,20 +188,26 @@ func (r *RequestResult) Object(into any) error {
 }
 
 // ObjectJSON returns the first document of the response. It fails like [RequestResult.Object].
-func (r *RequestResult) ObjectJSON() (JSON, error) {
+func (r *RequestResult) ObjectJSON() (JSON, error) { return r.first(nil) }
+
+func (r *RequestResult) first(reader any) (JSON, error) {
 	if err := r.Succeeded(); err != nil {
 		return "", err
 	}
 	if len(r.QueryObjects) == 0 {
 		return "", Fatal(fmt.Sprintf("the result `%s` has no object", r.RequestName))
 	}
-	return r.QueryObjects[0], nil
+	return r.QueryObjects[0], r.checkWithheld(r.QueryObjects[0], reader)
 }
 
 // Objects returns all documents of the response, one per item of a list. It returns an error if the request failed.
 func (r *RequestResult) Objects() ([]JSON, error) {
 	if err := r.Succeeded(); err != nil {
 		return nil, err
+	}
+	// A transaction may mix values with deletions, which have none.
+	if len(r.QueryObjects) == 1 {
+		return r.QueryObjects, r.checkWithheld(r.QueryObjects[0], nil)
 	}
 	return r.QueryObjects, nil
 }

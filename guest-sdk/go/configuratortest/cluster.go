@@ -25,6 +25,8 @@ type FakeCluster struct {
 	Sent []configurator.Request
 	// Trigger is the reason for the run. It is optional.
 	Trigger configurator.Trigger
+	// WriteOnly answers each write like a host without a rule that grants get: with only an identity.
+	WriteOnly bool
 }
 
 // Response is the status and the JSON body of an HTTP response.
@@ -49,6 +51,7 @@ func (f *FakeCluster) answer(request configurator.Request) (configurator.Request
 		f.Sent = append(f.Sent, request)
 	}
 	sink := configurator.SinkConfigstore
+	withholds := f.WriteOnly && strings.HasPrefix(name, "send#")
 	var found []any
 	switch operation := request.Operation.(type) {
 	case configurator.HTTPOperation:
@@ -60,6 +63,11 @@ func (f *FakeCluster) answer(request configurator.Request) (configurator.Request
 		return Responded(name, response.Status, response.Body), nil
 	case configurator.KubernetesOperation:
 		sink, found = configurator.SinkKubernetes, f.objects(operation)
+		if withholds {
+			version := strings.TrimPrefix(operation.Group+"/"+operation.Version, "/")
+			metadata := map[string]any{"name": operation.Name, "namespace": operation.Namespace, "uid": "uid", "resourceVersion": "1"}
+			found = []any{map[string]any{"apiVersion": version, "kind": operation.Kind, "metadata": metadata}}
+		}
 	case configurator.ExtensionOperation:
 		sink = configurator.SinkKubernetes
 		if member, exists := f.Members[operation.Target]; exists {
@@ -67,20 +75,25 @@ func (f *FakeCluster) answer(request configurator.Request) (configurator.Request
 		}
 	case configurator.SecretOperation:
 		sink = configurator.SinkSecretstore
-		if value, exists := f.Secrets[operation.Name]; exists {
+		if withholds {
+			found = []any{map[string]any{"name": operation.Name, "version": 1}}
+		} else if value, exists := f.Secrets[operation.Name]; exists {
 			found = []any{map[string]any{"name": operation.Name, "version": 1, "value": value}}
 		}
 	case configurator.BasicOperation:
-		found = f.config(operation.Key)
+		found = f.config(operation.Key, withholds)
 	case configurator.TwoLayersOperation:
-		found = f.config(operation.Second + "/" + operation.Third)
+		found = f.config(operation.Second+"/"+operation.Third, withholds)
 	case configurator.ConfigResourceOperation:
-		found = f.config(operation.Namespace + "/" + operation.Name)
+		found = f.config(operation.Namespace+"/"+operation.Name, withholds)
 	}
 	return Answered(name, sink, found...), nil
 }
 
-func (f *FakeCluster) config(key string) []any {
+func (f *FakeCluster) config(key string, withholds bool) []any {
+	if withholds {
+		return []any{map[string]any{"key": key}}
+	}
 	if value, exists := f.Config[key]; exists {
 		return []any{map[string]any{"key": key, "value": value}}
 	}

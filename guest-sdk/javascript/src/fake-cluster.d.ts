@@ -17,6 +17,8 @@ export interface FakeContent {
   input?: Input;
   /** The value of `Cluster.trigger`. */
   trigger?: Trigger;
+  /** Answers each write like a host without a rule that grants `get`: with only an identity. */
+  writeOnly?: boolean;
 }
 
 /** Plain objects that answer the reads of a unit test. A write changes nothing, and appears in `sent`. */

@@ -22,10 +22,13 @@ export class FakeCluster extends Cluster {
  * @param {FakeContent} content
  * @param {Request} request
  */
-function answer({ objects = [], members = {}, config = {}, secrets = {}, responses = {} }, { requestName, operation }) {
+function answer({ objects = [], members = {}, config = {}, secrets = {}, responses = {}, writeOnly }, { requestName, operation }) {
   const fields = /** @type {Record<string, string>} */ (operation.val);
   const key = target(operation)[0].replace(/^\w+ /, '');
   const valuesIn = (/** @type {Record<string, unknown>} */ values) => (Object.hasOwn(values, key) ? [values[key]] : []);
+  if (writeOnly && requestName.startsWith('send#') && !['http', 'extension'].includes(operation.tag)) {
+    return withoutContent(requestName, operation.tag, key, fields);
+  }
   switch (operation.tag) {
     case 'http': {
       const line = `${fields.method} ${fields.url}`;
@@ -45,6 +48,23 @@ function answer({ objects = [], members = {}, config = {}, secrets = {}, respons
     default:
       return Result.answered(requestName, valuesIn(config).map((value) => ({ key, value })), { sink: 'configstore' });
   }
+}
+
+/**
+ * Returns the result of a write without its content.
+ * @param {string} requestName
+ * @param {string} tag
+ * @param {string} key
+ * @param {Record<string, string>} fields
+ */
+function withoutContent(requestName, tag, key, { group, version, kind, namespace, name }) {
+  if (tag === 'kubernetes') {
+    const metadata = { name, namespace, uid: 'uid', resourceVersion: '1' };
+    return Result.answered(requestName, [{ apiVersion: group ? `${group}/${version}` : version, kind, metadata }]);
+  }
+  return tag === 'secret'
+    ? Result.answered(requestName, [{ name: key, version: 1 }], { sink: 'secretstore' })
+    : Result.answered(requestName, [{ key }], { sink: 'configstore' });
 }
 
 /**

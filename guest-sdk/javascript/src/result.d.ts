@@ -64,7 +64,7 @@ export class Result<T = any> {
   succeeded(): this;
   /**
    * Returns the first document of the response. Throws like `succeeded`, or with a fatal error if the response has no document. See also
-   * `found`.
+   * `found`. If the host has withheld the content because no rule grants `get`, reading that content throws.
    */
   readonly object: T;
   /** Returns the first document of the response as text. Throws like `object`. */

@@ -1,5 +1,6 @@
 import { Json, text } from './document.js';
 import { HandlerError } from './error.js';
+import { guardWithheld } from './withheld.js';
 
 /** The response of an HTTP endpoint. */
 export class HttpResponse {
@@ -97,7 +98,7 @@ export class Result {
 
   /** Returns all documents of the response: one for each item of a list. Throws like `succeeded`. */
   get objects() {
-    this.#objects ??= this.objectsJson.map((one) => one.value);
+    this.#objects ??= this.objectsJson.map((one) => guardWithheld(this, one.value));
     return this.#objects;
   }
 

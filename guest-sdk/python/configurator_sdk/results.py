@@ -4,7 +4,7 @@ from collections.abc import Iterable
 from functools import cached_property
 from typing import Any
 
-from . import document, wire
+from . import _withheld, document, wire
 from .document import Json
 from .errors import HandlerError
 from .wire import ErrorKind, RequestError, RequestSink
@@ -82,9 +82,9 @@ class Result:
     @cached_property
     def object(self) -> Any:
         """Returns the first document of the response. Raises like `succeeded`, or with a fatal error if the response has no document. See
-        also `found`.
+        also `found`. If the host has withheld the content because no rule grants `get`, reading that content raises an error.
         """
-        return document.value(self.object_json)
+        return _withheld.guard(self.name, self.sink, document.value(self.object_json))
 
     @property
     def object_json(self) -> Json:
@@ -97,7 +97,7 @@ class Result:
     @cached_property
     def objects(self) -> list[Any]:
         """Returns all documents of the response: one for each item of a list. Raises like `succeeded`."""
-        return [document.value(one) for one in self.objects_json]
+        return [_withheld.guard(self.name, self.sink, document.value(one)) for one in self.objects_json]
 
     @property
     def objects_json(self) -> list[Json]:

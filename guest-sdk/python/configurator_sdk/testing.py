@@ -24,6 +24,7 @@ class FakeCluster(Cluster):
     - `members`, `config`, `secrets`: objects and values by name.
     - `responses`: a status and a body for each request, such as `GET https://example.org/users/ada`.
     - `trigger`: the reason for the run.
+    - `write_only`: answers each write like a host without a rule that grants `get`, with only an identity.
     """
 
     def __init__(
@@ -36,12 +37,14 @@ class FakeCluster(Cluster):
         responses: Mapping[str, tuple[int, Any]] | None = None,
         input: Input | None = None,
         trigger: Trigger | None = None,
+        write_only: bool = False,
     ) -> None:
         super().__init__(input or Input.of())
         if trigger:
             self.input = Input(self.input._wire)
             self.input.triggers = [trigger]
         self._objects = [Object(one) for one in objects]
+        self._write_only = write_only
         self._responses = responses or {}
         self._documents = {
             **{f"member {entry}": one for entry, one in (members or {}).items()},
@@ -56,13 +59,21 @@ class FakeCluster(Cluster):
             if key not in self._responses:
                 raise HandlerError(f"the fake cluster has no response to `{key}`", fatal=True)
             return Result.responded(name, *self._responses[key])
+        withholds = self._write_only and name.startswith("send#")
         if isinstance(operation, wire.KubernetesResourceRequest):
+            if withholds:
+                version = f"{operation.group}/{operation.version}".lstrip("/")
+                metadata = {"name": operation.name, "namespace": operation.namespace, "uid": "uid", "resourceVersion": "1"}
+                return Result.answered(name, {"apiVersion": version, "kind": operation.kind, "metadata": metadata})
             if operation.verb in (wire.KubernetesVerb.GET, wire.KubernetesVerb.LIST):
                 return Result.answered(name, *(_reduced(operation, one) for one in self._objects if _matches(operation, one)))
             return Result.answered(name, *([document.Json(operation.resource_body)] if operation.resource_body else []))
         label, _ = _read_name.target(request.operation)
         found = [self._documents[label]] if label in self._documents else []
-        return Result.answered(name, *found, sink=_SINKS[label.split()[0]])
+        store, _, key = label.partition(" ")
+        if withholds and store != "member":
+            found = [{"name": key, "version": 1} if store == "secret" else {"key": key}]
+        return Result.answered(name, *found, sink=_SINKS[store])
 
 
 def _reduced(read: wire.KubernetesResourceRequest, found: Object) -> Mapping[str, Any]:

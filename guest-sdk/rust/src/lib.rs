@@ -137,6 +137,7 @@ mod json;
 pub mod log;
 mod text;
 pub mod webhook;
+mod withheld;
 
 #[cfg(target_arch = "wasm32")]
 mod panic_hook;

@@ -4,6 +4,7 @@ use serde::Deserialize;
 
 use crate::{
     ErrorKind, HandlerError, HttpResponse, Json, RequestError, RequestResult, RequestSink, json,
+    withheld,
 };
 
 impl RequestResult {
@@ -12,9 +13,12 @@ impl RequestResult {
     /// # Errors
     /// Returns the request's error if it failed. That error is fatal unless a retry may help. Fails fatally if the response has no document,
     /// or the document is not a `T`. If the object may be absent, use [`RequestResult::found`].
+    ///
+    /// Also fails fatally if the host has withheld the content, because no rule grants `get`. A struct with only the identity and the
+    /// version is always readable.
     pub fn object<'a, T: Deserialize<'a>>(&'a self) -> Result<T, HandlerError> {
         json::read(
-            self.object_json()?,
+            self.first(withheld::fields_of::<T>())?,
             &format!("the result `{}`", self.request_name),
         )
     }
@@ -24,13 +28,17 @@ impl RequestResult {
     /// # Errors
     /// Fails like [`RequestResult::object`].
     pub fn object_json(&self) -> Result<&str, HandlerError> {
+        self.first(None)
+    }
+
+    /// Returns the first document for a reader of these fields.
+    fn first(&self, fields: Option<&[&str]>) -> Result<&str, HandlerError> {
         self.succeeded()?;
-        self.query_objects
-            .first()
-            .map(String::as_str)
-            .ok_or_else(|| {
-                HandlerError::fatal(format!("the result `{}` has no object", self.request_name))
-            })
+        let text = self.query_objects.first().ok_or_else(|| {
+            HandlerError::fatal(format!("the result `{}` has no object", self.request_name))
+        })?;
+        withheld::check(self, text, fields)?;
+        Ok(text)
     }
 
     /// Parses every document of the response as `T`. A list has one document per item.
@@ -39,6 +47,10 @@ impl RequestResult {
     /// Fails like [`RequestResult::object`], except that a response without documents yields an empty list.
     pub fn objects<'a, T: Deserialize<'a>>(&'a self) -> Result<Vec<T>, HandlerError> {
         self.succeeded()?;
+        // A transaction may mix values with deletions, which have none.
+        if let [only] = self.query_objects.as_slice() {
+            withheld::check(self, only, withheld::fields_of::<T>())?;
+        }
         let description = format!("the result `{}`", self.request_name);
         self.query_objects
             .iter()

@@ -145,9 +145,9 @@ fn authorize_as(
             let target = (!request.plural.is_empty()).then_some(call.request().namespace.as_str());
             check_rules(&|rules| rules.check_kubernetes(&call, verb))
                 .map_err(|fault| with_reach(fault, caller.partition, target))?;
-            let may_read = match request.verb {
-                KubernetesVerb::Get | KubernetesVerb::List => Ok(()),
-                _ => check_rules(&|rules| rules.check_kubernetes(&call, KubernetesVerb::Get)),
+            let may_read = match shows_response(call.request()) {
+                true => Ok(()),
+                false => check_rules(&|rules| rules.check_kubernetes(&call, KubernetesVerb::Get)),
             };
             if call.reads_uid() {
                 may_read.clone()?;
@@ -203,6 +203,23 @@ fn authorize_as(
         namespace: caller.namespace.to_owned(),
         readable,
     })
+}
+
+/// Returns whether the verb of a request covers its response. A TokenRequest stores nothing, and Kubernetes has no `get` for it.
+fn shows_response(request: &KubernetesRequest) -> bool {
+    let resource = (
+        &*request.group,
+        &*request.plural,
+        request.subresource.as_deref(),
+    );
+    matches!(
+        (request.verb, resource),
+        (KubernetesVerb::Get | KubernetesVerb::List, _)
+            | (
+                KubernetesVerb::Create,
+                ("", "serviceaccounts", Some("token"))
+            )
+    )
 }
 
 /// Extends a denial whose missing rule the Configurator cannot declare, because `target` lies outside its `own` namespace. `own` is empty
@@ -305,8 +322,7 @@ impl AuthorizedOperation {
                 };
                 let verb = self.required_verb.unwrap_or(call.request().verb);
                 ceiling.check(|rules| rules.check_kubernetes(call, verb))?;
-                let is_read = matches!(verb, KubernetesVerb::Get | KubernetesVerb::List);
-                if reads_all && !is_read {
+                if reads_all && !shows_response(call.request()) {
                     ceiling.check(|rules| rules.check_kubernetes(call, KubernetesVerb::Get))?;
                 }
             }

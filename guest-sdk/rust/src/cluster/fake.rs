@@ -19,6 +19,7 @@ pub struct FakeCluster {
     /// The members, keys and secrets, by the labels of their reads.
     documents: BTreeMap<String, Json>,
     responses: BTreeMap<String, (u16, Json)>,
+    is_write_only: bool,
 }
 
 impl FakeCluster {
@@ -78,6 +79,12 @@ impl FakeCluster {
         self
     }
 
+    /// Answers each write like a host without a rule that grants `get`: with only an identity.
+    pub fn write_only(mut self) -> FakeCluster {
+        self.is_write_only = true;
+        self
+    }
+
     /// Returns the cluster to pass to the function.
     pub fn build(mut self) -> Cluster {
         let mut input = self
@@ -98,6 +105,12 @@ impl FakeCluster {
 
     fn answer(&self, request: &Request) -> Result<RequestResult, HandlerError> {
         let name = request.request_name.as_str();
+        if self.is_write_only
+            && name.starts_with("send#")
+            && let Some((sink, identity)) = identity_of(&request.operation)
+        {
+            return Ok(RequestResult::answered(name, sink, [identity]));
+        }
         let sink = match &request.operation {
             Operation::Http(http) => {
                 let key = format!("{} {}", http.method, http.url);
@@ -171,6 +184,25 @@ impl FakeCluster {
         }
         Ok(selected)
     }
+}
+
+/// Returns the response to a write without its content.
+fn identity_of(operation: &Operation) -> Option<(RequestSink, Value)> {
+    let (label, _) = read_name::target(operation);
+    let (_, key) = label.split_once(' ').unwrap_or_default();
+    Some(match operation {
+        Operation::Http(_) | Operation::Extension(_) => return None,
+        Operation::Kubernetes(request) => {
+            let version = format!("{}/{}", request.group, request.version);
+            let metadata = json!({"name": request.name, "namespace": request.namespace, "uid": "uid", "resourceVersion": "1"});
+            (
+                RequestSink::Kubernetes,
+                json!({"apiVersion": version.trim_start_matches('/'), "kind": request.kind, "metadata": metadata}),
+            )
+        }
+        Operation::Secret(_) => (RequestSink::Secretstore, json!({"name": key, "version": 1})),
+        _ => (RequestSink::Configstore, json!({"key": key})),
+    })
 }
 
 /// Evaluates a label selector or a field selector.

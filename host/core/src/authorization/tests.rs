@@ -70,6 +70,21 @@ fn the_full_response_is_visible_if_a_rule_grants_get() {
 }
 
 #[test]
+fn only_a_token_request_shows_its_response_without_get() {
+    let response = r#"{"status":{"token":"t"}}"#;
+    for (plural, expected) in [("serviceaccounts", response), ("configmaps", "{}")] {
+        let mut rules = rule(&["*"], &[KubernetesVerb::Create]);
+        rules.kubernetes[0].resources = vec![format!("{plural}/token")];
+        let request = Operation::Kubernetes(KubernetesRequest {
+            plural: plural.into(),
+            subresource: Some("token".into()),
+            ..kubernetes(KubernetesVerb::Create, "x")
+        });
+        assert_eq!(visible_response(&request, &rules, &[response]), expected);
+    }
+}
+
+#[test]
 fn an_apply_with_a_version_precondition_needs_get() {
     let mut request = kubernetes(KubernetesVerb::Apply, "x");
     request.precondition = Some(crate::request::Precondition {

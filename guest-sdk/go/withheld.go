@@ -1,0 +1,66 @@
+package configurator
+
+import (
+	"cmp"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+)
+
+// Returns an error if the host has reduced a document to its identity, because no rule grants get, and the reader expects content. The
+// reader is nil if it takes the text.
+func (r *RequestResult) checkWithheld(document JSON, reader any) error {
+	rule := r.missingRule(document)
+	if rule == "" {
+		return nil
+	}
+	expectsContent := r.Sink != SinkKubernetes || document.At("kind").Text() == "Secret"
+	target := reflect.TypeOf(reader)
+	for target != nil && target.Kind() == reflect.Pointer {
+		target = target.Elem()
+	}
+	if target != nil && target.Kind() == reflect.Struct {
+		expectsContent = slices.ContainsFunc(reflect.VisibleFields(target), holdsContent)
+	}
+	if !expectsContent {
+		return nil
+	}
+	return Fatal(fmt.Sprintf("the content of the result `%s` is withheld: a write returns it only if spec.capabilities allows %s, verbs: [get]}",
+		r.RequestName, rule))
+}
+
+func holdsContent(field reflect.StructField) bool {
+	name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
+	return slices.Contains([]string{"value", "spec", "status", "data", "binarydata"}, strings.ToLower(cmp.Or(name, field.Name)))
+}
+
+// Returns the start of the rule for a document that has only its identity, or else an empty string.
+func (r *RequestResult) missingRule(document JSON) string {
+	text := func(path ...string) string { return document.At(path...).Text() }
+	switch {
+	case strings.HasPrefix(r.RequestName, "read#"):
+	case r.Sink == SinkSecretstore && hasOnly(document.At(), "name", "version") && text("name") != "":
+		return "secretstore: {names: [" + text("name") + "]"
+	case r.Sink == SinkConfigstore && hasOnly(document.At(), "key", "uid") && text("key") != "":
+		return "configstore: {prefixes: [" + text("key") + "]"
+	case r.Sink == SinkKubernetes && hasOnly(document.At(), "apiVersion", "kind", "metadata") &&
+		hasOnly(document.At("metadata"), "name", "namespace", "uid", "resourceVersion"):
+		version, kind, name := text("apiVersion"), text("kind"), text("metadata", "name")
+		isStored := text("metadata", "uid") != "" && text("metadata", "resourceVersion") != ""
+		if version != "" && kind != "" && name != "" && (kind == "Secret" || isStored) {
+			group := version[:max(0, strings.Index(version, "/"))]
+			return fmt.Sprintf("kubernetes: {apiGroups: [%q], resources: [<plural of %s>], names: [%s]", group, kind, name)
+		}
+	}
+	return ""
+}
+
+func hasOnly(object Value, names ...string) bool {
+	for name := range object.Members() {
+		if !slices.Contains(names, name) {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,35 @@
+package configurator_test
+
+import (
+	"strings"
+	"testing"
+
+	configurator "configurator.dev/sdk"
+	"configurator.dev/sdk/configstore"
+	"configurator.dev/sdk/configuratortest"
+	"configurator.dev/sdk/kubernetes"
+	"configurator.dev/sdk/secretstore"
+)
+
+func TestWithheldContentNamesItsRule(t *testing.T) {
+	for rule, write := range map[string]configurator.Operation{
+		"secretstore: {names: [db], verbs: [get]}":          secretstore.Secret("db").Create(),
+		"configstore: {prefixes: [zone], verbs: [get]}":     configstore.Basic("zone").Put("1"),
+		"[<plural of Secret>], names: [web], verbs: [get]}": kubernetes.Secret.Apply("shop", "web", configurator.JSON("{}")),
+	} {
+		fake := configuratortest.FakeCluster{WriteOnly: true}
+		result, err := fake.Cluster().Send("write", write)
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, untyped := result.ObjectJSON()
+		for _, err := range []error{untyped, result.Object(&struct{ Value, Data any }{})} {
+			if err == nil || !strings.HasSuffix(err.Error(), rule) {
+				t.Errorf("want %s, got %v", rule, err)
+			}
+		}
+		if err := result.Object(&struct{ Version, Metadata any }{}); err != nil {
+			t.Error(err)
+		}
+	}
+}
