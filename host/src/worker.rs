@@ -10,6 +10,7 @@ mod events;
 mod failures;
 mod handle;
 mod holds;
+mod inspections;
 mod leftovers;
 mod listing;
 mod machines;
@@ -139,6 +140,7 @@ pub fn start(parts: WorkerParts) -> WorkerHandle {
         lookups: FuturesUnordered::new(),
         head_start_end: None,
         runs: Runs::default(),
+        inspections: inspections::Inspections::default(),
         machines: Machines::default(),
         commands: Commands::new(&parts),
         cleaning: Cleaning::default(),
@@ -188,6 +190,7 @@ struct Worker {
     /// The time at which the reads in progress lose their head start.
     head_start_end: Option<Timestamp>,
     runs: Runs,
+    inspections: inspections::Inspections,
     machines: Machines,
     commands: Commands,
     cleaning: Cleaning,

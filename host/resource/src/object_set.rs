@@ -8,6 +8,8 @@ use kube::{CustomResource, KubeSchema};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::Cause;
+
 /// The maximum number of members that the status of an `ObjectSet` lists.
 pub const MAX_LISTED_MEMBERS: usize = 100;
 
@@ -242,6 +244,12 @@ pub struct ObjectSetStatus {
     /// Entries that are not ready, and members that are pending deletion. The host lists at most 100, with failures first.
     #[serde(default)]
     pub members: Vec<MemberStatus>,
+    /// The cause of the first item that the set waits for. Absent while the set is ready.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cause: Option<Cause>,
+    /// The causes of the items of `members`. An item that is missing here has the cause `Member`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub causes: Vec<MemberCause>,
     /// The conditions: `Ready`, and `Held` while `configurator undo` holds the set at an earlier revision.
     #[serde(default)]
     pub conditions: Vec<SetCondition>,
@@ -264,6 +272,15 @@ pub struct MemberStatus {
     /// The reason for the state.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub reason: String,
+}
+
+/// The cause for which a member is not ready.
+#[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq)]
+pub struct MemberCause {
+    /// The member, as in `members`.
+    pub object: String,
+    /// The cause.
+    pub cause: Cause,
 }
 
 /// A condition of a set.

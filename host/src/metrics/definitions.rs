@@ -100,6 +100,8 @@ define! {
         "Members of desired sets, by state: `ready`, `waiting` until they are ready, `blocked` by others, `failed`, `deleting`.";
     IdleSets: Gauge "idle_sets" []
         "Desired sets that were idle for `sets.idleAfter`. The host keeps only their summaries in memory.";
+    SetUnreadySince: Gauge "set_unready_since_seconds" []
+        "The Unix time since which the longest-unready desired set has not been ready, or 0 if there is none. Suspended sets do not count.";
     Repairs: Counter "set_repairs" []
         "Members that the host repaired after an external change.";
     Contentions: Counter "set_contentions" []

@@ -3,12 +3,20 @@
 //! A *set* consists of the objects, keys and secrets (its *members*) that should exist for one watched object (its *owner*). An *entry*
 //! describes one member.
 
+use std::collections::BTreeMap;
+
+use parking_lot::Mutex;
+
 use super::Series;
 use super::definitions::Metric;
 
 /// The metrics of the sets of one Configurator.
 #[derive(Debug, Default)]
-pub(crate) struct SetMetrics(Series);
+pub(crate) struct SetMetrics {
+    series: Series,
+    /// The number of unready sets, by [`SetCounts::unready_since`].
+    unready: Mutex<BTreeMap<i64, i64>>,
+}
 
 /// A guard that counts a set as idle until the guard is dropped.
 #[derive(Debug)]
@@ -24,7 +32,9 @@ impl Drop for IdleGuard {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct SetCounts {
     /// The state, as in the status of the ObjectSet.
-    pub(crate) state: String,
+    pub(crate) state: &'static str,
+    /// The Unix time at which the set lost its readiness, in seconds.
+    pub(crate) unready_since: Option<i64>,
     pub(crate) members: MemberCounts,
 }
 
@@ -55,15 +65,28 @@ impl MemberCounts {
 
 impl SetMetrics {
     pub(crate) const fn new(series: Series) -> Self {
-        Self(series)
+        Self {
+            series,
+            unready: Mutex::new(BTreeMap::new()),
+        }
     }
 
     /// Replaces the counts of a set in the metrics.
     pub(crate) fn count(&self, before: Option<&SetCounts>, after: Option<&SetCounts>) {
-        let mut table = self.0.table();
+        let mut table = self.series.table();
         for (counts, sign) in [(before, -1), (after, 1)] {
             let Some(counts) = counts else { continue };
-            table.add(Metric::Sets, &[&counts.state], sign);
+            table.add(Metric::Sets, &[counts.state], sign);
+            if let Some(since) = counts.unready_since {
+                let mut unready = self.unready.lock();
+                let oldest =
+                    |unready: &BTreeMap<i64, i64>| unready.keys().next().copied().unwrap_or(0);
+                let before = oldest(&unready);
+                let number = unready.remove(&since).unwrap_or(0) + sign;
+                unready.extend((number > 0).then_some((since, number)));
+                // A difference cannot overwrite the value of the worker that replaces this one.
+                table.add(Metric::SetUnreadySince, &[], oldest(&unready) - before);
+            }
             for (state, number) in counts.members.by_state() {
                 table.add(Metric::Members, &[state], sign * i64::from(number));
             }
@@ -72,22 +95,22 @@ impl SetMetrics {
 
     /// Counts an idle set, for which the host keeps only a summary in memory.
     pub(crate) fn idle(&self) -> IdleGuard {
-        self.0.table().add(Metric::IdleSets, &[], 1);
-        IdleGuard(self.0.clone())
+        self.series.table().add(Metric::IdleSets, &[], 1);
+        IdleGuard(self.series.clone())
     }
 
     /// Counts a change that would have deleted too many members.
     pub(crate) fn prune_refused(&self) {
-        self.0.table().add(Metric::PrunesRefused, &[], 1);
+        self.series.table().add(Metric::PrunesRefused, &[], 1);
     }
 
     /// Counts a member that the host repaired after another writer changed it.
     pub(crate) fn repaired(&self) {
-        self.0.table().add(Metric::Repairs, &[], 1);
+        self.series.table().add(Metric::Repairs, &[], 1);
     }
 
     /// Counts a member that another writer keeps changing.
     pub(crate) fn contention_started(&self) {
-        self.0.table().add(Metric::Contentions, &[], 1);
+        self.series.table().add(Metric::Contentions, &[], 1);
     }
 }

@@ -1,6 +1,7 @@
 //! Takes the run of one object through its phases or through a turn of its machine, and publishes its result.
 
 pub mod driver;
+mod inspection;
 mod marking;
 pub(crate) mod object_status;
 

@@ -28,7 +28,7 @@ use super::live::LiveSet;
 use super::policy::policy_of;
 use super::reconcile::{SetRun, invalid};
 use super::requests::MemberRequests;
-use super::status::UNCONFIRMED;
+use super::states::State;
 use super::stores::StoreRequests;
 use super::turn::Goal;
 use crate::cluster::faults::fault_of;
@@ -278,9 +278,12 @@ impl MemberActions<'_> {
                     _ => &owner.namespace,
                 };
                 let is_ending = extent.include((group, &owner.kind), namespace)
-                    || status.is_some_and(|status| status.state == "Deleting");
+                    || status.is_some_and(|status| State::of(&status) == Some(State::Deleting));
                 // A policy that the owner's field decides may be `KeepVolumes`.
-                let keeps_volumes = !matches!(&*spec.termination_policy, "Delete" | "WipeOut");
+                let keeps_volumes = !matches!(
+                    super::policy::by_name(&spec.termination_policy),
+                    Some(TerminationPolicy::Delete | TerminationPolicy::WipeOut)
+                );
                 let keeps_all = !is_ending
                     || policy_of(&spec.termination_policy, &Value::Null)
                         == TerminationPolicy::DoNotTerminate;
@@ -384,7 +387,8 @@ impl SetRun<'_> {
 
     /// Publishes an Event if the status asks for a new confirmation.
     pub(super) fn report_unconfirmed(self, set: &LiveSet, status: &ObjectSetStatus) {
-        if status.state == UNCONFIRMED && status.waiting_for != set.waiting_for() {
+        if State::of(status) == Some(State::Unconfirmed) && status.waiting_for != set.waiting_for()
+        {
             self.actions()
                 .warn("PruneUnconfirmed", status.waiting_for.clone());
         }

@@ -16,7 +16,7 @@ use super::policy::policy_of;
 use super::pre_terminate::{POLL_INTERVAL, Preparation};
 use super::reconcile::{SetRun, failed};
 use super::registry::{Inbox, TakenSet};
-use super::status::SUSPENDED;
+use super::states::State;
 use super::turn::{Goal, HoldReason};
 use crate::cluster::faults::fault_of;
 use crate::events::HostEvent;
@@ -116,10 +116,7 @@ impl SetRun<'_> {
         };
         self.outlive_namespace(&mut set, &stand_in).await?;
         let was_suspended = HoldReason::of(&object).is_some()
-            || set
-                .stored
-                .status()
-                .is_some_and(|status| status.state == SUSPENDED);
+            || set.stored.status().and_then(State::of) == Some(State::Suspended);
         if was_suspended || policy == TerminationPolicy::DoNotTerminate {
             // Nobody can lift these protections any more.
             self.abandon(

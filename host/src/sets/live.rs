@@ -24,13 +24,17 @@ use serde_json::Value;
 
 use super::corrections::Corrections;
 use super::digests::Digests;
+use super::expectations::readiness_of;
 use super::idle::CompletedInputs;
 use super::inventory::StoredInventory;
 use super::kinds::ServedKind;
 use super::snapshot::{MemberSnapshot, ReadSource, content_hash, is_known};
 use super::status::Revisions;
+use super::waits::Wait;
 use crate::objects::text;
 use crate::readiness::ReadyWhen;
+use crate::redaction::Redactor;
+use crate::resource::Cause;
 use crate::seal::StateKey;
 
 /// The inventory of a set, the observed state of its members, and the entries that a handler last returned.
@@ -62,6 +66,12 @@ pub(crate) struct LiveSet {
     pub(super) delayed_classes: BTreeSet<Box<str>>,
     /// True if the host has seen a Job of this set that Kubernetes deletes after it ends.
     pub(super) has_expiring_jobs: bool,
+    /// The conditions of each member and whether it needs a status, while `desired` is `None`.
+    pub(super) recalled: HashMap<MemberKey, (Conditions, bool)>,
+    /// The cause of each member's rejection.
+    pub(super) causes: HashMap<MemberKey, Cause>,
+    /// The redactor of the run that returned the entries.
+    pub(super) redactor: Option<Arc<Redactor>>,
 }
 
 /// The entries that a handler returned.
@@ -111,24 +121,12 @@ impl CompiledSet {
         let mut entries = Vec::with_capacity(set.len());
         for ((entry, digest), kind) in set.iter().zip(digests.entries).zip(kinds) {
             let entry_error = |error: String| format!("entry {:?}: {error}", entry.name);
-            let default = match &entry.content {
-                Content::Kubernetes(_) => Readiness::Healthy,
-                Content::Config(_) | Content::Secret(_) => Readiness::Exists,
-            };
-            let ready_when = entry.ready_when.as_ref().unwrap_or(&default);
-            let failed_when = entry.failed_when.as_deref();
-            let failed_when = failed_when.map(|source| {
-                let compiled = Condition::compile(source);
-                compiled.map_err(|error| entry_error(format!("`failed-when`: {error}")))
-            });
+            let conditions = Conditions::new(&readiness_of(entry), entry.failed_when.as_deref());
             entries.push(CompiledEntry {
                 digest,
                 earlier_digests: Box::default(),
                 kind,
-                conditions: Conditions {
-                    ready_when: ReadyWhen::new(ready_when).map_err(entry_error)?,
-                    failed_when: failed_when.transpose()?.map(Box::new),
-                },
+                conditions: conditions.map_err(entry_error)?,
             });
         }
         let by_key = checked.graph.entries().iter().enumerate();
@@ -143,6 +141,11 @@ impl CompiledSet {
             key: digests.key,
             entries,
         })
+    }
+
+    /// Returns whether an object of this kind is unhealthy until it has a status.
+    pub(super) fn needs_status(&self, kind: Option<&ServedKind>) -> bool {
+        self.waits_for_status && kind.is_none_or(|kind| kind.has_status)
     }
 
     pub(super) fn digests(&self) -> Digests {
@@ -211,6 +214,9 @@ impl LiveSet {
             survivors: None,
             delayed_classes: BTreeSet::new(),
             has_expiring_jobs: false,
+            recalled: HashMap::new(),
+            causes: HashMap::new(),
+            redactor: None,
         }
     }
 
@@ -241,6 +247,7 @@ impl LiveSet {
             .reserve(desired.entries.len().saturating_sub(self.seen.len()));
         let checked = desired.checked.clone();
         self.desired = Some(desired);
+        self.recalled = HashMap::new();
         for entry in checked
             .graph
             .entries()
@@ -296,11 +303,11 @@ impl LiveSet {
             .desired
             .as_ref()
             .and_then(|desired| desired.entry_of(key));
-        let (differs, health) = match desired {
-            None => (false, Health::Ready),
-            Some((_, desired)) => (is_unwatched || differs, self.health(desired, object, &seen)),
-        };
-        if !differs {
+        let differs = desired.is_some() && (is_unwatched || differs);
+        let (health, wait) = self.health(key, object, &seen);
+        seen.wait = wait;
+        // Without the entries, the host cannot tell whether the content is right.
+        if !differs && self.desired.is_some() {
             seen.settled = Some(content);
         }
         let known = self.members.get_mut(key);
@@ -335,27 +342,40 @@ impl LiveSet {
         has_changed
     }
 
-    fn health(&self, entry: &CompiledEntry, object: &Value, seen: &MemberSnapshot) -> Health {
+    fn health(
+        &self,
+        key: &MemberKey,
+        object: &Value,
+        seen: &MemberSnapshot,
+    ) -> (Health, Option<Wait>) {
+        let rules = match &self.desired {
+            Some(desired) => desired
+                .entry_of(key)
+                .map(|(_, entry)| (&entry.conditions, desired.needs_status(entry.kind.as_ref()))),
+            None => self
+                .recalled
+                .get(key)
+                .map(|(conditions, needs_status)| (conditions, *needs_status)),
+        };
+        let Some((conditions, needs_status)) = rules else {
+            return (Health::Ready, None);
+        };
         let is_delayed = seen
             .unused_class
             .as_ref()
             .is_some_and(|class| self.delayed_classes.contains(class));
-        let lacks_status = self
-            .desired
-            .as_ref()
-            .is_some_and(|desired| desired.waits_for_status)
-            && object.get("kind").is_some()
-            && object.get("status").is_none()
-            && entry.kind.as_ref().is_none_or(|kind| kind.has_status);
-        match (
-            &entry.conditions.ready_when,
-            entry.conditions.health(object, seen.has_older_status()),
-        ) {
-            (ReadyWhen::Healthy, Health::Waiting(_)) if is_delayed => Health::Ready,
-            (ReadyWhen::Healthy, Health::Ready) if lacks_status => {
-                Health::Waiting(super::waits::NO_STATUS.to_owned())
+        let lacks_status =
+            needs_status && object.get("kind").is_some() && object.get("status").is_none();
+        match (&conditions.ready_when, conditions.health(object, false)) {
+            (ReadyWhen::Healthy, Health::Waiting(_)) if is_delayed => (Health::Ready, None),
+            (ReadyWhen::Healthy, Health::Ready) if lacks_status => (
+                Health::Waiting("it has no status yet".to_owned()),
+                Some(Wait::FirstStatus),
+            ),
+            (ReadyWhen::Healthy, Health::Ready) if seen.has_older_status() => {
+                (conditions.health(object, true), Some(Wait::NewerStatus))
             }
-            (_, health) => health,
+            (_, health) => (health, None),
         }
     }
 
@@ -506,7 +526,9 @@ impl LiveSet {
         let has_any = self
             .desired
             .as_ref()
-            .is_some_and(|desired| desired.has_store_members);
+            .map_or(!self.recalled.is_empty(), |desired| {
+                desired.has_store_members
+            });
         let members = has_any.then(|| self.members.iter()).into_iter().flatten();
         let polled = members.filter(move |(key, known)| match &known.observation.found {
             Presence::Present(present) => {
@@ -541,6 +563,16 @@ fn is_same(before: &Presence, after: &Presence) -> bool {
 }
 
 impl Conditions {
+    pub(super) fn new(ready_when: &Readiness, failed_when: Option<&str>) -> Result<Self, String> {
+        let failed_when = failed_when.map(Condition::compile).transpose();
+        Ok(Self {
+            ready_when: ReadyWhen::new(ready_when)?,
+            failed_when: failed_when
+                .map_err(|error| format!("`failed-when`: {error}"))?
+                .map(Box::new),
+        })
+    }
+
     /// Returns the health of an object. `is_status_older` means that its status predates its last write.
     pub(super) fn health(&self, object: &Value, is_status_older: bool) -> Health {
         // An evaluation error does not count as a failure, because the referenced field may not exist yet.

@@ -18,6 +18,8 @@ mod deletion;
 mod digests;
 mod drift_events;
 mod dry_runs;
+mod expectations;
+mod findings;
 mod idle;
 mod inspection;
 mod inventory;
@@ -39,6 +41,7 @@ mod registry;
 mod requests;
 mod restored;
 mod snapshot;
+mod states;
 mod status;
 mod stores;
 mod turn;
@@ -53,6 +56,7 @@ use configurator_core::desired::DesiredEntry;
 use configurator_core::projection::Projection;
 
 pub(crate) use self::containers::retained_prefix;
+pub(crate) use self::findings::Unattended;
 pub(crate) use self::idle::summarize;
 pub(crate) use self::inventory::{
     FINALIZER as INVENTORY_FINALIZER, InventoryStore, RefusedInventory, RestoredInventory,

@@ -92,6 +92,20 @@ pub(super) async fn check_pruned(
     review.finish()
 }
 
+/// Checks that rules still grant the watches of the members.
+pub(super) async fn check_watches(
+    run: &Run,
+    members: &Members,
+    kinds: &ServedKinds,
+) -> Result<(), Fault> {
+    for (key, _) in members.inventory() {
+        if let Some(kind) = kinds.preferred(key).await? {
+            run.check_watch(&object_key(key, &kind))?;
+        }
+    }
+    Ok(())
+}
+
 /// Collects the rules that a set lacks.
 struct Review<'a> {
     run: &'a Run,

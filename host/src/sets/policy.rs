@@ -45,14 +45,16 @@ const fn policy_name(policy: TerminationPolicy) -> &'static str {
     }
 }
 
+/// Returns the policy with this name, or `None` for a path.
+pub(super) fn by_name(name: &str) -> Option<TerminationPolicy> {
+    POLICIES
+        .into_iter()
+        .find(|policy| policy_name(*policy) == name)
+}
+
 /// Returns the effective policy: the named one, or the value at the given path in the owner. A missing value selects the default. An unknown
 /// value counts as `DoNotTerminate`, so that a mistake deletes nothing.
 pub(super) fn policy_of(text: &str, owner: &Value) -> TerminationPolicy {
-    let by_name = |name: &str| {
-        POLICIES
-            .into_iter()
-            .find(|policy| policy_name(*policy) == name)
-    };
     let (default, text) = text
         .split_once(" at ")
         .and_then(|(last, path)| Some((by_name(last)?, path)))

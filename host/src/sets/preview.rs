@@ -14,6 +14,7 @@ use super::live::LiveSet;
 use super::outcome::{AttemptEnd, outcome_and_status};
 use super::reconcile::SetRun;
 use super::snapshot::ReadSource;
+use super::states::State;
 use super::turn::{Goal, HoldReason};
 use crate::dry_run::Journal;
 use crate::dry_run::change::ChangeAction;
@@ -37,7 +38,7 @@ impl SetRun<'_> {
             if planned.actions.is_empty() && !end_waits(set, &written, journal) {
                 let (outcome, status) = outcome_and_status(&planned.state, &set.members);
                 if let AttemptEnd::Waiting(_) = outcome {
-                    if status.state == super::status::UNCONFIRMED {
+                    if State::of(&status) == Some(State::Unconfirmed) {
                         return Ok(AttemptEnd::Failed(super::reconcile::invalid(
                             status.waiting_for,
                         )));

@@ -265,6 +265,7 @@ impl<'a> SetRun<'a> {
         if let (Some(stored), Some(_)) = (&history, &restored) {
             Arc::make_mut(&mut redactor).learn_needles(stored.history.secrets());
         }
+        set.redactor = Some(redactor.clone());
         let redacting = SetRun {
             redactor: &redactor,
             ..self

@@ -24,7 +24,7 @@ use super::kinds::ServedKinds;
 use super::live::LiveSet;
 use super::member_cache::MemberCache;
 use super::snapshot::ReadSource;
-use super::status::UNCONFIRMED;
+use super::states::State;
 use super::stores::Stores;
 use super::watched_kinds::{WatchedKind, WatchedKinds};
 use crate::informers::Budget;
@@ -69,6 +69,8 @@ struct Slot {
     watched: BTreeSet<WatchedKind>,
     /// The set's current contribution to the metrics.
     counts: Option<SetCounts>,
+    /// True if a member has changed since a run returned the set.
+    has_changed: bool,
 }
 
 enum SetLocation {
@@ -297,6 +299,13 @@ impl Sets {
         slot.is_some_and(|slot| matches!(slot.set, SetLocation::AtRest(_)))
     }
 
+    /// Returns whether the status of a set may be outdated, or `None` if this host does not know the set. No run may have the set.
+    pub(crate) fn is_outdated(&self, uid: &str) -> Option<bool> {
+        let state = self.state();
+        let slot = state.sets.get(uid)?;
+        Some(slot.has_changed || matches!(slot.set, SetLocation::InRun(_)))
+    }
+
     /// Returns whether the owner's set was completed with the same inputs, and nothing has changed since.
     pub(super) fn is_complete(&self, uid: &str, completed: &CompletedInputs) -> bool {
         let state = self.state();
@@ -326,6 +335,7 @@ impl Sets {
                     set: location,
                     watched: BTreeSet::new(),
                     counts: None,
+                    has_changed: false,
                 };
                 state.sets.insert(uid.to_owned(), slot);
                 None
@@ -387,7 +397,7 @@ impl Sets {
         if let Some(slot) = state.sets.get_mut(uid) {
             let before = slot.counts.as_ref();
             self.metrics.count(before, Some(&counts));
-            let is_unconfirmed = |counts: &SetCounts| counts.state == UNCONFIRMED;
+            let is_unconfirmed = |counts: &SetCounts| counts.state == State::Unconfirmed.name();
             if is_unconfirmed(&counts) && !before.is_some_and(is_unconfirmed) {
                 self.metrics.prune_refused();
             }
@@ -402,6 +412,7 @@ impl Sets {
         let has_changed = inbox.apply_events(&mut set, now);
         if let Some(slot) = state.sets.get_mut(&set.stored.owner.uid) {
             slot.set = SetLocation::AtRest(set);
+            slot.has_changed = has_changed;
         }
         has_changed
     }
@@ -483,6 +494,7 @@ impl Sets {
             SetLocation::AtRest(set) => observe(set, &key, &observation, now),
             SetLocation::Idle(set) => set.observe(&self.hasher, &key, &observation),
         };
+        slot.has_changed |= has_changed;
         (has_changed || is_reported).then(|| slot.owner.clone())
     }
 
@@ -505,11 +517,13 @@ impl Sets {
                 SetLocation::InRun(inbox) => inbox.put_listing(listing.clone()),
                 SetLocation::AtRest(set) => {
                     if listing.apply(set, now) {
+                        slot.has_changed = true;
                         owners.push(slot.owner.clone());
                     }
                 }
                 SetLocation::Idle(set) => {
                     if set.apply_listing(&self.hasher, watched, |key| hashes.contains(&key)) {
+                        slot.has_changed = true;
                         owners.push(slot.owner.clone());
                     }
                 }

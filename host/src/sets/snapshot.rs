@@ -26,6 +26,8 @@ pub(super) struct MemberSnapshot {
     pub(super) status_before: Option<u64>,
     /// The StorageClass, if the object is a volume claim that no Pod has asked for.
     pub(super) unused_class: Option<Box<str>>,
+    /// What the object waits for, if it is waiting although the rules of its kind find it healthy.
+    pub(super) wait: Option<super::waits::Wait>,
 }
 
 /// The way in which the host read a member.
@@ -51,6 +53,7 @@ impl MemberSnapshot {
             status,
             status_before: status_before(before, generation, status, source),
             unused_class: super::waits::class_of_unused_claim(object).map(Box::from),
+            wait: None,
         }
     }
 
@@ -117,6 +120,7 @@ mod tests {
     fn status_before_holds_the_status_at_the_last_generation_change() {
         let snapshot = |generation, status, status_before| MemberSnapshot {
             unused_class: None,
+            wait: None,
             replicas: None,
             version: None,
             generation: Some(generation),

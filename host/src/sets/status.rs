@@ -3,7 +3,7 @@
 //! A *set* consists of the objects, keys and secrets (its *members*) that should exist for one watched object (its *owner*). An *entry*
 //! describes one member.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
 
 use configurator_core::desired::marks;
 use configurator_core::graph::Graph;
@@ -14,16 +14,14 @@ use configurator_core::graph::plan::{EntryState, Plan, SetState};
 use configurator_core::graph::removal::RemovalState;
 use configurator_core::time::Timestamp;
 
+use super::states::{MemberState, State};
+use crate::metrics::{MemberCounts, SetCounts};
+use crate::report::verdicts::conditions::READY;
+use crate::resource::Cause;
 use crate::resource::object_set::{
-    MAX_LISTED_MEMBERS, MemberStatus, ObjectSetStatus, SetCondition, SetOwner,
+    MAX_LISTED_MEMBERS, MemberCause, MemberStatus, ObjectSetStatus, SetCondition, SetOwner,
 };
 
-/// The state of a set whose change would delete too many members, or other people's objects.
-pub(super) const UNCONFIRMED: &str = "Unconfirmed";
-/// The state of a set whose owner suspends it.
-pub(super) const SUSPENDED: &str = "Suspended";
-/// The state of a set that another client changed and that no handler currently maintains.
-const DRIFTED: &str = "Drifted";
 /// The maximum length of a reason, in characters.
 const MAX_REASON: usize = 1024;
 
@@ -43,17 +41,18 @@ pub(super) fn of_plan(
     members: &Members,
 ) -> ObjectSetStatus {
     let entries = graph.entries().iter().zip(&plan.entries).enumerate();
-    let unready = entries.filter(|(_, (_, state))| **state != EntryState::Ready);
+    let unready =
+        entries.filter_map(|(index, (entry, state))| Some((state_of(state)?, index, entry, state)));
     let mut unready: Vec<_> = unready.collect();
     // Keep only the most relevant entries, because a set may have more entries than a user can read.
-    unready.sort_by_key(|(_, (_, state))| rank(name_of_state(state)));
+    unready.sort_by_key(|(listed, ..)| listed.rank());
     unready.truncate(MAX_LISTED_MEMBERS);
     let unready = unready
         .into_iter()
-        .map(|(index, (entry, state))| MemberStatus {
+        .map(|(listed, index, entry, state)| MemberStatus {
             object: entry.key.to_string(),
             entry: entry.name.clone(),
-            state: name_of_state(state).to_owned(),
+            state: listed.name().to_owned(),
             waits_for: match state {
                 EntryState::Blocked { by } => name_of(graph, *by),
                 _ => String::new(),
@@ -66,11 +65,11 @@ pub(super) fn of_plan(
         .filter(|state| **state == EntryState::Ready);
     let held = held(plan, graph, members);
     let state = match plan.state {
-        SetState::Progressing if held.is_some() => UNCONFIRMED,
-        SetState::Progressing => "Progressing",
-        SetState::Ready => "Ready",
-        SetState::Failed => "Failed",
-        SetState::Unconfirmed { .. } => UNCONFIRMED,
+        SetState::Progressing if held.is_some() => State::Unconfirmed,
+        SetState::Progressing => State::Progressing,
+        SetState::Ready => State::Ready,
+        SetState::Failed => State::Failed,
+        SetState::Unconfirmed { .. } => State::Unconfirmed,
     };
     let unconfirmed = match plan.state {
         SetState::Unconfirmed { pruned, members } => Some(unconfirmed(pruned, members, change)),
@@ -94,12 +93,12 @@ pub(super) fn of_deletion(
 ) -> ObjectSetStatus {
     let (state, reason) = match deletion.state {
         DeletionState::Refused => (
-            "Kept",
+            State::Kept,
             Some("the termination policy of the owner is DoNotTerminate".to_owned()),
         ),
-        DeletionState::Failed => ("Failed", None),
-        DeletionState::Preparing => ("Deleting", blocked_reason.map(truncated)),
-        DeletionState::Progressing | DeletionState::Complete => ("Deleting", None),
+        DeletionState::Failed => (State::Failed, None),
+        DeletionState::Preparing => (State::Deleting, blocked_reason.map(truncated)),
+        DeletionState::Progressing | DeletionState::Complete => (State::Deleting, None),
     };
     let removals = of_removals(&deletion.members, members).collect();
     status(state, 0, members, removals, reason)
@@ -107,16 +106,11 @@ pub(super) fn of_deletion(
 
 /// Marks the status as suspended.
 pub(super) fn mark_suspended(status: &mut ObjectSetStatus) {
-    let is_complete = status.state == "Ready";
-    status.state = SUSPENDED.to_owned();
+    let is_complete = is_ready(status);
+    status.state = State::Suspended.name().to_owned();
     if !is_complete {
         status.waiting_for = format!("the owner has the annotation {}: \"true\"", marks::SUSPEND);
     }
-}
-
-/// Marks the status as drifted, which means that another client changed the set and no handler currently maintains it.
-pub(super) fn mark_drifted(status: &mut ObjectSetStatus) {
-    status.state = DRIFTED.to_owned();
 }
 
 /// Returns the message that explains why the host does not execute the change with this name.
@@ -164,16 +158,19 @@ fn of_removals<'a>(
             _ => String::new(),
         };
         let (state, reason) = match state {
-            RemovalState::Deferred => ("Deferred", String::new()),
-            RemovalState::Busy => ("Deleting", String::new()),
-            RemovalState::Blocked { by } => ("Blocked", format!("waits for the deletion of {by}")),
-            RemovalState::Waiting(reason) => ("Deleting", reason.clone()),
-            RemovalState::Failed(reason) => ("Failed", reason.clone()),
+            RemovalState::Deferred => (MemberState::Deferred, String::new()),
+            RemovalState::Busy => (MemberState::Deleting, String::new()),
+            RemovalState::Blocked { by } => (
+                MemberState::Blocked,
+                format!("waits for the deletion of {by}"),
+            ),
+            RemovalState::Waiting(reason) => (MemberState::Deleting, reason.clone()),
+            RemovalState::Failed(reason) => (MemberState::Failed, reason.clone()),
         };
         MemberStatus {
             object: key.to_string(),
             entry: member.map_or_else(String::new, |member| member.facts.entry.clone()),
-            state: state.to_owned(),
+            state: state.name().to_owned(),
             waits_for,
             reason: truncated(&reason),
         }
@@ -191,20 +188,20 @@ fn describe_member(MemberStatus { object, reason, .. }: &MemberStatus) -> String
     }
 }
 
-fn status(
-    state: &str,
+pub(super) fn status(
+    state: State,
     ready: usize,
     members: &Members,
     mut listed: Vec<MemberStatus>,
     reason: Option<String>,
 ) -> ObjectSetStatus {
-    listed.sort_by_key(|member| rank(&member.state));
+    listed.sort_by_key(|member| MemberState::parse(&member.state).map(MemberState::rank));
     let waiting_for = reason
         .or_else(|| listed.first().map(describe_member))
         .unwrap_or_default();
     listed.truncate(MAX_LISTED_MEMBERS);
     ObjectSetStatus {
-        state: state.to_owned(),
+        state: state.name().to_owned(),
         objects: u32::try_from(members.len()).unwrap_or(u32::MAX),
         ready: u32::try_from(ready).unwrap_or(u32::MAX),
         waiting_for,
@@ -213,24 +210,59 @@ fn status(
     }
 }
 
-/// Ranks failures first, then the members that block others.
-fn rank(state: &str) -> u8 {
-    match state {
-        "Failed" => 0,
-        "Waiting" | "Writing" | "Deleting" | "Unknown" => 1,
-        _ => 2,
+/// Returns `None` for an entry that is ready.
+const fn state_of(state: &EntryState) -> Option<MemberState> {
+    Some(match state {
+        EntryState::Unknown => MemberState::Unknown,
+        EntryState::Blocked { .. } => MemberState::Blocked,
+        EntryState::Writing => MemberState::Writing,
+        EntryState::Waiting(_) => MemberState::Waiting,
+        EntryState::Ready => return None,
+        EntryState::Failed(_) => MemberState::Failed,
+    })
+}
+
+fn is_ready(status: &ObjectSetStatus) -> bool {
+    match State::of(status) {
+        Some(State::Suspended) => status.waiting_for.is_empty(),
+        state => state == Some(State::Ready),
     }
 }
 
-const fn name_of_state(state: &EntryState) -> &'static str {
-    match state {
-        EntryState::Unknown => "Unknown",
-        EntryState::Blocked { .. } => "Blocked",
-        EntryState::Writing => "Writing",
-        EntryState::Waiting(_) => "Waiting",
-        EntryState::Ready => "Ready",
-        EntryState::Failed(_) => "Failed",
+/// Returns what a set with this status adds to the metrics.
+pub(super) fn counts(status: &ObjectSetStatus, members: MemberCounts) -> SetCounts {
+    let state = State::of(status).unwrap_or(State::Progressing);
+    let since = status
+        .conditions
+        .iter()
+        .find(|condition| condition.type_ == READY);
+    let since =
+        since.and_then(|condition| condition.last_transition_time.parse::<Timestamp>().ok());
+    SetCounts {
+        state: state.name(),
+        unready_since: since
+            .filter(|_| !matches!(state, State::Ready | State::Suspended))
+            .map(|since| since.as_millis() / 1000),
+        members,
     }
+}
+
+/// Adds the causes of the listed members, and that of the set. `causes` has them by the names of the members.
+pub(super) fn add_causes(status: &mut ObjectSetStatus, causes: &HashMap<String, Cause>) {
+    let cause_of = |member: &MemberStatus| causes.get(&member.object).cloned();
+    status.causes = Vec::from_iter(status.members.iter().filter_map(|member| {
+        Some(MemberCause {
+            cause: cause_of(member)?,
+            object: member.object.clone(),
+        })
+    }));
+    status.cause = (!is_ready(status)).then(|| {
+        status
+            .members
+            .first()
+            .and_then(cause_of)
+            .unwrap_or(Cause::Member)
+    });
 }
 
 /// Adds the status fields that a plan does not determine.
@@ -244,11 +276,7 @@ pub(super) fn complete(
 ) {
     status.owner = owner.to_string();
     status.owner_generation = generation;
-    let is_ready = match status.state.as_str() {
-        SUSPENDED => status.waiting_for.is_empty(),
-        state => state == "Ready",
-    };
-    let value = if is_ready { "True" } else { "False" };
+    let value = if is_ready(status) { "True" } else { "False" };
     let condition = |type_: &str, value: &str, reason: &str, message: String| {
         let mut before = before.iter().flat_map(|before| &before.conditions);
         let unchanged = before.find(|before| before.type_ == type_ && before.status == value);
@@ -264,7 +292,7 @@ pub(super) fn complete(
         }
     };
     status.conditions = vec![condition(
-        "Ready",
+        READY,
         value,
         &status.state,
         status.waiting_for.clone(),
@@ -286,7 +314,7 @@ fn name_of(graph: &Graph, index: usize) -> String {
     entry.map_or_else(String::new, |entry| entry.name.clone())
 }
 
-fn truncated(reason: &str) -> String {
+pub(super) fn truncated(reason: &str) -> String {
     reason.chars().take(MAX_REASON).collect()
 }
 
@@ -299,6 +327,11 @@ impl super::live::LiveSet {
             .unwrap_or_default()
     }
 
+    /// Returns whether the set has a status, and is not ready according to it.
+    pub(crate) fn is_unready(&self) -> bool {
+        self.stored.status().is_some_and(|status| !is_ready(status))
+    }
+
     /// Describes a member that has failed, or whose last action a server rejected.
     pub(crate) fn first_failure(&self) -> Option<String> {
         let rejected = std::collections::HashSet::<String>::from_iter(
@@ -306,7 +339,10 @@ impl super::live::LiveSet {
         );
         let mut members = self.stored.status()?.members.iter();
         members
-            .find(|member| member.state == "Failed" || rejected.contains(&member.object))
+            .find(|member| {
+                MemberState::parse(&member.state) == Some(MemberState::Failed)
+                    || rejected.contains(&member.object)
+            })
             .map(describe_member)
     }
 }

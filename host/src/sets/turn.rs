@@ -34,7 +34,7 @@ use super::status;
 use super::watched_kinds::WatchedKind;
 use super::window::{StartPermits, Window};
 use crate::clock::sleep_until;
-use crate::metrics::{MemberCounts, SetCounts};
+use crate::metrics::MemberCounts;
 use crate::resource::object_set::ObjectSetStatus;
 
 /// The interval at which a long attempt publishes the status of its set.
@@ -64,8 +64,6 @@ pub(super) enum Goal<'a> {
 pub(super) enum HoldReason {
     /// An annotation on the owner suspends the set.
     Suspended,
-    /// No handler currently maintains the set.
-    Unmanaged,
 }
 
 impl HoldReason {
@@ -100,10 +98,10 @@ impl SetRun<'_> {
         loop {
             inbox.apply_events(set, self.clock.now());
             let mut planned = self.plan(set, goal, window.capacity());
-            let mut withheld = Vec::new();
             if hold.is_some() {
-                let is_held = |action: &mut Action| !matches!(action, Action::Observe(_));
-                withheld.extend(planned.actions.extract_if(.., is_held));
+                planned
+                    .actions
+                    .retain(|action| matches!(action, Action::Observe(_)));
                 planned.wake_at = None;
             }
             let (records, to_perform): (Vec<Action>, Vec<Action>) = planned
@@ -156,14 +154,11 @@ impl SetRun<'_> {
                 if let (AttemptEnd::Waiting(wake_at), Goal::Desired(..)) = (&mut end, goal) {
                     *wake_at = self.next_end_of_wait(set).into_iter().chain(*wake_at).min();
                 }
-                match (hold, goal) {
-                    (Some(HoldReason::Suspended), _) => status::mark_suspended(&mut status),
-                    (Some(HoldReason::Unmanaged), Goal::Desired(_, _, checked, _)) => {
-                        if self.report_drift(set, checked, &withheld) {
-                            status::mark_drifted(&mut status);
-                        }
-                    }
-                    (Some(HoldReason::Unmanaged), Goal::Empty(..)) | (None, _) => {}
+                if hold.is_some() {
+                    status::mark_suspended(&mut status);
+                }
+                if let PlannedState::Desired(plan, ..) = &planned.state {
+                    set.record_expectations(plan, self.redactor);
                 }
                 if hold.is_some() && !matches!(end, AttemptEnd::Complete) {
                     end = AttemptEnd::Waiting(None);
@@ -312,6 +307,7 @@ impl SetRun<'_> {
         let rejection = rejection.map(|fault| self.rejection(set, key, fault, now));
         if !is_rejected {
             set.attempts.remove(key);
+            set.causes.remove(key);
         }
         set.end_action(key, rejection);
     }
@@ -324,6 +320,8 @@ impl SetRun<'_> {
         fault: Fault,
         now: Timestamp,
     ) -> Rejection {
+        set.causes
+            .insert(key.clone(), crate::cause::of_fault(&fault));
         let attempts = set.attempts.entry(key.clone()).or_default();
         let refusal = Refusal::of(&fault);
         let is_member = set
@@ -359,6 +357,18 @@ impl SetRun<'_> {
     /// Adds the owner, the revisions and the conditions to a status, and reports a new request for a confirmation.
     fn complete(self, set: &LiveSet, status: &mut ObjectSetStatus) {
         self.report_unconfirmed(set, status);
+        let is_rejected = |key| {
+            set.members
+                .get(key)
+                .is_some_and(|known| known.observation.rejection.is_some())
+        };
+        let causes = set.causes.iter().filter(|(key, _)| is_rejected(*key));
+        status::add_causes(
+            status,
+            &causes
+                .map(|(key, cause)| (key.to_string(), cause.clone()))
+                .collect(),
+        );
         let generation = self.run.members().first().and_then(generation_of);
         status::complete(
             status,
@@ -370,17 +380,14 @@ impl SetRun<'_> {
         );
     }
 
-    async fn publish(
+    pub(super) async fn publish(
         self,
         set: &mut LiveSet,
         status: ObjectSetStatus,
         members: MemberCounts,
     ) -> Result<(), Fault> {
         self.wait_for_permit().await;
-        let counts = SetCounts {
-            state: status.state.clone(),
-            members,
-        };
+        let counts = status::counts(&status, members);
         self.sets.count(&set.stored.owner.uid, counts);
         self.sets.inventories.publish(&mut set.stored, status).await
     }

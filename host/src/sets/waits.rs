@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use configurator_core::desired::marks::annotation;
 use configurator_core::fault::Fault;
-use configurator_core::graph::health::{STATUS_GRACE, STATUS_IS_OLDER};
+use configurator_core::graph::health::STATUS_GRACE;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::graph::observation::{Health, Presence};
 use configurator_core::time::Timestamp;
@@ -17,8 +17,14 @@ use super::reconcile::SetRun;
 use crate::cluster::faults::fault_of;
 use crate::objects::{self, text};
 
-/// The reason of an object that waits because of `spec.sets.waitForStatus`.
-pub(super) const NO_STATUS: &str = "it has no status yet";
+/// A wait for a status that may never come.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Wait {
+    /// The object has no status, and `spec.sets.waitForStatus` is set.
+    FirstStatus,
+    /// The status is older than the last change.
+    NewerStatus,
+}
 
 /// Returns the StorageClass of an unbound volume claim that no Pod has asked for.
 pub(super) fn class_of_unused_claim(object: &Value) -> Option<&str> {
@@ -31,15 +37,18 @@ pub(super) fn class_of_unused_claim(object: &Value) -> Option<&str> {
 }
 
 /// Returns the members that are not ready yet, each with its reason and the start of its wait.
-fn waiting(set: &LiveSet) -> impl Iterator<Item = (&MemberKey, &str, Timestamp)> {
+fn waiting(set: &LiveSet) -> impl Iterator<Item = (&MemberKey, Option<Wait>, Timestamp)> {
     set.members.iter().filter_map(|(key, known)| {
         let Presence::Present(present) = &known.observation.found else {
             return None;
         };
-        let Health::Waiting(reason) = &present.health else {
-            return None;
-        };
-        Some((key, reason.as_str(), present.unready_since))
+        matches!(present.health, Health::Waiting(_)).then(|| {
+            (
+                key,
+                set.seen.get(key).and_then(|seen| seen.wait),
+                present.unready_since,
+            )
+        })
     })
 }
 
@@ -58,7 +67,8 @@ impl SetRun<'_> {
         let over = waiting(set).filter(|&(key, reason, since)| {
             self.end_of_grace(reason, since)
                 .is_some_and(|end| end <= self.clock.now())
-                || reason == NO_STATUS && kind_of(key).is_some_and(|kind| !kind.has_status)
+                || reason == Some(Wait::FirstStatus)
+                    && kind_of(key).is_some_and(|kind| !kind.has_status)
                 || class_of(key).is_some_and(|class| delayed.contains(&class))
         });
         let over = Vec::from_iter(over.map(|(key, ..)| key.clone()));
@@ -79,8 +89,8 @@ impl SetRun<'_> {
             .min()
     }
 
-    fn end_of_grace(self, reason: &str, since: Timestamp) -> Option<Timestamp> {
-        (reason == STATUS_IS_OLDER && self.run.configurator().retry.recovers)
+    fn end_of_grace(self, reason: Option<Wait>, since: Timestamp) -> Option<Timestamp> {
+        (reason == Some(Wait::NewerStatus) && self.run.configurator().retry.recovers)
             .then(|| since.after(STATUS_GRACE))
     }
 

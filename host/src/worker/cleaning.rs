@@ -112,6 +112,7 @@ impl Worker {
             self.parts.context.cache.forget(&key);
         }
         self.runs.forget(&key);
+        self.inspections.forget(&key);
         if let Some(awaited) = self.watches.awaited() {
             awaited.set_awaited(&key, Vec::new());
         }

@@ -85,6 +85,8 @@ pub(super) enum WorkerEvent<E> {
     MemberKinds,
     /// A member in a store has changed.
     Drift(ObjectRef),
+    /// The inspection of this object's set has ended, or is due again.
+    Inspection(ObjectRef, super::inspections::InspectionEvent),
     /// Objects that kept their finalizer need the worker again.
     Leftovers(Vec<Leftover>),
     /// Dependencies or the state of the read cache have changed.
@@ -242,6 +244,9 @@ impl Worker {
             Some(owner) = if_some(self.drifts.as_mut().map(StreamExt::next)), if !is_draining => {
                 Some(WorkerEvent::Drift(owner))
             }
+            Some((owner, event)) = self.inspections.events.next(), if !is_draining => {
+                Some(WorkerEvent::Inspection(owner, event))
+            }
             () = cache, if !is_draining => Some(WorkerEvent::Cache),
             event = commands, if !is_draining => Some(event),
             leftovers = leftovers, if !is_draining || is_full => Some(WorkerEvent::Leftovers(leftovers)),
@@ -322,6 +327,7 @@ impl Worker {
                     watches.watch(sets.watched());
                 }
             }
+            WorkerEvent::Inspection(owner, event) => self.on_inspection(owner, event),
             WorkerEvent::Drift(owner) => self.on_members(owner),
             WorkerEvent::Member(event) => {
                 let now = self.now();

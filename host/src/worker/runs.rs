@@ -109,6 +109,10 @@ impl Worker {
                 self.queue.on_repeats(key, repeats);
             }
         }
+        if let [owner] = &outcome.members[..] {
+            let runs_again = self.runs.members_changed.contains(&owner.key);
+            self.note_unattended(owner, &outcome.end, runs_again);
+        }
         let actions = self.queue.end(ticket, outcome, now);
         self.execute_with_permit(actions, permit.as_ref());
         drop(permit);
@@ -118,6 +122,7 @@ impl Worker {
             if self.runs.members_changed.remove(key) {
                 self.on_members(key.clone());
             }
+            self.request_inspection(key);
         }
     }
 
@@ -177,6 +182,7 @@ impl Worker {
             _ => self.queue.on_members(&key, now),
         };
         self.execute(actions);
+        self.request_inspection(&key);
     }
 
     /// Schedules another turn for each object whose mailbox received events as its turn ended.
@@ -298,7 +304,12 @@ impl Worker {
         self.drive(ticket, run, step, is_suspect);
     }
 
-    fn run_start(&self, members: Vec<RunMember>, chain: Chain, attempts: Attempts) -> RunStart {
+    pub(super) fn run_start(
+        &self,
+        members: Vec<RunMember>,
+        chain: Chain,
+        attempts: Attempts,
+    ) -> RunStart {
         RunStart {
             configurator: self.parts.configurator.clone(),
             ceiling: self.ceiling(),
@@ -416,6 +427,7 @@ impl Worker {
             .get(&ticket)
             .map_or(&[][..], Vec::as_slice);
         let driving = self.recording_ticks(members, permit.as_ref(), driving(permit.clone()));
+        let driving = self.inspections.before(members, driving);
         let driving = std::panic::AssertUnwindSafe(driving).catch_unwind();
         let task_permit = permit.clone();
         let task = self.parts.tasks.spawn(TaskKind::Run, async move {

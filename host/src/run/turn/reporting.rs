@@ -37,6 +37,15 @@ pub(super) async fn report(
         }
         (progress, _) => progress,
     };
+    if let (Progress::Ready, Some(sets)) = (&progress, &context.sets)
+        && let Some(awaited) = sets
+            .peek(&member.uid, |set| {
+                set.is_unready().then(|| set.waiting_for())
+            })
+            .flatten()
+    {
+        progress = Progress::Waiting(awaited);
+    }
     if start.configurator.status_conditions {
         if let Some(permit) = permit {
             permit.ready(None).await;

@@ -4,8 +4,6 @@
 //! The *upkeep* is the handler that returns an object's desired set in a stable or terminal phase. A *member* is an object, key or secret
 //! that belongs to a desired set.
 
-use std::sync::Arc;
-
 use configurator_core::machine::action::{Entry, Role};
 use configurator_core::plan::Failure;
 use configurator_core::run::{Finish, Run, RunEnd, RunOutcome, RunStart};
@@ -15,22 +13,21 @@ use futures::future::abortable;
 use super::failures::end_by_failure;
 use super::memory::{ParkReason, ParkedEntry};
 use super::{LeafEnd, MachineRun, TurnEnd};
-use crate::sets::Sets;
-use crate::sinks::response_budget::PausedResponses;
+use crate::sets::{Sets, Unattended};
 
 /// The token of the upkeep. No machine entry uses it.
 pub(super) const UPKEEP: u64 = u64::MAX;
 
 impl MachineRun {
-    /// Starts the upkeep of the phase. If the phase has no upkeep and the set is in memory, inspects the set instead. This
+    /// Starts the upkeep of the phase. If the phase has no upkeep, inspects the set instead. This
     /// happens once per turn, and again after an event on the object. Returns whether anything started.
     pub(super) fn start_upkeep(&mut self) -> Result<bool, TurnEnd> {
         let should_skip =
             self.has_started_upkeep || self.is_being_deleted || self.stop.is_cancelled();
         let context = self.context.clone();
-        let Some(sets) = context.sets.as_deref().filter(|_| !should_skip) else {
+        if should_skip || context.sets.is_none() {
             return Ok(false);
-        };
+        }
         self.has_started_upkeep = true;
         let uses_set = |parked: &ParkedEntry| {
             parked.run.token() == Some(UPKEEP) || matches!(parked.reason, ParkReason::Members)
@@ -39,8 +36,7 @@ impl MachineRun {
         let Some(phase) = machine.phase(&self.memory.state.phase) else {
             return Ok(false);
         };
-        let has_no_work = phase.upkeep.is_none() && !sets.is_loaded_and_free(&self.member.uid);
-        if has_no_work || self.memory.parked.iter().any(uses_set) {
+        if self.memory.parked.iter().any(uses_set) {
             return Ok(false);
         }
         let start = self.leaf_start(context.rollout.choose(&self.start.members))?;
@@ -63,15 +59,11 @@ impl MachineRun {
     fn inspect(&mut self, start: RunStart) {
         let context = self.context.clone();
         let permit = self.permit.clone();
-        let (run, _) = Run::start(start, context.clock.now());
         let inspecting = async move {
-            let responses = context.responses.resume(PausedResponses::default());
-            let redactor = Arc::default();
-            let failure = match context.set_run(&run, &responses, permit.as_deref(), &redactor) {
-                Some(set_run) => set_run.inspect().await.err(),
-                None => None,
-            };
-            LeafEnd::Inspected(failure.map(Box::new))
+            let inspected = context
+                .inspect_set(start, permit.as_deref(), Unattended::NoUpkeep)
+                .await;
+            LeafEnd::Inspected(inspected.err().map(Box::new))
         };
         let (inspecting, abort) = abortable(inspecting);
         self.aborts.insert(UPKEEP, abort);

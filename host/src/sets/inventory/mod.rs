@@ -429,7 +429,10 @@ impl InventoryStore {
         if head.resource_version.is_none() || stored.status.as_ref() == Some(&status) {
             return Ok(());
         }
-        let patch = json!({"metadata": {"uid": head.uid}, "status": status});
+        // A merge patch keeps the fields that it omits.
+        let mut patch =
+            json!({"metadata": {"uid": head.uid}, "status": {"cause": null, "causes": null}});
+        json_patch::merge(&mut patch, &json!({"status": status}));
         let requests = Request::new(self.api(&head.object_set.namespace).resource_url());
         let request = requests.patch(
             &head.object_set.name,

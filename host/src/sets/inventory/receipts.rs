@@ -32,6 +32,8 @@ pub(crate) struct Receipt {
     /// The encrypted Pod template of that replacement, unless it is the entry's.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) template: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) expects: Option<crate::sets::expectations::Expectation>,
 }
 
 /// A Job that has completed.
@@ -113,7 +115,10 @@ impl Receipts {
                 serde_json::to_string(receipt).is_ok_and(|text| text.len() > limit)
             };
             for receipt in receipts.values_mut().filter(|receipt| is_large(receipt)) {
-                receipt.fields = OwnedFields::Any;
+                receipt.expects = None;
+                if is_large(receipt) {
+                    receipt.fields = OwnedFields::Any;
+                }
                 if is_large(receipt) {
                     receipt.admitted.clear();
                     receipt.template = None;

@@ -1,0 +1,31 @@
+//! Inspects the set of an object without calling a handler.
+
+use std::sync::Arc;
+
+use configurator_core::plan::Failure;
+use configurator_core::run::{Run, RunStart};
+
+use super::driver::RunContext;
+use crate::redaction::Redactor;
+use crate::sets::Unattended;
+use crate::shards::Permit;
+use crate::sinks::response_budget::PausedResponses;
+
+impl RunContext {
+    /// Brings the status of an object's set up to date. No run may use the set meanwhile.
+    pub(crate) async fn inspect_set(
+        &self,
+        start: RunStart,
+        permit: Option<&Permit>,
+        why: Unattended,
+    ) -> Result<(), Failure> {
+        let (run, _) = Run::start(start, self.clock.now());
+        let responses = self.responses.resume(PausedResponses::default());
+        let mut redactor = Redactor::default();
+        redactor.learn(run.secrets());
+        match self.set_run(&run, &responses, permit, &Arc::new(redactor)) {
+            Some(set_run) => set_run.inspect(why).await,
+            None => Ok(()),
+        }
+    }
+}

@@ -1,0 +1,103 @@
+//! The parts of the entries that the inventory keeps, so that any host can tell whether a member is ready without calling a handler.
+
+use configurator_core::desired::{Content, DesiredEntry};
+use configurator_core::graph::entry::OnExisting;
+use configurator_core::graph::member::MemberKey;
+use configurator_core::graph::observation::{Presence, PresentMember};
+use configurator_core::graph::plan::{EntryState, Plan};
+use configurator_core::request::Readiness;
+use serde::{Deserialize, Serialize};
+
+use super::live::{Conditions, LiveSet};
+use crate::redaction::Redactor;
+
+/// What the last entry of a member expected of it. It affects only the status of the set.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub(crate) struct Expectation {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    ready_when: Option<Readiness>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    failed_when: Option<String>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    needs_status: bool,
+    /// True if the host has yet to write the entry.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(super) is_pending: bool,
+}
+
+/// Returns the condition under which the member of an entry is ready.
+pub(super) fn readiness_of(entry: &DesiredEntry) -> Readiness {
+    entry.ready_when.clone().unwrap_or(match entry.content {
+        Content::Kubernetes(_) => Readiness::Healthy,
+        Content::Config(_) | Content::Secret(_) => Readiness::Exists,
+    })
+}
+
+impl LiveSet {
+    /// Notes the expectation of each entry in the receipt of its member, unless it quotes a secret.
+    pub(super) fn record_expectations(&mut self, plan: &Plan, redactor: &Redactor) {
+        let Some(desired) = &self.desired else { return };
+        for ((entry, key, kind), state) in desired.members().zip(&plan.entries) {
+            let Some((known, member)) = self
+                .members
+                .get(key)
+                .and_then(|known| Some((known, known.member.as_ref()?)))
+            else {
+                continue;
+            };
+            let is_written = matches!(&known.observation.found, Presence::Present(present) if !self.needs_write(key, present));
+            let expression = match &entry.ready_when {
+                Some(Readiness::Expression(source)) => Some(source),
+                _ => None,
+            };
+            let is_public = expression
+                .into_iter()
+                .chain(&entry.failed_when)
+                .all(|source| redactor.display(source).to_string() == *source);
+            let expects = is_public.then(|| Expectation {
+                ready_when: Some(readiness_of(entry))
+                    .filter(|readiness| *readiness != Readiness::Healthy),
+                failed_when: entry.failed_when.clone(),
+                needs_status: desired.needs_status(kind),
+                is_pending: *state != EntryState::Ready && !is_written,
+            });
+            if self.stored.receipts.get(&member.nonce).expects != expects {
+                self.stored
+                    .receipts
+                    .update(&member.nonce, |receipt| receipt.expects = expects);
+            }
+        }
+    }
+
+    /// Compiles the stored expectations of a set that has no entries in memory.
+    pub(super) fn recall_expectations(&mut self) {
+        if self.desired.is_some() || !self.recalled.is_empty() {
+            return;
+        }
+        for (key, member) in self.members.inventory() {
+            let expects = self
+                .stored
+                .receipts
+                .get(&member.nonce)
+                .expects
+                .clone()
+                .unwrap_or_default();
+            let ready_when = expects.ready_when.unwrap_or(Readiness::Healthy);
+            if let Ok(conditions) = Conditions::new(&ready_when, expects.failed_when.as_deref()) {
+                self.recalled
+                    .insert(key.clone(), (conditions, expects.needs_status));
+            }
+        }
+    }
+
+    /// Returns whether a member differs from an entry that the host keeps applied.
+    pub(super) fn needs_write(&self, key: &MemberKey, present: &PresentMember) -> bool {
+        let entry = self
+            .desired
+            .as_ref()
+            .and_then(|desired| desired.entry_of(key));
+        present.differs
+            && entry.is_some_and(|(entry, _)| entry.on_existing != OnExisting::CreateOnly)
+    }
+}
