@@ -54,6 +54,12 @@ impl Inspections {
         }
     }
 
+    /// Forgets the owners that another host has taken over.
+    pub(super) fn release(&mut self, is_released: impl Fn(&str) -> bool) {
+        self.unattended
+            .retain(|_, (owner, _)| !is_released(&owner.uid));
+    }
+
     pub(super) fn forget(&mut self, key: &ObjectRef) {
         self.unattended.remove(key);
     }

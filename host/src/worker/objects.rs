@@ -51,6 +51,7 @@ impl Worker {
             if let Some(restores) = &self.parts.context.restores {
                 restores.marks.release_objects(is_released);
             }
+            self.inspections.release(is_released);
             self.failures.release(is_released);
             self.commands.release(is_released);
             self.parts
