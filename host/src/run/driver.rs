@@ -25,6 +25,7 @@ use tokio::sync::{mpsc, oneshot};
 use tracing::Instrument as _;
 
 pub use self::context::RunContext;
+use super::sending::{self, Sending};
 use super::slots::SlotUser;
 use crate::call_mode::CallMode;
 use crate::executor::{GraphPlan, ReadyConditions, SendContext};
@@ -57,9 +58,8 @@ pub(crate) struct RunReport {
     pub(crate) awaited: Vec<AwaitedObject>,
 }
 
-/// The channel on which an entry asks for permission to send at-most-once requests. A message holds the entry's token and a reply channel.
-/// The entry sends the requests when the reply arrives. If the reply channel closes, the entry sends nothing.
-pub(crate) type SendingGate = mpsc::Sender<(u64, oneshot::Sender<()>)>;
+/// The channel on which an entry asks for permission to send at-most-once requests.
+pub(crate) type SendingGate = mpsc::Sender<Sending>;
 
 /// The parts of a machine that a leaf uses.
 pub(crate) struct LeafContext {
@@ -246,7 +246,9 @@ impl Driver {
             self.mark().await;
         }
         if self.run.is_once(plan)
-            && let Err(failure) = self.request_send_permission().await
+            && let Err(failure) = self
+                .request_send_permission(keyed.plan.as_ref().unwrap_or(plan), &keyed.keys)
+                .await
         {
             return Step::Finish(self.run.restart(failure));
         }
@@ -500,11 +502,23 @@ impl Driver {
     }
 
     /// Notifies the machine of at-most-once requests, and waits for its permission to send them.
-    async fn request_send_permission(&mut self) -> Result<(), Failure> {
+    async fn request_send_permission(
+        &mut self,
+        plan: &Plan,
+        keys: &crate::executor::IdempotencyKeys,
+    ) -> Result<(), Failure> {
         let (grant, permission) = oneshot::channel();
         if let Some((machine, token)) = self.machine.as_ref().zip(self.run.token()) {
+            let requests = sending::describe(plan, keys, &self.redactor);
             // If the receiver is gone, the wait for the reply below fails too.
-            let _ = machine.gate.send((token, grant)).await;
+            let _ = machine
+                .gate
+                .send(Sending {
+                    token,
+                    requests,
+                    grant,
+                })
+                .await;
             if permission.await.is_err() {
                 let message =
                     "not sent, because the host could not record the attempt in the state";

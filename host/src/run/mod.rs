@@ -5,5 +5,6 @@ mod marking;
 pub(crate) mod object_status;
 
 pub(crate) mod progress;
+mod sending;
 pub(crate) mod slots;
 pub(crate) mod turn;

@@ -39,7 +39,7 @@ use configurator_schema::cel::{Condition, ConditionError};
 use futures::StreamExt as _;
 use futures::future::{AbortHandle, BoxFuture};
 use futures::stream::FuturesUnordered;
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
 pub(crate) use self::checkpoint::Checkpoint;
@@ -158,7 +158,7 @@ struct MachineRun {
     leaves: FuturesUnordered<BoxFuture<'static, Option<LeafEnd>>>,
     aborts: HashMap<u64, AbortHandle>,
     gate: SendingGate,
-    sending: mpsc::Receiver<(u64, oneshot::Sender<()>)>,
+    sending: mpsc::Receiver<super::sending::Sending>,
     /// True if the host has seen no change to the object since it read the object.
     is_fresh: bool,
     /// The object as handlers see it, cached until the object changes.

@@ -191,7 +191,7 @@ fn add_node_display_fields(
             serde_json::json!({"percent": progress.percent, "message": progress.message});
         fields.insert("progress".into(), progress);
     }
-    if let Some(details) = &state.leaf.details {
+    if let Some(details) = state.leaf.handler_details() {
         fields.insert("details".into(), details.to_value());
     }
     let code = state.errors.first().and_then(|error| error.code.as_ref());

@@ -13,6 +13,7 @@ use crate::time::Timestamp;
 pub use node::{NodeError, NodeState};
 
 mod node;
+mod sent;
 
 /// The maximum number of flow executions in the history.
 pub const MAX_HISTORY: usize = 10;

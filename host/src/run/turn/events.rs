@@ -101,7 +101,7 @@ impl MachineRun {
         );
         tokio::select! {
             biased;
-            Some((token, grant)) = self.sending.recv() => self.grant_send_permission(token, grant).await?,
+            Some(sending) = self.sending.recv() => self.grant_send_permission(sending).await?,
             Some(end) = self.leaves.next() => self.memory.ended.extend(end),
             () = self.inbox.wait() => {}
             () = tick => {}

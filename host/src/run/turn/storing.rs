@@ -7,11 +7,11 @@ use configurator_core::machine::action::Action;
 use configurator_core::machine::apply::apply;
 use configurator_core::machine::event::Event;
 use configurator_core::run::Finish;
-use tokio::sync::oneshot;
 
 use super::memory::MachineMemory;
 use super::{MachineRun, RECORD_AFTER, TurnEnd, await_while_polling_leaves};
 use crate::machine::state_store::SaveOutcome;
+use crate::run::sending::Sending;
 use crate::shards::Permit;
 
 impl MachineRun {
@@ -99,8 +99,11 @@ impl MachineRun {
     /// Records in the stored state that an entry is sending at-most-once requests, and then lets the entry send them.
     pub(super) async fn grant_send_permission(
         &mut self,
-        token: u64,
-        grant: oneshot::Sender<()>,
+        Sending {
+            token,
+            requests,
+            grant,
+        }: Sending,
     ) -> Result<(), TurnEnd> {
         let before = self.memory.state.clone();
         let now = self.context.clock.now();
@@ -110,6 +113,7 @@ impl MachineRun {
             return Ok(());
         }
         self.memory.state = state;
+        self.memory.state.record_sent(token, &requests);
         let recorded = match self.persist().await {
             // After it sends a request, the host must never accept an earlier state.
             Ok(()) => self

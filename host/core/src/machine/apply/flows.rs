@@ -110,6 +110,7 @@ impl<'m> Engine<'m> {
         state.leaf.remedy = None;
         state.leaf.remedies = BTreeMap::new();
         state.leaf.is_unknown = false;
+        state.leaf.forget_sent();
         for child in node.children() {
             if let Some(state) = state.children.get_mut(&child.name) {
                 is_restarted |= self.reopen_node(child, state, from);

@@ -90,6 +90,7 @@ impl<'m> Engine<'m> {
         }
         let now = self.now;
         let leaf = State::node_mut(&mut self.state.nodes, &running.path)?;
+        leaf.leaf.forget_sent();
         let continues = matches!(outcome, Outcome::Again(_) | Outcome::Wait(_));
         let is_remedy = leaf.leaf.remedy.is_some();
         if let Some(remedy) = &mut leaf.leaf.remedy {
@@ -186,6 +187,7 @@ impl<'m> Engine<'m> {
             let path = path.clone();
             return self.notices.push(MachineNotice::OutcomeUnknown { path });
         }
+        leaf.leaf.forget_sent();
         let remedied = leaf.leaf.remedy.take();
         if remedied.is_none() {
             leaf.leaf.failures = leaf.leaf.failures.saturating_add(1);
