@@ -31,6 +31,8 @@ pub mod content;
 pub mod desired;
 pub mod digest;
 pub mod endpoint;
+#[doc(hidden)]
+pub mod evidence;
 pub mod field_manager;
 pub mod glob;
 pub mod graph;
