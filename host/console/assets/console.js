@@ -17,13 +17,14 @@ function connect() {
   source.onerror = reconnect;
   source.onmessage = (event) => {
     schedule(reconnect, MAX_SILENCE_MS);
-    showConnection(true);
     const html = JSON.parse(event.data);
     const content = document.getElementById("content");
-    if (html === null || !content) return;
-    const template = document.createElement("template");
-    template.innerHTML = html;
-    updateChildren(content, template.content);
+    if (html !== null && content) {
+      const template = document.createElement("template");
+      template.innerHTML = html;
+      updateChildren(content, template.content);
+    }
+    showConnection(true);
   };
   schedule(reconnect, MAX_SILENCE_MS);
 }
@@ -50,10 +51,11 @@ function schedule(action, delay) {
 
 /** @param {boolean} isConnected */
 function showConnection(isConnected) {
-  const state = isConnected ? "connected" : "lost";
-  if (!indicator || indicator.className === state) return;
-  indicator.className = state;
-  indicator.textContent = isConnected ? (indicator.dataset.connected ?? "") : "Reconnecting…";
+  const warning = isConnected ? document.getElementById("main")?.dataset.warning : "Reconnecting…";
+  const text = warning ?? indicator?.dataset.connected ?? "";
+  if (!indicator || indicator.textContent === text) return;
+  indicator.className = warning ? "lost" : "connected";
+  indicator.textContent = text;
   document.getElementById("lost")?.toggleAttribute("hidden", isConnected);
 }
 

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use configurator_core::companion::companion_namespace;
+use configurator_core::fault::FaultKind;
 use configurator_core::machine::phase::PhaseKind;
 use configurator_core::machine::state::State;
 use configurator_core::request::ObjectRef;
@@ -14,12 +15,12 @@ use kube::api::ApiResource;
 use serde_json::json;
 use tokio::time::timeout;
 
-use crate::Error;
 use crate::queries::machines::{awaits_approval, leaves};
 use crate::queries::{commands, control};
 use crate::reader::Reader;
 use crate::route::{Query, Route};
 use crate::watched::{Object, Watched};
+use crate::{Error, resends};
 
 /// The time to wait for a host to respond to a Command.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);
@@ -34,6 +35,7 @@ pub(crate) enum Action {
     RollBack,
     Approve,
     Cancel,
+    Skip,
 }
 
 impl Action {
@@ -46,6 +48,7 @@ impl Action {
             Self::RollBack => "rollback",
             Self::Approve => "approve",
             Self::Cancel => "cancel",
+            Self::Skip => "skip",
         }
     }
 
@@ -58,6 +61,7 @@ impl Action {
             Self::RollBack => "Roll back",
             Self::Approve => "Approve",
             Self::Cancel => "Cancel",
+            Self::Skip => "Skip",
         }
     }
 }
@@ -71,6 +75,7 @@ pub(crate) fn describe_outcome(outcome: &str) -> Option<&'static str> {
         "rollback" => "Rolled back. To follow the source again, remove spec.module.digest.",
         "approve" => "Approved.",
         "cancel" => "Canceled. You can resume the work later.",
+        "skip" => "Skipped. Resume to continue the work.",
         PENDING => "The Command was created. It takes effect when a host processes it.",
         _ => return None,
     })
@@ -99,7 +104,10 @@ pub(crate) async fn for_configurator(reader: &Reader, configurator: &Configurato
     };
     let mut offers = match configurator.spec.suspend {
         true => vec![offer(Action::Resume, None)],
-        false => vec![offer(Action::Retry, None), offer(Action::Suspend, None)],
+        false => vec![
+            offer(Action::Retry, retry_question(configurator)),
+            offer(Action::Suspend, None),
+        ],
     };
     if let Ok(digest) = control::rollback_target(configurator, None) {
         offers.push(offer(
@@ -108,6 +116,19 @@ pub(crate) async fn for_configurator(reader: &Reader, configurator: &Configurato
         ));
     }
     offers
+}
+
+fn retry_question(configurator: &Configurator) -> Option<String> {
+    let failures = configurator.status.as_ref()?.failures.iter();
+    let unknown = failures.filter(|failure| failure.kind == FaultKind::OutcomeUnknown.name());
+    let requests =
+        Vec::from_iter(unknown.map(|failure| format!("{} for {}", failure.request, failure.name)));
+    (!requests.is_empty()).then(|| {
+        format!(
+            "Send these requests again? They may have taken effect: {}.",
+            requests.join(", ")
+        )
+    })
 }
 
 pub(crate) async fn for_object(
@@ -133,7 +154,7 @@ pub(crate) async fn for_object(
     offers
 }
 
-/// Returns the Commands that the machine would accept. If only the host can read the state, returns all.
+/// Returns the Commands that the machine would accept. If only the host can read the state, returns all that need no step.
 fn fitting_commands(watched: &Watched<'_>, object: &Object<State>) -> Vec<Offer> {
     let Some(mode) = &watched.mode else {
         return Vec::new();
@@ -144,10 +165,10 @@ fn fitting_commands(watched: &Watched<'_>, object: &Object<State>) -> Vec<Offer>
         subject,
         question: None,
     };
-    let resume = Offer {
+    let mut resume = Offer {
         action: Action::Resume,
         subject,
-        question: None,
+        question: Some(resends::UNREADABLE.to_owned()),
     };
     let cancel = Offer {
         action: Action::Cancel,
@@ -162,6 +183,19 @@ fn fitting_commands(watched: &Watched<'_>, object: &Object<State>) -> Vec<Offer>
         .filter(|(_, node)| awaits_approval(node));
     let waiting = Vec::from_iter(waiting.map(|(path, node)| (path, node.start_time)));
     approve.subject = objects::hash((subject, &waiting));
+    resume.question = resends::question(&mode.machine, state);
+    // A confirmation covers one interruption. Each Command changes this list.
+    resume.subject = objects::hash((subject, &resume.question, state.visit, &state.commands));
+    let skip = resends::unknown_steps(state)
+        .next()
+        .map(|(path, node)| Offer {
+            action: Action::Skip,
+            subject: objects::hash((subject, &path, node.end_time)),
+            question: Some(format!(
+                "Mark {} as done? Confirm only if its requests took effect.",
+                resends::describe(&path, node)
+            )),
+        });
     let is_active = mode
         .machine
         .phase(&state.phase)
@@ -169,6 +203,7 @@ fn fitting_commands(watched: &Watched<'_>, object: &Object<State>) -> Vec<Offer>
     let is_in_progress = is_active && !state.is_halted;
     let offers = [
         (!waiting.is_empty()).then_some(approve),
+        skip,
         (!is_in_progress && state.unfinished.is_some()).then_some(resume),
         is_in_progress.then_some(cancel),
     ];
@@ -214,7 +249,7 @@ async fn change(
             control::set_suspended(client, configurator, action == Action::Suspend).await?
         }
         Action::RollBack => drop(control::roll_back(client, configurator, None).await?),
-        Action::Approve | Action::Cancel => return Err(not_offered()),
+        Action::Approve | Action::Cancel | Action::Skip => return Err(not_offered()),
     }
     Ok(action.name())
 }
@@ -237,7 +272,15 @@ async fn send_command(
         key,
         uid: &object.uid,
     };
-    let command = commands::create(client, &target, None, json!({"verb": action.label()})).await?;
+    let reason = match form.get("reason") {
+        "" => "its outcome was unknown",
+        reason => reason,
+    };
+    let state = object.readable_state().filter(|_| action == Action::Skip);
+    let step = state.and_then(|state| resends::unknown_steps(state).next());
+    let skip = step.map(|(path, _)| json!({"node": path, "reason": reason}));
+    let spec = json!({"verb": action.label(), "skip": skip});
+    let command = commands::create(client, &target, None, spec).await?;
     match timeout(RESPONSE_TIMEOUT, commands::response(client, &command)).await {
         Ok(Ok(status)) if status.phase == Some(CommandPhase::Done) => Ok(action.name()),
         Ok(Ok(status)) => Err(Error::conflict(format!(

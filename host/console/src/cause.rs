@@ -14,6 +14,8 @@ pub(crate) struct Finding {
 /// A group of findings with one remedy. Pages show the causes in this order, in which a cause precedes its usual effects.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) enum Cause {
+    NoHost,
+    Shards,
     Store,
     Server,
     Permission,
@@ -24,6 +26,7 @@ pub(crate) enum Cause {
     UnknownOutcome,
     Step,
     MemberFailed,
+    Outdated,
     RolledBack,
     Degraded,
     MemberNotReady,
@@ -108,6 +111,9 @@ impl Cause {
 
     pub(crate) const fn title(self) -> &'static str {
         match self {
+            Self::NoHost => "No host is alive",
+            Self::Shards => "Shards without a holder",
+            Self::Outdated => "Status outdated",
             Self::Store => "Store unavailable",
             Self::Server => "Server unavailable",
             Self::Permission => "Missing permission",
@@ -130,6 +136,15 @@ impl Cause {
     /// Returns the remedy, in Markdown.
     pub(crate) const fn remedy(self) -> &'static str {
         match self {
+            Self::NoHost => {
+                "Start the hosts, or restore their credentials and their permission for Leases. Until then, nothing runs, and all states are outdated."
+            }
+            Self::Shards => {
+                "The other hosts take over the shards of a dead host by themselves. If this lasts, check that they can write Leases and reach the store."
+            }
+            Self::Outdated => {
+                "A host usually reports a change within seconds. If this lasts, check that the hosts can watch Configurators and write their status."
+            }
             Self::Store => {
                 "Check the store's server, disk and credentials. The runs continue by themselves when it responds again."
             }
@@ -152,7 +167,7 @@ impl Cause {
                 "Correct what the message names, then retry the Configurator. A change to the object also starts a new run."
             }
             Self::UnknownOutcome => {
-                "Check on the server whether the request took effect. If it did, use `configurator flow skip`. Otherwise, resume."
+                "Check on the server whether the request took effect. If it did, skip the step on the object's page. Then resume."
             }
             Self::Step => {
                 "Follow the guidance of the step on the object's page. If the work has stopped, resume it there."

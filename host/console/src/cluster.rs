@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
+use configurator_core::evidence::{Evidence, Server};
 use configurator_host::objects;
 use futures::future::BoxFuture;
 use k8s_openapi::api::authorization::v1::ResourceAttributes;
@@ -13,14 +14,18 @@ use kube::discovery::{self, Scope};
 use parking_lot::Mutex;
 use tokio::time::{Instant, sleep, timeout};
 
+use crate::Options;
 use crate::mirror::Mirrors;
 use crate::queries::commands::current_user;
+use crate::queries::hosts;
 
 /// The time for which the console reuses an answer.
 const MAX_AGE: Duration = Duration::from_secs(15);
 /// The maximum number of answers of one type.
 const MAX_ANSWERS: usize = 4096;
-const REQUEST_TIMEOUT: Duration = Duration::from_secs(8);
+/// The time for which the console reuses the Leases that it has read.
+const EVIDENCE_AGE: Duration = Duration::from_secs(2);
+pub(crate) const REQUEST_TIMEOUT: Duration = Duration::from_secs(8);
 const PROBE_INTERVAL: Duration = Duration::from_secs(3);
 
 /// Answers by question, each with its time. `None` means that no request has succeeded yet.
@@ -33,6 +38,7 @@ pub(crate) struct Cluster {
     user: Answers<String>,
     kinds: Answers<(ApiResource, bool)>,
     permissions: Answers<bool>,
+    evidence: tokio::sync::Mutex<Option<(Instant, Evidence)>>,
 }
 
 impl Cluster {
@@ -44,6 +50,7 @@ impl Cluster {
             user: Mutex::default(),
             kinds: Mutex::default(),
             permissions: Mutex::default(),
+            evidence: tokio::sync::Mutex::default(),
         }
     }
 
@@ -72,6 +79,31 @@ impl Cluster {
     /// Returns the reason why the server is unreachable.
     pub(crate) fn outage(&self) -> Option<String> {
         self.outage.lock().clone()
+    }
+
+    /// Returns recent evidence about the hosts, and never falls back to older evidence. It polls, because a Lease expires without an event.
+    pub(crate) async fn evidence(&self, options: &Options) -> Evidence {
+        if options.is_snapshot {
+            return Evidence {
+                server: Server::Snapshot,
+                ..Evidence::default()
+            };
+        }
+        if let gap @ Some(_) = self.outage() {
+            return Evidence {
+                gap,
+                ..Evidence::default()
+            };
+        }
+        let mut known = self.evidence.lock().await;
+        if let Some((_, evidence)) = known
+            .as_ref()
+            .filter(|known| known.0.elapsed() < EVIDENCE_AGE)
+        {
+            return evidence.clone();
+        }
+        let evidence = hosts::gather(&self.client, options.host_namespace.as_deref()).await;
+        known.insert((Instant::now(), evidence)).1.clone()
     }
 
     pub(crate) async fn user(&self) -> String {

@@ -17,8 +17,10 @@ mod pages;
 mod problems;
 pub mod queries;
 mod reader;
+mod resends;
 mod route;
 mod server;
+mod survey;
 mod watched;
 mod widgets;
 

@@ -14,7 +14,7 @@ use kube::runtime::watcher::Event;
 use kube::{Client, Resource};
 use parking_lot::Mutex;
 use tokio::sync::watch;
-use tokio::time::{Instant, sleep, timeout_at};
+use tokio::time::{Instant, sleep, timeout, timeout_at};
 use tokio_util::task::AbortOnDropHandle;
 
 /// The maximum number of mirrors. A further one replaces the least recently used.
@@ -25,6 +25,10 @@ const MAX_OBJECTS: usize = 500_000;
 const IDLE_TIME: Duration = Duration::from_secs(120);
 /// The time for which pages wait for the first listing.
 const LISTING_TIME: Duration = Duration::from_secs(10);
+/// The silence after which a mirror lists again, because a stalled watch reports no error.
+const MAX_SILENCE: Duration = Duration::from_secs(60);
+/// The silence that each listed object adds, so that large listings stay rare.
+const SILENCE_PER_OBJECT: Duration = Duration::from_millis(20);
 const RETRY_DELAY: Duration = Duration::from_secs(2);
 const DENIED_RETRY_DELAY: Duration = Duration::from_secs(15);
 
@@ -196,10 +200,21 @@ impl<T: Send + Sync + 'static> Mirror<T> {
             fields,
         );
         let (mut listing, mut is_listed) = (BTreeMap::new(), false);
-        while let Some(event) = events.next().await {
+        let mut patience = MAX_SILENCE;
+        loop {
+            let event = match timeout(patience, events.next()).await {
+                Ok(Some(event)) => event,
+                Err(_) if !is_listed => {
+                    self.change(|content| content.1 = Freshness::Failed("no response".to_owned()));
+                    break;
+                }
+                Ok(None) => break,
+                Err(_) => return Duration::ZERO,
+            };
             match event {
                 Ok(Event::Init) => listing.clear(),
                 Ok(Event::InitApply(object)) => {
+                    patience += SILENCE_PER_OBJECT;
                     let key = key_of(&object);
                     listing.extend((self.reduce)(object).map(|item| (key, Arc::new(item))));
                 }

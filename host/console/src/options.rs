@@ -17,6 +17,8 @@ pub struct Options {
     pub cluster_name: String,
     /// The only namespace to show. Default: all namespaces if the user may list their Configurators, or else the client's namespace.
     pub namespace: Option<String>,
+    /// The namespace of the hosts' Leases, for a user who may not list Leases cluster-wide. Default: `configurator`.
+    pub host_namespace: Option<String>,
     /// True if the client reads a copy of a stopped host's data. The console then offers no action.
     pub is_snapshot: bool,
     /// The folder of recordings. The pages of runs appear while it exists.
@@ -37,6 +39,7 @@ impl Options {
             client,
             cluster_name: "Kubernetes".to_owned(),
             namespace: None,
+            host_namespace: None,
             is_snapshot: false,
             recordings: None,
             planner: None,

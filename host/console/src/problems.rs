@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use configurator_core::evidence::Doubt;
 use configurator_core::machine::state::State;
 use configurator_core::request::ObjectRef;
 use configurator_core::time::Timestamp;
@@ -12,6 +13,7 @@ use configurator_host::resource::object_set::ObjectSet;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 
 use crate::cause::{Cause, Finding};
+use crate::queries::hosts;
 use crate::queries::machines::{awaits_approval, leaves};
 use crate::queries::sets::{configurator_of, owner_of};
 use crate::watched::{Object, Summary};
@@ -27,7 +29,7 @@ pub(crate) struct Subject {
     pub object: Option<ObjectRef>,
 }
 
-/// Findings by cause and subject. The first finding for each pair wins, because several statuses may report the same failure.
+/// Findings by cause and subject. For an object, the first finding of a cause wins, because several statuses may report the same failure.
 #[derive(Default)]
 pub(crate) struct Problems(pub BTreeMap<Cause, BTreeMap<Subject, Finding>>);
 
@@ -38,6 +40,7 @@ impl Problems {
         object: Option<ObjectRef>,
         finding: Finding,
     ) {
+        let is_condition = object.is_none();
         let subject = Subject {
             configurator: configurator.clone(),
             object,
@@ -46,7 +49,33 @@ impl Problems {
             .entry(finding.cause)
             .or_default()
             .entry(subject)
+            .and_modify(|known| {
+                if is_condition && !known.message.contains(&finding.message) {
+                    known.message = format!("{}\n{}", known.message, finding.message);
+                }
+            })
             .or_insert(finding);
+    }
+
+    /// Adds the proven doubts. A banner shows the others.
+    pub(crate) fn add_doubts(&mut self, configurator: &ObjectRef, doubts: &[Doubt]) {
+        for doubt in doubts {
+            let cause = match doubt {
+                Doubt::NoHost | Doubt::OnlyOtherHosts => Cause::NoHost,
+                Doubt::UnheldShards(..) => Cause::Shards,
+                Doubt::Outdated => Cause::Outdated,
+                Doubt::Unreadable(_) | Doubt::NoLease => continue,
+            };
+            self.add(
+                configurator,
+                None,
+                Finding {
+                    cause,
+                    message: hosts::message(doubt),
+                    since: None,
+                },
+            );
+        }
     }
 
     pub(crate) fn iter(&self) -> impl Iterator<Item = (&Subject, &Finding)> {

@@ -2,8 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use configurator_core::companion::companion_namespace;
+use configurator_core::evidence::{Doubt, Evidence};
 use configurator_core::request::ObjectRef;
 use configurator_core::time::Timestamp;
 use configurator_host::clock::{Clock as _, SystemClock};
@@ -20,8 +22,11 @@ use tokio::sync::OnceCell;
 
 use crate::Error;
 use crate::mirror::{Freshness, Items, Reduce, Selection};
+use crate::queries::hosts;
 use crate::route::{Query, Route};
 use crate::server::App;
+use crate::survey::Survey;
+use crate::widgets::Tone;
 
 /// The context of one page.
 pub(crate) struct Reader {
@@ -34,6 +39,10 @@ pub(crate) struct Reader {
     pub namespace: String,
     /// The Configurators and ClusterConfigurators that the user can see.
     pub configurators: BTreeMap<ObjectRef, Arc<Configurator>>,
+    pub survey: Survey,
+    evidence: Evidence,
+    /// True if a listing has failed or is still in progress.
+    is_behind: AtomicBool,
     flows: OnceCell<FlowSet>,
     gaps: Mutex<BTreeSet<String>>,
 }
@@ -43,6 +52,9 @@ impl Reader {
         let mut reader = Self {
             user: app.cluster.user().await,
             namespace: shown_namespace(&app).await,
+            evidence: app.cluster.evidence(&app.options).await,
+            survey: Survey::default(),
+            is_behind: AtomicBool::new(false),
             app,
             route,
             query,
@@ -63,7 +75,47 @@ impl Reader {
         reader
             .configurators
             .extend(Arc::unwrap_or_clone(namespaced));
+        let (gaps, is_behind) = (reader.gaps(), *reader.is_behind.get_mut());
+        reader.survey = Box::pin(Survey::of(&reader)).await;
+        // Another page reports only the gaps in what it reads itself.
+        if reader.route != Route::Overview {
+            (reader.gaps, reader.is_behind, reader.flows) =
+                (gaps.into(), is_behind.into(), OnceCell::new());
+        }
         reader
+    }
+
+    /// Returns the reasons to distrust what the hosts of a Configurator have written.
+    pub(crate) fn doubts(&self, key: &ObjectRef) -> Vec<Doubt> {
+        hosts::doubts(&self.evidence, self.configurator(key).ok())
+    }
+
+    /// Returns the doubts about everything that this page shows.
+    pub(crate) fn page_doubts(&self) -> BTreeSet<Doubt> {
+        match self.route.configurator() {
+            Some(key) => BTreeSet::from_iter(self.doubts(key)),
+            None if self.configurators.is_empty() => {
+                BTreeSet::from_iter(hosts::doubts(&self.evidence, None))
+            }
+            None => self
+                .configurators
+                .keys()
+                .flat_map(|key| self.doubts(key))
+                .collect(),
+        }
+    }
+
+    /// Returns the tone for a state that a host has reported. It is green only with evidence.
+    pub(crate) fn reported(&self, tone: Tone) -> Tone {
+        match tone {
+            Tone::Good if !self.page_doubts().is_empty() => Tone::Idle,
+            tone => tone,
+        }
+    }
+
+    /// Returns whether the page may lack changes of the cluster.
+    pub(crate) fn is_behind(&self) -> bool {
+        self.is_behind.load(Ordering::Relaxed) || self.app.cluster.outage().is_some()
     }
 
     /// Returns the URL of this page with another value for one parameter.
@@ -122,6 +174,9 @@ impl Reader {
 
     fn report(&self, selection: &Selection, freshness: &Freshness) {
         let (plural, namespace) = (&selection.resource.plural, &selection.namespace);
+        if matches!(freshness, Freshness::Loading | Freshness::Failed(_)) {
+            self.is_behind.store(true, Ordering::Relaxed);
+        }
         self.report_gap(match freshness {
             Freshness::Current => return,
             Freshness::Loading => format!("The console is still loading {plural}."),

@@ -16,6 +16,8 @@ pub(crate) enum Route {
     Overview,
     Configurator(ObjectRef),
     Object(ObjectRef, ObjectRef),
+    /// A member of an object's set, by its name in the status.
+    Member(ObjectRef, ObjectRef, String),
     Runs(ObjectRef),
     /// A run, by the file name of its recording.
     Run(ObjectRef, String),
@@ -37,6 +39,9 @@ impl Route {
         Some(match rest {
             [] => Self::Configurator(configurator),
             ["objects", namespace, name] => Self::Object(configurator, key(namespace, name)?),
+            ["objects", namespace, name, "members", member] => {
+                Self::Member(configurator, key(namespace, name)?, (*member).to_owned())
+            }
             ["runs"] => Self::Runs(configurator),
             ["runs", file] if is_plain(file) => Self::Run(configurator, (*file).to_owned()),
             ["plan"] => Self::Plan(configurator),
@@ -49,6 +54,7 @@ impl Route {
             Self::Overview => None,
             Self::Configurator(key)
             | Self::Object(key, _)
+            | Self::Member(key, ..)
             | Self::Runs(key)
             | Self::Run(key, _)
             | Self::Plan(key) => Some(key),
@@ -110,6 +116,12 @@ impl fmt::Display for Route {
             Self::Overview => f.write_str("./"),
             Self::Configurator(_) => Ok(()),
             Self::Object(_, key) => write!(f, "/objects/{}", segments(key)),
+            Self::Member(_, key, member) => write!(
+                f,
+                "/objects/{}/members/{}",
+                segments(key),
+                utf8_percent_encode(member, ESCAPED)
+            ),
             Self::Runs(_) => f.write_str("/runs"),
             Self::Run(_, file) => write!(f, "/runs/{}", utf8_percent_encode(file, ESCAPED)),
             Self::Plan(_) => f.write_str("/plan"),

@@ -14,6 +14,7 @@ use crate::cause::Cause;
 use crate::problems::Problems;
 use crate::queries::sets::is_of;
 use crate::reader::Reader;
+use crate::survey::health;
 use crate::watched::Watched;
 use crate::widgets::causes::causes;
 use crate::widgets::events::events;
@@ -46,6 +47,7 @@ pub(super) async fn page(reader: &Reader, key: &ObjectRef) -> Result<Page, Error
             .filter(|page| page.spec.pages > 0 && is_of(page, key)),
     );
     let mut problems = Problems::default();
+    problems.add_doubts(key, &reader.doubts(key));
     problems.add_status(configurator, reader.now);
     problems.add_machines(key, &objects);
     for set in &sets {
@@ -59,7 +61,7 @@ pub(super) async fn page(reader: &Reader, key: &ObjectRef) -> Result<Page, Error
     );
     let numbers = [
         ("Objects", counts.objects, Tone::Idle),
-        ("Failed", counts.failed, Tone::Bad),
+        ("Failed", reader.survey.failed(configurator), Tone::Bad),
         ("Retrying", status.retrying.len() as u64, Tone::Waiting),
         ("Delayed", counts.delayed, Tone::Waiting),
     ];
@@ -72,7 +74,7 @@ pub(super) async fn page(reader: &Reader, key: &ObjectRef) -> Result<Page, Error
         (object_list::objects(reader, configurator, &objects, &sets, &problems))
         (events)
     };
-    let ((tone, state), watch) = (health(configurator), &configurator.spec.watch);
+    let ((tone, state), watch) = (health(reader, configurator), &configurator.spec.watch);
     let subtitle = format!(
         "{} · watches {} in {}",
         kind_of(key).kind,
@@ -86,28 +88,6 @@ pub(super) async fn page(reader: &Reader, key: &ObjectRef) -> Result<Page, Error
         offers,
         body,
     })
-}
-
-/// Returns the state of a Configurator in one word.
-pub(super) fn health(configurator: &Configurator) -> (Tone, &'static str) {
-    let has = |name: &str, value: &str| {
-        let mut conditions = configurator
-            .status
-            .iter()
-            .flat_map(|status| &status.conditions);
-        conditions.any(|condition| condition.type_ == name && condition.status == value)
-    };
-    if configurator.spec.suspend {
-        (Tone::Idle, "Suspended")
-    } else if has("Ready", "False") {
-        (Tone::Bad, "Not ready")
-    } else if !has("Ready", "True") {
-        (Tone::Active, "Starting")
-    } else if has("Degraded", "True") || has("Permitted", "False") {
-        (Tone::Waiting, "Degraded")
-    } else {
-        (Tone::Good, "Ready")
-    }
 }
 
 pub(super) fn counts(configurator: &Configurator) -> CountsStatus {
@@ -166,23 +146,19 @@ fn conditions(reader: &Reader, configurator: &Configurator, status: &Configurato
             let since = Timestamp::from_millis(condition.last_transition_time.0.as_millisecond());
             html! {
                 td { (condition.type_) }
-                td { (tone_of(condition).badge(&condition.status)) }
+                td { (reader.reported(tone_of(condition)).badge(&condition.status)) }
                 td { (condition.reason) }
             td.message.muted { (condition.message) }
                 td { (age(Some(since), reader.now)) }
             }
         },
     );
-    let is_current = status.observed_generation == configurator.metadata.generation;
-    card(
-        "Conditions",
-        if is_current {
-            ""
-        } else {
-            "They do not reflect the latest change yet."
-        },
-        rows,
-    )
+    let note = if reader.doubts(&configurator.key()).is_empty() {
+        ""
+    } else {
+        "As last reported. They may no longer hold."
+    };
+    card("Conditions", note, rows)
 }
 
 fn tone_of(condition: &Condition) -> Tone {

@@ -1,13 +1,15 @@
 //! The frame around every page.
 
+use configurator_core::evidence::Doubt;
 use configurator_core::request::ObjectRef;
 use maud::{DOCTYPE, Markup, html};
 
-use super::configurator::health;
 use crate::Error;
 use crate::actions::{Offer, describe_outcome};
+use crate::queries::hosts;
 use crate::reader::Reader;
 use crate::route::Route;
+use crate::survey::health;
 use crate::widgets::{Tone, forms};
 
 /// The number of Configurators in the sidebar. The overview lists all.
@@ -72,7 +74,7 @@ pub(crate) fn document(reader: &Reader, page: &Page, is_followed: bool) -> Marku
 pub(crate) fn content(reader: &Reader, page: &Page) -> Markup {
     html! {
         (sidebar(reader))
-        main id="main" tabindex="-1" {
+        main id="main" tabindex="-1" data-warning=[warning(reader)] {
             header.heading {
                 div {
                     @if let Some(key) = reader.route.configurator() { (breadcrumbs(reader, key)) }
@@ -89,6 +91,17 @@ pub(crate) fn content(reader: &Reader, page: &Page) -> Markup {
     }
 }
 
+/// Returns the text that replaces "Live".
+fn warning(reader: &Reader) -> Option<&'static str> {
+    match reader.is_behind() {
+        true => Some("Not live"),
+        false => reader
+            .page_doubts()
+            .contains(&Doubt::NoHost)
+            .then_some("No host"),
+    }
+}
+
 fn sidebar(reader: &Reader) -> Markup {
     let current = reader.route.configurator();
     html! {
@@ -97,7 +110,7 @@ fn sidebar(reader: &Reader) -> Markup {
             p.label { "Configurators" }
             ul {
                 @for (key, configurator) in reader.configurators.iter().take(MAX_SIDEBAR_LINKS) {
-                    @let (tone, state) = health(configurator);
+                    @let (tone, state) = health(reader, configurator);
                     li data-key=(key) {
                         a href=(Route::Configurator(key.clone())) title=(state) aria-current=[(current == Some(key)).then_some("true")] {
                             (tone.icon()) span { (key.name) } " " small { (key.namespace) }
@@ -119,6 +132,7 @@ fn breadcrumbs(reader: &Reader, key: &ObjectRef) -> Markup {
         nav.breadcrumbs aria-label="Breadcrumbs" {
             a href=(Route::Overview) { "Overview" }
             @if reader.configurators.contains_key(key) { a href=(Route::Configurator(key.clone())) { (key) } }
+            @if let Route::Member(_, owner, _) = &reader.route { a href=(Route::Object(key.clone(), owner.clone())) { (owner) } }
         }
     }
 }
@@ -129,7 +143,7 @@ fn tabs(reader: &Reader) -> Markup {
         return html! {};
     };
     let object = match route {
-        Route::Object(_, object) => object.to_string(),
+        Route::Object(_, object) | Route::Member(_, object, _) => object.to_string(),
         _ => reader.query.get("object").to_owned(),
     };
     let status = match object.as_str() {
@@ -171,6 +185,15 @@ pub(super) fn object_key(text: &str) -> ObjectRef {
 
 fn banners(reader: &Reader) -> Markup {
     let gaps = reader.gaps();
+    // These pages list the proven doubts among their causes.
+    let has_causes = match reader.route.configurator() {
+        Some(key) => reader.route.is_live() && reader.configurators.contains_key(key),
+        None => !reader.configurators.is_empty(),
+    };
+    let mut doubts = reader.page_doubts();
+    doubts.retain(|doubt| {
+        !(has_causes && doubt.is_proven()) && reader.app.cluster.outage().is_none()
+    });
     html! {
         @if let Some(reason) = reader.app.cluster.outage() {
             div.banner.bad role="alert" data-key="outage" {
@@ -181,6 +204,12 @@ fn banners(reader: &Reader) -> Markup {
             div.banner.waiting data-key="gaps" {
                 (Tone::Waiting.icon())
                 p { strong { "This page is incomplete." } @for gap in &gaps { " " (gap) } }
+            }
+        }
+        @for doubt in &doubts {
+            div.banner.waiting data-key=(hosts::reason(doubt)) {
+                (Tone::Waiting.icon())
+                p { strong { "The states may be outdated: " } (hosts::message(doubt)) "." }
             }
         }
         @if reader.app.options.is_snapshot {

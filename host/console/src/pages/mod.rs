@@ -3,6 +3,7 @@
 mod comparison;
 mod configurator;
 pub(crate) mod layout;
+mod member;
 mod object;
 mod object_list;
 mod overview;
@@ -23,9 +24,10 @@ use crate::route::Route;
 
 pub(crate) fn render(reader: &Reader) -> BoxFuture<'_, Result<Page, Error>> {
     match &reader.route {
-        Route::Overview => Box::pin(async move { Ok(overview::page(reader).await) }),
+        Route::Overview => Box::pin(async move { Ok(overview::page(reader)) }),
         Route::Configurator(key) => Box::pin(configurator::page(reader, key)),
         Route::Object(key, object) => Box::pin(object::page(reader, key, object)),
+        Route::Member(key, owner, name) => Box::pin(member::page(reader, key, owner, name)),
         Route::Runs(key) => Box::pin(runs::page(reader, key)),
         Route::Run(key, file) => Box::pin(run::page(reader, key, file)),
         Route::Plan(key) => Box::pin(plan::page(reader, key)),

@@ -26,6 +26,7 @@ pub(super) async fn page(
     };
     let (mut problems, mut object, mut mode) = (Problems::default(), None, None);
     if let Ok(found) = reader.configurator(configurator) {
+        problems.add_doubts(configurator, &reader.doubts(configurator));
         problems.add_status(found, reader.now);
         if let Some(watched) = Watched::of(reader, found).await
             && let Some(current) = watched.get(key).await
@@ -67,7 +68,7 @@ pub(super) async fn page(
         .zip(state.filter(|state| !state.phase.is_empty()));
     page.badge = html! {
         @if let Some((machine, state)) = machine { (phases::appearance(machine, state, &state.phase).0.badge(&state.phase)) }
-        @if let Some(status) = set.as_ref().and_then(|set| set.status.as_ref()) { (set::tone(&status.state).badge(&status.state)) }
+        @if let Some(status) = set.as_ref().and_then(|set| set.status.as_ref()) { (reader.reported(set::tone(&status.state)).badge(&status.state)) }
         @if object.as_ref().is_some_and(|object| object.is_deleting) { (Tone::Active.badge("Being deleted")) }
     };
     page.body = html! {
@@ -83,7 +84,7 @@ pub(super) async fn page(
     Ok(page)
 }
 
-async fn set_of(
+pub(super) async fn set_of(
     reader: &Reader,
     configurator: &ObjectRef,
     key: &ObjectRef,

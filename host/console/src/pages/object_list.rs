@@ -9,12 +9,13 @@ use configurator_host::resource::object_set::{ObjectSet, ObjectSetStatus};
 use configurator_host::worker::MAX_LISTED;
 use maud::{Markup, html};
 
-use super::configurator::{health, unlisted};
+use super::configurator::unlisted;
 use super::set;
 use crate::cause::Finding;
 use crate::problems::Problems;
 use crate::reader::Reader;
 use crate::route::Route;
+use crate::survey::{UNVERIFIED, health};
 use crate::watched::{Object, Summary};
 use crate::widgets::table::paged;
 use crate::widgets::{Tone, age, card, causes, excerpt, forms};
@@ -49,8 +50,10 @@ pub(super) fn objects(
             .status
             .as_ref()
             .is_some_and(|status| status.retrying.len() >= MAX_LISTED);
-    let is_running = matches!(health(configurator).0, Tone::Good | Tone::Waiting)
-        && !findings.contains_key(&None);
+    let is_running = matches!(
+        health(reader, configurator),
+        (Tone::Good | Tone::Waiting, _) | (_, UNVERIFIED)
+    ) && !findings.contains_key(&None);
     // A chain stores nothing about an object that succeeds.
     let default = match is_running && !is_truncated && configurator.spec.machine.is_none() {
         true => (Tone::Good, "No failure", ""),
@@ -88,7 +91,7 @@ pub(super) fn objects(
         |row| {
             html! {
                 td.name { a href=(Route::Object(configurator.key(), row.object.key.clone())) { (row.object.key) } }
-                td { (row.tone.badge(row.state)) }
+                td { (reader.reported(row.tone).badge(row.state)) }
                 td.message { (excerpt(row.message, MAX_MESSAGE)) }
                 td { (age(row.object.created, reader.now)) }
             }

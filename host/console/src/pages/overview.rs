@@ -1,23 +1,18 @@
 //! The overview: what needs a person, and all Configurators.
 
-use std::sync::Arc;
-
-use configurator_host::resource::Configurator;
-use futures::future::join_all;
 use maud::{Markup, html};
 
-use super::configurator::{counts, health};
+use super::configurator::counts;
 use super::layout::Page;
-use crate::problems::Problems;
 use crate::reader::Reader;
 use crate::route::Route;
-use crate::watched::{Object, Summary, Watched};
+use crate::survey::health;
 use crate::widgets::causes::causes;
 use crate::widgets::table::paged;
 use crate::widgets::{Tone, card, figures, forms};
 
-pub(super) async fn page(reader: &Reader) -> Page {
-    let problems = all_problems(reader).await;
+pub(super) fn page(reader: &Reader) -> Page {
+    let problems = &reader.survey.problems;
     let count = |is_failure: bool| {
         let groups = problems
             .0
@@ -44,13 +39,14 @@ pub(super) async fn page(reader: &Reader) -> Page {
         ),
         ("Waiting", count(false), Tone::Waiting),
     ];
-    let is_complete = reader.gaps().is_empty() && reader.app.cluster.outage().is_none();
+    let is_complete =
+        reader.gaps().is_empty() && !reader.is_behind() && reader.page_doubts().is_empty();
     let body = html! {
         (figures(&numbers))
         @if problems.0.is_empty() && is_complete {
             div.banner.good data-key="calm" { (Tone::Good.icon()) p { "Nothing needs your attention." } }
         }
-        (causes(reader, &problems))
+        (causes(reader, problems))
         (configurators(reader))
     };
     Page {
@@ -72,38 +68,12 @@ fn unlisted_failures(reader: &Reader) -> u64 {
         .sum()
 }
 
-async fn all_problems(reader: &Reader) -> Problems {
-    let (mut problems, mut listings) = (Problems::default(), Vec::new());
-    for configurator in reader.configurators.values() {
-        problems.add_status(configurator, reader.now);
-        listings.push(machines(reader, configurator));
-    }
-    let listings = join_all(listings).await;
-    let sets = reader.set_pages().await;
-    for (key, objects) in reader.configurators.keys().zip(listings) {
-        problems.add_machines(key, &objects.unwrap_or_default());
-    }
-    for set in sets.values() {
-        problems.add_set(set, reader.now);
-    }
-    problems.retain_objects(|object| reader.shows(object));
-    problems
-}
-
-async fn machines(
-    reader: &Reader,
-    configurator: &Configurator,
-) -> Option<Vec<Arc<Object<Summary>>>> {
-    configurator.spec.machine.as_ref()?;
-    Some(Watched::of(reader, configurator).await?.list().await)
-}
-
 fn configurators(reader: &Reader) -> Markup {
     let mut rows = Vec::from_iter(
         reader
             .configurators
             .iter()
-            .map(|(key, found)| (key, found, health(found))),
+            .map(|(key, found)| (key, found, health(reader, found))),
     );
     let filter = forms::filter(reader, rows.iter().map(|(_, _, (_, state))| *state));
     rows.retain(|(key, found, (_, state))| {
@@ -123,9 +93,9 @@ fn configurators(reader: &Reader) -> Markup {
             html! {
                 td.name { a href=(Route::Configurator(key.clone())) { (key) } }
                 td { (tone.badge(state)) }
-                td { (found.spec.watch.kind) }
-                td { (counts(found).objects) }
-                td { (counts(found).failed) }
+                td data-label="Watches" { (found.spec.watch.kind) }
+                td data-label="Objects" { (counts(found).objects) }
+                td data-label="Failed" { (reader.survey.failed(found)) }
                 td { @if let Some(module) = module { code { (module) } } }
             }
         },

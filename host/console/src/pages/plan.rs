@@ -93,12 +93,15 @@ fn owner(kind: &str, planned: &OwnerPreview) -> Markup {
     if planned.changes.is_empty() && planned.notes.is_empty() && planned.errors.is_empty() {
         return html! {};
     }
-    let body = html! {
+    card(&format!("{kind} {}", planned.owner), "", findings(planned))
+}
+
+pub(super) fn findings(planned: &OwnerPreview) -> Markup {
+    html! {
         @for error in &planned.errors { p.error { (error) } }
         @for item in &planned.changes { (change(item)) }
         @for note in &planned.notes { p.empty { (note) } }
-    };
-    card(&format!("{kind} {}", planned.owner), "", body)
+    }
 }
 
 fn change(change: &Change) -> Markup {

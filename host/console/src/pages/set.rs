@@ -8,8 +8,9 @@ use std::collections::{BTreeMap, HashMap};
 use configurator_host::resource::object_set::{MAX_LISTED_MEMBERS, MemberStatus, ObjectSet};
 use maud::{Markup, html};
 
-use crate::queries::sets::{Member, members};
+use crate::queries::sets::{Member, configurator_of, members, owner_of};
 use crate::reader::Reader;
+use crate::route::Route;
 use crate::widgets::graph::{Arrow, Column, Graph, Vertex};
 use crate::widgets::table::paged;
 use crate::widgets::{Tone, card, forms};
@@ -50,8 +51,8 @@ pub(super) fn set(reader: &Reader, set: &ObjectSet) -> Markup {
         &rows,
         |row| {
             html! {
-                td.name { (row.object) small { (row.entry) } }
-                td { (tone(&row.state).badge(&row.state)) }
+                td.name { a href=(link(set, row)) { (row.object) } small { (row.entry) } }
+                td { (reader.reported(tone(&row.state)).badge(&row.state)) }
                 td.message { (row.reason) }
             }
         },
@@ -62,14 +63,14 @@ pub(super) fn set(reader: &Reader, set: &ObjectSet) -> Markup {
         .find(|condition| condition.type_ == "Held");
     let body = html! {
         @if let Some(held) = held { p.empty data-key="held" { "Undone: " (held.message) } }
-        (graph(reader, &members).draw())
+        (graph(reader, set, &members).draw())
         (filter)
         (table)
     };
     card("Set", &summary, body)
 }
 
-fn graph(reader: &Reader, members: &[Member]) -> Graph {
+fn graph(reader: &Reader, set: &ObjectSet, members: &[Member]) -> Graph {
     let by_name: HashMap<&str, &Member> = members
         .iter()
         .flat_map(|member| {
@@ -131,7 +132,7 @@ fn graph(reader: &Reader, members: &[Member]) -> Graph {
             vertices: stage
                 .iter()
                 .take(MAX_ROWS)
-                .map(|member| vertex(reader, member))
+                .map(|member| vertex(reader, set, member))
                 .collect(),
         }
     });
@@ -143,7 +144,11 @@ fn graph(reader: &Reader, members: &[Member]) -> Graph {
     }
 }
 
-fn vertex(reader: &Reader, member: &MemberStatus) -> Vertex {
+fn link(set: &ObjectSet, member: &MemberStatus) -> String {
+    Route::Member(configurator_of(set), owner_of(set), member.object.clone()).to_string()
+}
+
+fn vertex(reader: &Reader, set: &ObjectSet, member: &MemberStatus) -> Vertex {
     let (kind, name) = member
         .object
         .rsplit_once(' ')
@@ -164,10 +169,7 @@ fn vertex(reader: &Reader, member: &MemberStatus) -> Vertex {
             .map_or(name, |(_, name)| name)
             .to_owned(),
         note,
-        tone: tone(&member.state),
-        link: Some(format!(
-            "{}#filter",
-            reader.route.with("filter", &member.object)
-        )),
+        tone: reader.reported(tone(&member.state)),
+        link: Some(link(set, member)),
     }
 }

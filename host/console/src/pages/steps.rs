@@ -120,7 +120,8 @@ impl Steps<'_> {
                         div.remedy { strong { "Guidance" } (markdown(&rule.guidance)) }
                     }
                 }
-                @if let Some(document) = &state.leaf.details {
+                @for request in state.unconfirmed_requests() { p { strong { "Request " } code { (request) } } }
+                @if let Some(document) = state.leaf.handler_details() {
                     details data-key="details" open[view == View::ObjectDetail] { summary { "Details" } (detail(&document.to_value(), 0)) }
                 }
             }

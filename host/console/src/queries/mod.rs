@@ -3,6 +3,8 @@
 pub mod commands;
 pub mod control;
 pub mod events;
+#[doc(hidden)]
+pub mod hosts;
 pub mod machines;
 pub mod plans;
 pub mod sets;

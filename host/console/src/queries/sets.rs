@@ -106,7 +106,10 @@ pub(crate) fn owner_of(set: &ObjectSet) -> ObjectRef {
     }
 }
 
-pub(crate) fn configurator_of(set: &ObjectSet) -> ObjectRef {
+/// Returns the key of the Configurator of a set.
+#[doc(hidden)]
+#[must_use]
+pub fn configurator_of(set: &ObjectSet) -> ObjectRef {
     ObjectRef {
         namespace: set.spec.configurator.namespace.clone(),
         name: set.spec.configurator.name.clone(),

@@ -71,7 +71,8 @@ fn cells(reader: &Reader, subject: &Subject, finding: &Finding) -> Markup {
     let is_here = route == reader.route;
     html! {
         td.name { @if is_here { (name) } @else { a href=(route) { (name) } } small { (role) } }
-        td.message { @if is_here { (finding.message) } @else { (excerpt(&finding.message, MAX_MESSAGE)) } }
+        // The message of a Configurator may join several conditions.
+        td.message { @if is_here || object.is_none() { (finding.message) } @else { (excerpt(&finding.message, MAX_MESSAGE)) } }
         td { (age(finding.since, reader.now)) }
     }
 }

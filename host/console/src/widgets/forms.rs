@@ -31,7 +31,10 @@ pub(crate) fn confirmation(reader: &Reader, offers: &[Offer]) -> Option<Markup> 
     Some(html! {
         section.banner.waiting aria-label="Confirmation" data-key="confirmation" {
             p { (question) }
-            (submission(reader, offer, html! { button.primary { "Confirm" } }))
+            (submission(reader, offer, html! {
+                @if offer.action == Action::Skip { input type="text" name="reason" aria-label="Reason" placeholder="Reason" maxlength="200"; " " }
+                button { "Confirm" }
+            }))
             a.button href=(reader.route) { "Back" }
         }
     })

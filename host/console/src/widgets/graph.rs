@@ -14,6 +14,8 @@ const MARGIN: usize = 10;
 const TOP: usize = 34;
 /// The width of an average character.
 const LETTER_WIDTH: usize = 7;
+/// The widest graph that stays legible when it shrinks to its card. A wider one scrolls.
+const MAX_FITTED_WIDTH: usize = 1350;
 
 pub(crate) struct Graph {
     pub label: &'static str,
@@ -76,7 +78,7 @@ impl Graph {
             .collect();
         html! {
             div.scroll.graph tabindex="0" {
-                svg width=(width) height=(height) role="group" aria-label=(self.label) {
+                svg.fitted[width <= MAX_FITTED_WIDTH] width=(width) height=(height) viewBox={ "0 0 " (width) " " (height) } role="group" aria-label=(self.label) {
                     @for (index, column) in self.columns.iter().enumerate() {
                         @if let Some(title) = &column.title {
                             @let x = index * step;

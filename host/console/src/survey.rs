@@ -1,0 +1,117 @@
+//! The problems and the health of all Configurators. Every page needs them for its sidebar.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use configurator_core::evidence::Doubt;
+use configurator_core::request::ObjectRef;
+use configurator_host::resource::Configurator;
+use futures::future::join_all;
+
+use crate::cause::Cause;
+use crate::problems::Problems;
+use crate::reader::Reader;
+use crate::watched::{Object, Summary, Watched};
+use crate::widgets::Tone;
+
+#[derive(Default)]
+pub(crate) struct Survey {
+    pub problems: Problems,
+    /// The Configurators with a problem, each with its objects whose machine or set has failed.
+    troubled: BTreeMap<ObjectRef, BTreeSet<ObjectRef>>,
+}
+
+impl Survey {
+    pub(crate) async fn of(reader: &Reader) -> Self {
+        let (mut problems, mut listings) = (Problems::default(), Vec::new());
+        for (key, configurator) in &reader.configurators {
+            problems.add_doubts(key, &reader.doubts(key));
+            problems.add_status(configurator, reader.now);
+            listings.push(machines(reader, configurator));
+        }
+        let listings = join_all(listings).await;
+        let mut stored = Problems::default();
+        for (key, objects) in reader.configurators.keys().zip(listings) {
+            stored.add_machines(key, &objects.unwrap_or_default());
+        }
+        for set in reader.set_pages().await.values() {
+            stored.add_set(set, reader.now);
+        }
+        let mut troubled = BTreeMap::<ObjectRef, BTreeSet<ObjectRef>>::new();
+        for (subject, finding) in stored.iter() {
+            problems.add(
+                &subject.configurator,
+                subject.object.clone(),
+                finding.clone(),
+            );
+            if finding.cause.is_failure() {
+                troubled
+                    .entry(subject.configurator.clone())
+                    .or_default()
+                    .extend(subject.object.clone());
+            }
+        }
+        problems.retain_objects(|object| reader.shows(object));
+        for (subject, _) in problems
+            .iter()
+            .filter(|(_, finding)| finding.cause != Cause::Approval)
+        {
+            troubled.entry(subject.configurator.clone()).or_default();
+        }
+        Self { problems, troubled }
+    }
+
+    /// Counts the objects whose run, machine or set has failed. The host counts only the first kind.
+    pub(crate) fn failed(&self, configurator: &Configurator) -> u64 {
+        let mut failed = self
+            .troubled
+            .get(&configurator.key())
+            .cloned()
+            .unwrap_or_default();
+        let status = configurator.status.as_ref();
+        let listed = status.iter().flat_map(|status| &status.failures);
+        failed.extend(listed.map(|item| ObjectRef {
+            namespace: item.namespace.clone(),
+            name: item.name.clone(),
+        }));
+        let counts = status.and_then(|status| status.counts).unwrap_or_default();
+        counts.failed.max(failed.len() as u64)
+    }
+}
+
+/// Returns the state of a Configurator in a word or two.
+pub(crate) fn health(reader: &Reader, configurator: &Configurator) -> (Tone, &'static str) {
+    let has = |name: &str, value: &str| {
+        let mut conditions = configurator
+            .status
+            .iter()
+            .flat_map(|status| &status.conditions);
+        conditions.any(|condition| condition.type_ == name && condition.status == value)
+    };
+    let key = configurator.key();
+    let is_degraded = has("Degraded", "True")
+        || has("Permitted", "False")
+        || reader.survey.troubled.contains_key(&key);
+    match reader.doubts(&key).first() {
+        Some(Doubt::NoHost | Doubt::OnlyOtherHosts) => (Tone::Bad, "No host"),
+        Some(Doubt::UnheldShards(..)) => (Tone::Bad, "Shards without a holder"),
+        Some(Doubt::Outdated) => (Tone::Waiting, "Outdated"),
+        _ if configurator.spec.suspend => (Tone::Idle, "Suspended"),
+        _ if has("Ready", "False") => (Tone::Bad, "Not ready"),
+        _ if !has("Ready", "True") => (Tone::Active, "Starting"),
+        _ if is_degraded => (Tone::Waiting, "Degraded"),
+        Some(Doubt::Unreadable(_) | Doubt::NoLease) => (Tone::Idle, UNVERIFIED),
+        None => (Tone::Good, "Ready"),
+    }
+}
+
+/// The state of a Configurator that reports no problem, but may have no host.
+pub(crate) const UNVERIFIED: &str = "Hosts unknown";
+
+async fn machines(
+    reader: &Reader,
+    configurator: &Configurator,
+) -> Option<Vec<Arc<Object<Summary>>>> {
+    configurator.spec.machine.as_ref()?;
+    Some(Watched::of(reader, configurator).await?.list().await)
+}
