@@ -71,6 +71,9 @@ pub fn console(args: &ConsoleArgs) -> Result<ExitCode> {
     let served = runtime.block_on(async {
         let mut options = connect(args, &settings).await?;
         options.namespace = args.namespace.clone().filter(|name| !name.is_empty());
+        options
+            .host_namespace
+            .clone_from(&settings.sharding.namespace);
         options.modules.clone_from(&args.modules);
         options.recordings = settings.recordings_folder();
         options.planner = Some(Arc::new(AdminPlanner(settings)));
@@ -104,6 +107,7 @@ pub async fn serve_with_host(
         |source| server_name(source.config()),
     );
     options.recordings = settings.recordings_folder();
+    options.host_namespace = Some(crate::cluster_store::namespace(settings, &options.client));
     options.planner = Some(Arc::new(previewer));
     match bind(options, 0).await {
         Ok(console) => drop(tokio::spawn(console.serve(stop))),

@@ -7,13 +7,18 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, anyhow, ensure};
 use clap::Args;
 use configurator_build::rust_toolchain::{TARGET, Toolchain};
+use configurator_console::queries::hosts;
+use configurator_core::evidence::Doubt;
 use configurator_host::objects;
+use configurator_host::resource::{ClusterConfigurator, Configurator, key_of};
 use jiff::fmt::rfc2822::DateTimeParser;
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::authorization::v1::ResourceAttributes;
 use kube::Client;
+use kube::api::{ApiResource, ListParams};
 
 use crate::cache::CacheFolderArgs;
+use crate::configurators::doubts::{self, Doubts};
 use crate::connection::NamespaceArgs;
 use crate::escape::Escaped;
 use crate::style::{BAD, GOOD, WAITING};
@@ -68,7 +73,7 @@ pub struct DoctorArgs {
     #[arg(long)]
     no_cluster: bool,
     /// Namespace of the hosts' Pods.
-    #[arg(long, value_name = "NAMESPACE", default_value = "configurator")]
+    #[arg(long, value_name = "NAMESPACE", default_value = "configurator", env = doubts::NAMESPACE_VARIABLE)]
     host_namespace: String,
     #[command(flatten)]
     cache: CacheFolderArgs,
@@ -161,12 +166,59 @@ async fn check_cluster(client: &Client, host_namespace: &str) -> bool {
     }
     let is_healthy = report("clock", with_timeout(check_clock(client)).await)
         & report("resources", with_timeout(check_resources(client)).await)
-        & report("permissions", with_timeout(check_permissions(client)).await);
+        & report("permissions", with_timeout(check_permissions(client)).await)
+        & check_hosts(client, host_namespace).await;
     // The remaining permissions are optional, because a tenant does not need them.
     let cluster_wide = with_timeout(check_cluster_permissions(client)).await;
     report_optional("cluster permissions", cluster_wide);
     let pods = with_timeout(check_pod_permissions(client, host_namespace)).await;
     report_optional("Pod permissions", pods);
+    is_healthy
+}
+
+/// Fails if a Configurator lacks a host. Only warns about missing evidence, and about a status that a host may be about to write.
+async fn check_hosts(client: &Client, host_namespace: &str) -> bool {
+    let mut found = Vec::new();
+    let kinds = [
+        (ApiResource::erase::<ClusterConfigurator>(&()), &[""][..]),
+        (
+            ApiResource::erase::<Configurator>(&()),
+            &["", client.default_namespace()],
+        ),
+    ];
+    for (kind, namespaces) in kinds {
+        for namespace in namespaces {
+            let api = objects::api_for(client.clone(), &kind, namespace);
+            // Other checks report a missing permission or resource.
+            if let Ok(Ok(list)) =
+                tokio::time::timeout(TIMEOUT, api.list(&ListParams::default())).await
+            {
+                found.extend(list);
+                break;
+            }
+        }
+    }
+    let (evidence, mut all) = (
+        hosts::gather(client, Some(host_namespace)).await,
+        Doubts::default(),
+    );
+    for object in &found {
+        all.add(&key_of(object), doubts::of_untyped(&evidence, object));
+    }
+    if all.0.is_empty() {
+        let result = match hosts::doubts(&evidence, None).first() {
+            Some(doubt) => Err(anyhow!(hosts::message(doubt))),
+            None => Ok("alive".to_owned()),
+        };
+        report_optional("hosts", result);
+    }
+    let mut is_healthy = true;
+    for (doubt, line) in all.lines() {
+        match doubt.is_proven() && *doubt != Doubt::Outdated {
+            true => is_healthy = report("hosts", Err(anyhow!(line))),
+            false => report_optional("hosts", Err(anyhow!(line))),
+        }
+    }
     is_healthy
 }
 

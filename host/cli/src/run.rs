@@ -30,8 +30,8 @@ use crate::signals::StopSignals;
 use crate::stores::Stores;
 use crate::style::{FAINT, GOOD, NAME};
 use crate::{
-    admin, builtin_modules, cluster_store, embedded, load_spinner, manifests, policy, probes,
-    servers, telemetry, webhooks,
+    admin, builtin_modules, embedded, load_spinner, manifests, policy, probes, servers, telemetry,
+    webhooks,
 };
 
 /// The time without activity after which the host counts as settled. A settled host has no run that is in progress, queued or waiting for a
@@ -171,8 +171,9 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
             return Ok(ExitCode::SUCCESS);
         }
     };
-    let presence = (stores.layout.uses_cluster() && settings.sharding.shards.is_none())
-        .then(|| Presence::start(&client, &cluster_store::namespace(settings, &client)));
+    let uses_cluster_store = stores.layout.uses_cluster();
+    let presence = (is_cluster && settings.sharding.shards.is_none())
+        .then(|| Presence::start(&client, settings, uses_cluster_store));
     let host = stores.configure(settings, host);
     let host = match test_support(settings, &client) {
         Some(support) => {

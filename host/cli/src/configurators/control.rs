@@ -6,6 +6,7 @@ use anyhow::Result;
 use configurator_console::queries::control;
 
 use super::ConfiguratorArgs;
+use super::doubts::warn_if_unattended;
 use crate::style::{GOOD, NAME};
 
 /// Asks the hosts to retry all objects that failed permanently. Does not wait for the runs.
@@ -17,6 +18,7 @@ pub fn retry(args: &ConfiguratorArgs) -> Result<ExitCode> {
         let key = found.key();
         control::retry(client, &found).await?;
         outln!("{GOOD}✓{GOOD:#} {NAME}{key}{NAME:#}: retry requested");
+        warn_if_unattended(client, &key).await;
         Ok(ExitCode::SUCCESS)
     })
 }
@@ -36,6 +38,7 @@ pub fn set_suspended(args: &ConfiguratorArgs, suspend: bool) -> Result<ExitCode>
             (false, false) => "not suspended",
         };
         outln!("{GOOD}✓{GOOD:#} {NAME}{key}{NAME:#}: {result}");
+        warn_if_unattended(client, &key).await;
         Ok(ExitCode::SUCCESS)
     })
 }

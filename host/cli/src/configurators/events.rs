@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 use anyhow::Result;
 use clap::Args;
-use configurator_console::queries::events::{last_seen, occurrences};
+use configurator_console::queries::events::{is_of_another, last_seen, occurrences};
 use configurator_core::request::ObjectRef;
 use configurator_host::resource::Configurator;
 use k8s_openapi::api::core::v1::Event;
@@ -26,8 +26,8 @@ pub struct EventsArgs {
     output: OutputArgs,
 }
 
-/// Lists the Events that hosts published about a Configurator and about objects of its watched kind, oldest first. An Event does not name
-/// its Configurator, so the list includes the Events of other Configurators that watch the same kind.
+/// Lists the Events that hosts published about a Configurator and about objects of its watched kind, oldest first. Omits the Events
+/// that name another Configurator.
 ///
 /// # Errors
 /// Fails if the command cannot read the Configurator or the Events.
@@ -44,7 +44,7 @@ pub fn events(args: &EventsArgs) -> Result<ExitCode> {
         let list = api.list(&params).await;
         let list = list.map_err(|error| explain(&error).context("cannot list events"))?;
         let mut events = list.items;
-        events.retain(|event| is_relevant(event, &found));
+        events.retain(|event| is_relevant(event, &found) && !is_of_another(event, &found.key()));
         events.sort_by_key(last_seen);
         let listing = Listing {
             header: [

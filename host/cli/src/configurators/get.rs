@@ -4,12 +4,14 @@ use std::process::ExitCode;
 
 use anyhow::Result;
 use clap::Args;
+use configurator_core::evidence::Doubt;
 use configurator_host::objects::{self, items, text};
 use configurator_host::resource::key_of;
 use configurator_host::resource::{ClusterConfigurator, Configurator};
 use kube::api::{ApiResource, DynamicObject, ListParams, TypeMeta};
 use serde_json::Value;
 
+use super::doubts::{self, Doubts};
 use super::{explain, is_forbidden};
 use crate::connection::{NamespaceArgs, ScopeArgs};
 use crate::listing::{Listing, OutputArgs, Row};
@@ -33,13 +35,13 @@ pub struct GetArgs {
 /// Fails if a request fails.
 pub fn get(args: &GetArgs) -> Result<ExitCode> {
     args.cluster.run(async |client| {
-        let mut rows = Vec::new();
+        let mut found = Vec::new();
         let cluster = ApiResource::erase::<ClusterConfigurator>(&());
         let namespaced = ApiResource::erase::<Configurator>(&());
         for (kind, namespace) in [(&cluster, ""), (&namespaced, args.scope.namespace(client))] {
             let api = objects::api_for(client.clone(), kind, namespace);
             match api.list(&ListParams::default()).await {
-                Ok(list) => rows.extend(list.into_iter().map(|object| row(kind, object))),
+                Ok(list) => found.extend(list.into_iter().map(|object| (kind, object))),
                 Err(error) if is_forbidden(&error) && *kind == cluster => {
                     errln!("{WAITING}warning:{WAITING:#} {}", explain(&error));
                 }
@@ -47,6 +49,13 @@ pub fn get(args: &GetArgs) -> Result<ExitCode> {
                     return Err(explain(&error).context(format!("cannot list {}", kind.plural)));
                 }
             }
+        }
+        let evidence = doubts::gather(client).await;
+        let (mut rows, mut warnings) = (Vec::new(), Doubts::default());
+        for (kind, object) in found {
+            let (key, doubts) = (key_of(&object), doubts::of_untyped(&evidence, &object));
+            rows.push(row(kind, object, &doubts));
+            warnings.add(&key, doubts);
         }
         let listing = Listing {
             header: [
@@ -57,32 +66,36 @@ pub fn get(args: &GetArgs) -> Result<ExitCode> {
             rows,
         };
         listing.print(args.output)?;
+        warnings.warn();
         Ok(ExitCode::SUCCESS)
     })
 }
 
 /// Reads the cells from untyped JSON, so that the list also shows objects that this version cannot parse.
-fn row(kind: &ApiResource, mut object: DynamicObject) -> Row<9> {
+fn row(kind: &ApiResource, mut object: DynamicObject, doubts: &[Doubt]) -> Row<9> {
     object.types = Some(TypeMeta {
         api_version: kind.api_version.clone(),
         kind: kind.kind.clone(),
     });
     let name = key_of(&object).to_string();
-    let item = serde_json::json!(object);
+    let mut item = serde_json::json!(object);
     let mut conditions = items(&item, "/status/conditions").iter();
     let ready = conditions.find(|condition| text(condition, "/type") == "Ready");
     let ready = |field| cell(ready.and_then(|condition| condition.get(field)));
+    let stored = ["status", "reason", "message"].map(ready);
+    let [status, reason, message] = doubts::readiness(&stored[0], doubts).unwrap_or(stored);
     let cells = [
         name.clone(),
         cell(item.pointer("/spec/watch/kind")),
-        ready("status"),
-        ready("reason"),
+        status,
+        reason,
         cell(item.pointer("/status/counts/objects")),
         cell(item.pointer("/status/counts/failed")),
         cell(item.pointer("/status/mode")),
         cell(item.pointer("/status/module")),
-        ready("message"),
+        message,
     ];
+    doubts::amend(&mut item, doubts);
     Row { name, cells, item }
 }
 

@@ -1,6 +1,7 @@
 //! The commands that inspect and control the Configurators of a cluster.
 
 pub mod control;
+pub mod doubts;
 pub mod events;
 pub mod get;
 pub mod logs;

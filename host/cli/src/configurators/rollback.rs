@@ -29,6 +29,7 @@ pub fn rollback(args: &RollbackArgs) -> anyhow::Result<ExitCode> {
         let target = control::roll_back(client, &found, args.to.as_deref()).await?;
         outln!("{NAME}{name}{NAME:#} is pinned to {target}");
         outln!("{FAINT}to follow the source again, remove spec.module.digest{FAINT:#}");
+        super::doubts::warn_if_unattended(client, &found.key()).await;
         Ok(ExitCode::SUCCESS)
     })
 }

@@ -4,11 +4,13 @@ use std::process::ExitCode;
 
 use anyhow::Result;
 use clap::{Args, ValueEnum};
+use configurator_console::queries::hosts;
+use configurator_core::evidence::Doubt;
 use configurator_core::request::ObjectRef;
 use configurator_host::resource::{self, Configurator, ConfiguratorStatus};
 use serde_json::Value;
 
-use super::ConfiguratorArgs;
+use super::{ConfiguratorArgs, doubts};
 use crate::escape::Escaped;
 use crate::style::{NAME, WAITING};
 use crate::table::table;
@@ -38,40 +40,52 @@ enum Format {
 /// # Errors
 /// Fails if the command cannot read the Configurator. An unhealthy Configurator does not cause an error.
 pub fn status(args: &StatusArgs) -> Result<ExitCode> {
-    args.target.run(async |_, found| {
+    args.target.run(async |client, found| {
+        let doubts = hosts::doubts(&doubts::gather(client).await, Some(&found));
         match args.output {
-            Format::Text => out!("{}", describe(&found)),
-            Format::Json => {
-                crate::output::data(&(serde_json::to_string_pretty(&manifest(&found)?)? + "\n"))
+            Format::Text => out!("{}", describe(&found, &doubts)),
+            Format::Json => crate::output::data(
+                &(serde_json::to_string_pretty(&manifest(&found, &doubts)?)? + "\n"),
+            ),
+            Format::Yaml => {
+                crate::output::data(&configurator_yaml::to_string(&manifest(&found, &doubts)?)?)
             }
-            Format::Yaml => crate::output::data(&configurator_yaml::to_string(&manifest(&found)?)?),
         }
         Ok(ExitCode::SUCCESS)
     })
 }
 
 /// Returns the object with its actual kind, because the type `Configurator` also holds ClusterConfigurators.
-fn manifest(configurator: &Configurator) -> Result<Value> {
+fn manifest(configurator: &Configurator, doubts: &[Doubt]) -> Result<Value> {
     let mut manifest = serde_json::to_value(configurator)?;
     if let Some(kind) = manifest.get_mut("kind") {
         *kind = resource::kind_of(&configurator.key()).kind.into();
     }
+    doubts::amend(&mut manifest, doubts);
     Ok(manifest)
 }
 
-fn describe(configurator: &Configurator) -> String {
+fn describe(configurator: &Configurator, doubts: &[Doubt]) -> String {
     let key = configurator.key();
     let mut text = format!("{} {NAME}{key}{NAME:#}\n", resource::kind_of(&key).kind);
+    for doubt in doubts {
+        text += &format!(
+            "{WAITING}warning:{WAITING:#} {}\n",
+            Escaped(hosts::message(doubt))
+        );
+    }
     let Some(status) = &configurator.status else {
         return text
             + "No host has reported a status. Check that a host runs and selects this Configurator.\n";
     };
-    if status.observed_generation != configurator.metadata.generation {
-        text +=
-            &format!("{WAITING}The status does not reflect the latest change yet.{WAITING:#}\n");
-    }
     text += &escaped_table(summary(status).into_iter());
     let conditions = status.conditions.iter().map(|condition| {
+        if condition.type_ == "Ready"
+            && condition.status == "True"
+            && let Some([status, reason, message]) = doubts::readiness(&condition.status, doubts)
+        {
+            return [condition.type_.clone(), status, reason, message];
+        }
         [
             &condition.type_,
             &condition.status,

@@ -174,7 +174,10 @@ fn draw_details(
             let _ = writeln!(text, "{indent}    │ {}", Escaped(line));
         }
     }
-    if let Some(details) = &state.leaf.details {
+    for request in state.unconfirmed_requests() {
+        let _ = writeln!(text, "{indent}    request {}", Escaped(request));
+    }
+    if let Some(details) = state.leaf.handler_details() {
         let _ = writeln!(text, "{indent}    {FAINT}{}{FAINT:#}", Escaped(details));
     }
 }

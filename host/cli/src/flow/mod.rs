@@ -23,6 +23,7 @@ use kube::{Client, ResourceExt};
 use serde_json::json;
 
 use self::target::Target;
+use super::configurators::doubts::{Doubts, warn_if_unattended};
 use super::connection::{NamespaceArgs, ScopeArgs};
 use super::escape::Escaped;
 use super::listing::{Listing, OutputArgs, Row};
@@ -199,11 +200,18 @@ async fn dispatch(client: &Client, subcommand: &FlowCommand) -> anyhow::Result<E
                 "{}",
                 render(&target, &key_of(&found), &target.state(&found).await?)
             );
+            Doubts::about(client, [target.configurator.key])
+                .await
+                .warn();
             return Ok(ExitCode::SUCCESS);
         }
         FlowCommand::Watch(object) => {
             let target = Target::named(client, &object.configurator).await?;
-            watch::watch(&target, &target.key(&object.object)?).await?;
+            let key = target.key(&object.object)?;
+            tokio::select! {
+                watched = watch::watch(&target, &key) => watched?,
+                () = watch::watch_hosts(client, &target.configurator.key) => {}
+            }
             return Ok(ExitCode::SUCCESS);
         }
         FlowCommand::Approve { object, requester } => {
@@ -276,6 +284,7 @@ async fn send_command(
     let command = commands::create(client, &target, requester_args.requested_by.clone(), spec)
         .await
         .context("the Command was refused")?;
+    warn_if_unattended(client, target.configurator).await;
     if requester_args.no_wait {
         outln!("{NAME}{command}{NAME:#}");
         return Ok(ExitCode::SUCCESS);
@@ -299,7 +308,10 @@ async fn send_command(
 async fn list(client: &Client, args: &ListArgs) -> anyhow::Result<()> {
     let mut rows = Vec::new();
     let selected = args.scope.namespace(client);
-    for target in Target::all(client, args.configurator.as_deref(), selected).await? {
+    let targets = Target::all(client, args.configurator.as_deref(), selected).await?;
+    let keys = targets.iter().map(|target| target.configurator.key.clone());
+    Doubts::about(client, keys).await.warn();
+    for target in targets {
         let configurator = &target.configurator.key;
         let namespace = match configurator.namespace.as_str() {
             "" => selected,

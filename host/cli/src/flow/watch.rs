@@ -15,11 +15,13 @@ use kube::runtime::{WatchStreamExt as _, watcher};
 
 use super::render;
 use super::target::Target;
+use crate::configurators::doubts::Doubts;
 use crate::escape::Escaped;
 use crate::style::WAITING;
 
 /// The interval between reads of a state in a ConfigMap. Such a state changes without an event for its object.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
+const HOSTS_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Prints the steps until the object reaches a terminal phase or disappears. Retries failed requests unless the API denies access.
 pub(super) async fn watch(target: &Target, key: &ObjectRef) -> Result<()> {
@@ -64,6 +66,19 @@ pub(super) async fn watch(target: &Target, key: &ObjectRef) -> Result<()> {
         {
             return Ok(());
         }
+    }
+}
+
+/// Warns whenever the doubts about the hosts change, and never returns. A dead host causes no event.
+pub(super) async fn watch_hosts(client: &kube::Client, configurator: &ObjectRef) {
+    let mut shown = Doubts::default();
+    loop {
+        let doubts = Doubts::about(client, [configurator.clone()]).await;
+        if doubts != shown {
+            doubts.warn();
+            shown = doubts;
+        }
+        SystemClock.sleep(HOSTS_INTERVAL).await;
     }
 }
 

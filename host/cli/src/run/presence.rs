@@ -1,67 +1,107 @@
-//! The Lease that tells `configurator store` that a host without shards uses the cluster store. It does not lock out other hosts.
+//! The Lease that tells the commands and the console that a host without shards is alive. It does not lock out other hosts.
 
 use std::time::Duration;
 
+use configurator_console::queries::hosts::{GROUP_LABEL, UNSHARDED_LABEL};
 use k8s_openapi::api::coordination::v1::Lease;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::MicroTime;
-use kube::api::{DeleteParams, Patch, PatchParams};
+use kube::api::{Patch, PatchParams};
 use kube::{Api, Client};
 use serde_json::json;
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
-const NAME: &str = "configurator-unsharded";
-const DURATION_SECONDS: u64 = 15;
-const INTERVAL: Duration = Duration::from_secs(DURATION_SECONDS / 3);
+use crate::cluster_store;
+use crate::settings::Settings;
+
+const DEFAULT_SECONDS: u64 = 15;
 
 /// A Lease that a task renews.
 pub(super) struct Presence {
-    api: Api<Lease>,
+    writer: Writer,
     renewing: JoinHandle<()>,
 }
 
+#[derive(Clone)]
+struct Writer {
+    client: Client,
+    namespace: String,
+    seconds: u64,
+    uses_cluster_store: bool,
+}
+
 impl Presence {
-    pub(super) fn start(client: &Client, namespace: &str) -> Self {
-        let api = Api::<Lease>::namespaced(client.clone(), namespace);
+    pub(super) fn start(client: &Client, settings: &Settings, uses_cluster_store: bool) -> Self {
+        let writer = Writer {
+            client: client.clone(),
+            namespace: cluster_store::namespace(settings, client),
+            seconds: settings
+                .sharding
+                .lease_seconds
+                .unwrap_or(DEFAULT_SECONDS)
+                .max(2),
+            uses_cluster_store,
+        };
         Self {
-            renewing: tokio::spawn(renew(api.clone())),
-            api,
+            renewing: tokio::spawn(writer.clone().renew()),
+            writer,
         }
     }
 
+    /// Releases the Lease. It remains as evidence that the host has stopped.
     pub(super) async fn end(self) {
         self.renewing.abort();
-        // If the deletion fails, the Lease expires.
-        let _ = timeout(
-            Duration::from_secs(1),
-            self.api.delete(NAME, &DeleteParams::default()),
-        )
-        .await;
+        // If the write fails, the Lease expires.
+        let _ = timeout(Duration::from_secs(1), self.writer.write(None)).await;
     }
 }
 
-async fn renew(api: Api<Lease>) {
-    let (params, holder) = (
-        PatchParams::apply("configurator").force(),
-        crate::servers::default_host_name(),
-    );
-    let mut has_warned = false;
-    loop {
+impl Writer {
+    async fn renew(self) {
+        let holder = crate::servers::default_host_name();
+        let interval = Duration::from_secs(self.seconds) / 3;
+        let mut has_warned = false;
+        loop {
+            if let Ok(Err(error)) = timeout(interval, self.write(Some(&holder))).await
+                && !std::mem::replace(&mut has_warned, true)
+            {
+                let error = configurator_host::objects::describe_error(&error);
+                tracing::warn!(
+                    error,
+                    "cannot renew the Lease of this host, so commands and the console may not notice the host; it needs create and patch for leases in the namespace {}",
+                    self.namespace
+                );
+            }
+            tokio::time::sleep(interval).await;
+        }
+    }
+
+    async fn write(&self, holder: Option<&str>) -> kube::Result<Lease> {
+        let name = match self.uses_cluster_store {
+            true => "configurator-unsharded",
+            false => "configurator-standalone",
+        };
+        // `configurator store` refuses to work while a host holds a Lease with the group's label.
+        let labels = match self.uses_cluster_store && holder.is_some() {
+            true => json!({UNSHARDED_LABEL: "", GROUP_LABEL: ""}),
+            false => json!({UNSHARDED_LABEL: ""}),
+        };
         let lease = Patch::Apply(json!({
             "apiVersion": "coordination.k8s.io/v1",
             "kind": "Lease",
-            "metadata": {"name": NAME, "labels": {"configurator.dev/ring": ""}},
-            "spec": {"holderIdentity": holder, "leaseDurationSeconds": DURATION_SECONDS, "renewTime": MicroTime(jiff::Timestamp::now())},
+            "metadata": {"name": name, "labels": labels},
+            "spec": {"holderIdentity": holder.unwrap_or_default(), "leaseDurationSeconds": self.seconds, "renewTime": MicroTime(jiff::Timestamp::now())},
         }));
-        if let Ok(Err(error)) = timeout(INTERVAL, api.patch(NAME, &params, &lease)).await
-            && !std::mem::replace(&mut has_warned, true)
-        {
-            let error = configurator_host::objects::describe_error(&error);
-            tracing::warn!(
-                error,
-                "cannot renew the Lease {NAME}, so `configurator store` may not notice this host"
-            );
+        let params = PatchParams::apply("configurator").force();
+        let api = Api::<Lease>::namespaced(self.client.clone(), &self.namespace);
+        match api.patch(name, &params, &lease).await {
+            // Only a host with the cluster store creates its namespace.
+            Err(kube::Error::Api(status)) if status.code == 404 && !self.uses_cluster_store => {
+                Api::default_namespaced(self.client.clone())
+                    .patch(name, &params, &lease)
+                    .await
+            }
+            written => written,
         }
-        tokio::time::sleep(INTERVAL).await;
     }
 }

@@ -9,12 +9,13 @@ use std::process::ExitCode;
 
 use anyhow::{Context as _, bail};
 use clap::{Args, Subcommand};
-use configurator_console::queries::sets::join_pages;
+use configurator_console::queries::sets::{configurator_of, join_pages};
 use configurator_host::resource::key_of;
 use configurator_host::resource::object_set::ObjectSet;
 use kube::api::{Api, ListParams};
 use kube::{Client, ResourceExt as _};
 
+use super::configurators::doubts::Doubts;
 use super::connection::{NamespaceArgs, ScopeArgs};
 use super::listing::{Listing, OutputArgs, Row};
 
@@ -105,7 +106,11 @@ async fn all_sets(client: &Client, namespace: &str) -> anyhow::Result<Vec<Object
 
 async fn list(client: &Client, namespace: &str, unready: bool) -> anyhow::Result<Listing<7>> {
     let mut rows = Vec::new();
-    for set in all_sets(client, namespace).await? {
+    let sets = all_sets(client, namespace).await?;
+    Doubts::about(client, sets.iter().map(configurator_of))
+        .await
+        .warn();
+    for set in sets {
         let status = set.status.clone().unwrap_or_default();
         if unready && status.state == "Ready" {
             continue;
@@ -167,6 +172,9 @@ impl Owner {
                 "no {kind} {name:?} in the namespace {namespace:?} has a set; `configurator sets list -A` lists the owners"
             );
         }
+        Doubts::about(client, sets.iter().map(configurator_of))
+            .await
+            .warn();
         Ok(sets)
     }
 }
