@@ -79,3 +79,56 @@ fn collect(
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use configurator_core::machine::tree::{Flow, WhenUnfinished};
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_finished_once_step_repeats_only_if_its_flow_starts_over() {
+        let once = |name: &str| {
+            Node::new(
+                name,
+                NodeKind::Leaf {
+                    handler: "root".into(),
+                    once: true,
+                },
+            )
+        };
+        let time = "2026-01-01T00:00:00Z";
+        let state = json!({"startTime": time, "state": {
+            "done": {"startTime": time, "done": true},
+            "plain": {"startTime": time, "done": true},
+            "failed": {"startTime": time, "done": true, "failed": true},
+        }});
+        let state: NodeState = serde_json::from_value(state).unwrap();
+        for (recover_from, expected) in [
+            (RecoverFrom::FailedStep, "P/failed"),
+            (RecoverFrom::FirstStep, "P/done P/failed"),
+        ] {
+            let flow = Flow {
+                name: String::new(),
+                recover_from,
+                when_unfinished: WhenUnfinished::default(),
+                steps: vec![
+                    once("done"),
+                    Node::leaf("plain"),
+                    once("failed"),
+                    once("later"),
+                ],
+            };
+            let mut steps = Vec::new();
+            collect(
+                &Node::new("P", NodeKind::Flow(flow.into())),
+                &state,
+                "P",
+                false,
+                &mut steps,
+            );
+            assert_eq!(steps.join(" "), expected);
+        }
+    }
+}
