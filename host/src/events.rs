@@ -129,8 +129,18 @@ impl HostEvent {
 /// Publishes Events without blocking the caller.
 #[derive(Clone)]
 pub struct Publisher {
-    queue: mpsc::Sender<HostEvent>,
+    queue: Queue,
     metrics: Arc<Metrics>,
+}
+
+/// An Event, and the Configurator that caused it.
+pub(crate) type AttributedEvent = (HostEvent, Option<Arc<Subject>>);
+
+#[derive(Clone)]
+enum Queue {
+    /// The queue of [`Publisher::new`], whose items have no room for a Configurator.
+    Plain(mpsc::Sender<HostEvent>),
+    Attributed(mpsc::Sender<AttributedEvent>, Option<Arc<Subject>>),
 }
 
 impl Publisher {
@@ -138,25 +148,60 @@ impl Publisher {
     #[must_use]
     pub fn new(metrics: Arc<Metrics>) -> (Self, mpsc::Receiver<HostEvent>) {
         let (queue, events) = mpsc::channel(QUEUE_CAPACITY);
+        let queue = Queue::Plain(queue);
         (Self { queue, metrics }, events)
     }
 
     /// Queues the Event. If the queue is full, drops the Event and counts it.
     pub fn publish(&self, event: HostEvent) {
-        if self.queue.try_send(event).is_err() {
+        let is_queued = match &self.queue {
+            Queue::Plain(queue) => queue.try_send(event).is_ok(),
+            Queue::Attributed(queue, author) => queue.try_send((event, author.clone())).is_ok(),
+        };
+        if !is_queued {
             self.metrics.event_dropped();
         }
+    }
+
+    /// Creates the publisher of a host, and the queue that [`drain`] reads.
+    pub(crate) fn attributing(metrics: Arc<Metrics>) -> (Self, mpsc::Receiver<AttributedEvent>) {
+        let (queue, events) = mpsc::channel(QUEUE_CAPACITY);
+        let queue = Queue::Attributed(queue, None);
+        (Self { queue, metrics }, events)
+    }
+
+    /// Returns a publisher whose Events name this Configurator in `related`.
+    pub(crate) fn of(&self, configurator: &Configurator) -> Self {
+        let mut publisher = self.clone();
+        if let Queue::Attributed(_, author) = &mut publisher.queue {
+            *author = Some(Arc::new(Subject::configurator(
+                &configurator.key,
+                &configurator.uid,
+            )));
+        }
+        publisher
     }
 }
 
 /// Publishes queued Events until every [`Publisher`] is dropped. Logs and discards an Event that it cannot publish. Each Event waits up to
 /// `delay` so that later Events can join its batch.
-pub async fn publish(client: Client, mut events: mpsc::Receiver<HostEvent>, delay: Duration) {
+pub async fn publish(client: Client, events: mpsc::Receiver<HostEvent>, delay: Duration) {
+    drain(client, events, delay, |event| (event, None)).await;
+}
+
+/// Works like [`publish`], for either kind of queue.
+pub(crate) async fn drain<T>(
+    client: Client,
+    mut events: mpsc::Receiver<T>,
+    delay: Duration,
+    open: fn(T) -> AttributedEvent,
+) {
     let mut recorder = recorder::Recorder::new(client);
     while let Some(batch) = next_batch(&mut events, delay).await {
-        for event in batch {
+        for item in batch {
+            let (event, author) = open(item);
             let object = event.subject.key.clone();
-            if let Err(error) = recorder.record(event).await {
+            if let Err(error) = recorder.record(event, author.as_deref()).await {
                 tracing::debug!(%error, %object, "an Event could not be published");
             }
         }

@@ -34,7 +34,7 @@ pub struct Host {
     tasks: Tasks,
     reports: watch::Sender<HostReport>,
     prober: Prober,
-    events: mpsc::Receiver<events::HostEvent>,
+    events: mpsc::Receiver<events::AttributedEvent>,
     event_delay: Duration,
     grace: Duration,
 }
@@ -144,7 +144,7 @@ impl Host {
         let liveness = tasks.liveness();
         tasks.spawn(
             TaskKind::Publisher,
-            events::publish(context.client.clone(), events, event_delay),
+            events::drain(context.client.clone(), events, event_delay, |item| item),
         );
         tasks.spawn(
             TaskKind::Worker,

@@ -12,7 +12,7 @@ use kube::Client;
 use kube::api::{Api, ObjectMeta, Patch, PatchParams, PostParams};
 use serde_json::json;
 
-use super::{HostEvent, MAX_ACTION, MAX_NOTE, truncate};
+use super::{HostEvent, MAX_ACTION, MAX_NOTE, Subject, truncate};
 use crate::clock::{Clock as _, SystemClock};
 use crate::objects::{hash, if_exists};
 
@@ -47,7 +47,11 @@ impl Recorder {
         }
     }
 
-    pub(super) async fn record(&mut self, event: HostEvent) -> kube::Result<()> {
+    pub(super) async fn record(
+        &mut self,
+        event: HostEvent,
+        author: Option<&Subject>,
+    ) -> kube::Result<()> {
         let HostEvent {
             subject,
             is_warning,
@@ -66,6 +70,7 @@ impl Recorder {
             is_warning,
             &reason,
             &action,
+            author.map(|author| &author.uid),
         ));
         let api: Api<Event> = Api::namespaced(
             self.client.clone(),
@@ -99,6 +104,7 @@ impl Recorder {
             },
             event_time: Some(time),
             regarding: Some(subject.reference()),
+            related: author.map(Subject::reference),
             type_: Some(if is_warning { "Warning" } else { "Normal" }.to_owned()),
             reason: Some(reason),
             action: Some(action),

@@ -554,7 +554,7 @@ impl HostBuilder {
         let policies = Policies::new(Ceiling::of_host(policy.clone()), default_policy);
         let sinks = policies.enforce(sinks);
         let tasks = Tasks::default();
-        let (publisher, events) = Publisher::new(metrics.clone());
+        let (publisher, events) = Publisher::attributing(metrics.clone());
         let declarative = DeclarativeRequests::new(
             sinks.clone(),
             clock.clone(),

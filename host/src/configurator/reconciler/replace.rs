@@ -193,7 +193,7 @@ impl Reconciler {
                 &declared.metadata,
             ),
             handler_metrics: host.metrics.handlers_of(&key),
-            publisher: host.outputs.publisher.clone(),
+            publisher: host.outputs.publisher.of(&configurator),
             recorder,
             observer: host.outputs.observer.clone(),
             metrics: host.metrics.clone(),
