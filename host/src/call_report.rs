@@ -24,8 +24,8 @@ pub(crate) fn log_sink(
             .iter()
             .map(|(name, value)| format!("{name}={value}"))
             .collect();
-        let message = redactor.redact(&line.message);
-        let fields = redactor.redact(&fields.join(" "));
+        let message = redactor.pass(line.message).into_inner();
+        let fields = redactor.pass(fields.join(" ")).into_inner();
         match line.level {
             LogLevel::Error => {
                 // The SDKs log an exception as an error with several lines.

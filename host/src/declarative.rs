@@ -21,7 +21,7 @@ use parking_lot::{Mutex, MutexGuard};
 
 use self::targets::{Target, Targets};
 use crate::clock::SharedClock;
-use crate::events::{HostEvent, Publisher, Subject};
+use crate::events::{HostEvent, Publisher, RunPublisher, Subject};
 use crate::metrics::Metrics;
 use crate::redaction::Redactor;
 use crate::shards::RequiredShards;
@@ -71,7 +71,7 @@ struct Inner {
     sinks: Sinks,
     clock: SharedClock,
     tasks: Tasks,
-    publisher: Publisher,
+    publisher: RunPublisher,
     metrics: Arc<Metrics>,
     targets: Mutex<Targets>,
 }
@@ -94,7 +94,7 @@ impl DeclarativeRequests {
                 sinks,
                 clock,
                 tasks,
-                publisher,
+                publisher: publisher.for_runs().clone(),
                 metrics,
                 targets,
             }),
@@ -262,19 +262,19 @@ impl DeclarativeRequests {
     fn report_failure(&self, job: &DeclarativeJob, fault: &Fault, failures: u32) {
         self.inner.metrics.declarative_failed();
         let attempts = counted(failures, "attempt");
-        let fault = job.redactor.redact(&fault.to_string());
         let message = format!(
             "the declarative request {:?} failed permanently after {attempts}: {fault}",
             job.request_name
         );
         tracing::warn!(
             configurator = %job.scope.configurator,
-            request = job.request_name,
-            "{message}"
+            request = job.redactor.pass(job.request_name.clone()).as_str(),
+            "{}",
+            job.redactor.display(&message)
         );
         if let Some(owner) = &job.owner {
             let event = HostEvent::warning(owner.clone(), "DeclarativeRequestFailed", message);
-            self.inner.publisher.publish(event);
+            self.inner.publisher.emit(job.redactor.pass(event));
         }
     }
 }

@@ -12,6 +12,7 @@ use configurator_core::configurator::Configurator;
 use configurator_core::request::{ObjectRef, api_version};
 
 use crate::metrics::Metrics;
+use crate::redaction::{Reach, Redact, Redacted, Redactor};
 use crate::resource::kind_of;
 
 mod recorder;
@@ -126,6 +127,33 @@ impl HostEvent {
     }
 }
 
+impl Redact for HostEvent {
+    fn redact(&mut self, redactor: &Redactor) {
+        let Self {
+            subject,
+            reason,
+            action,
+            message,
+            is_warning: _,
+        } = self;
+        let visible = subject.key.to_string();
+        redactor.message(Reach::Statuses, reason, "");
+        redactor.message(Reach::Messages, action, &visible);
+        redactor.message(Reach::Messages, message, &visible);
+    }
+}
+
+/// The publisher of code that can see secrets.
+#[derive(Clone, ref_cast::RefCast)]
+#[repr(transparent)]
+pub(crate) struct RunPublisher(Publisher);
+
+impl RunPublisher {
+    pub(crate) fn emit(&self, event: Redacted<HostEvent>) {
+        self.0.publish(event.into_inner());
+    }
+}
+
 /// Publishes Events without blocking the caller.
 #[derive(Clone)]
 pub struct Publisher {
@@ -139,6 +167,10 @@ impl Publisher {
     pub fn new(metrics: Arc<Metrics>) -> (Self, mpsc::Receiver<HostEvent>) {
         let (queue, events) = mpsc::channel(QUEUE_CAPACITY);
         (Self { queue, metrics }, events)
+    }
+
+    pub(crate) fn for_runs(&self) -> &RunPublisher {
+        ref_cast::RefCast::ref_cast(self)
     }
 
     /// Queues the Event. If the queue is full, drops the Event and counts it.

@@ -73,7 +73,7 @@ pub struct Executor {
     declarative: DeclarativeRequests,
     metrics: Arc<Metrics>,
     /// Publishes the warnings of servers.
-    publisher: Option<crate::events::Publisher>,
+    publisher: Option<crate::events::RunPublisher>,
     cache: ReadCache,
 }
 
@@ -280,7 +280,7 @@ impl Executor {
                 let sink = request.operation.sink();
                 let span = tracing::info_span!(
                     "request",
-                    name = redactor.redact(&request.name),
+                    name = redactor.pass(request.name.clone()).as_str(),
                     sink = sink.name(),
                     operation = %redactor.display(&request.operation),
                     fault = tracing::field::Empty,

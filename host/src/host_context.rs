@@ -77,6 +77,8 @@ pub(crate) struct HostStores {
 pub(crate) struct Handlers {
     pub(crate) guest: GuestRuntime,
     pub(crate) call_mode: CallMode,
+    /// Runs large redactions.
+    pub(crate) background: configurator_background::work::Background,
     /// The keys from which calls get secure random numbers.
     pub(crate) random_keys: Arc<RandomKeys>,
     pub(crate) modules: Arc<dyn ModuleSource>,

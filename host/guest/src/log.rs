@@ -138,6 +138,11 @@ impl CallLog {
             .to_owned()
     }
 
+    /// Returns whether the tail may lack the start of the output.
+    pub(crate) const fn is_cut(&self) -> bool {
+        self.tail.len() >= self.limits.tail
+    }
+
     fn trim_tail(&mut self) {
         let excess = self.tail.len().saturating_sub(self.limits.tail);
         if excess > self.limits.tail {

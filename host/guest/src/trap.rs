@@ -108,7 +108,9 @@ fn message(mut text: String, backtrace: Option<&WasmBacktrace>, state: &CallStat
     }
     let tail = state.log.tail();
     if !tail.is_empty() {
-        let _ = write!(text, "\nthe end of its log:\n{tail}");
+        // The mark tells the redactor that the tail may start inside a secret.
+        let cut = if state.log.is_cut() { "…" } else { "" };
+        let _ = write!(text, "\nthe end of its log:\n{cut}{tail}");
     }
     text
 }

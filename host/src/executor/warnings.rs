@@ -13,7 +13,7 @@ impl Executor {
     /// Publishes each warning of the API server as an Event about the object of the request.
     pub(crate) fn publish_warnings(self, publisher: Publisher) -> Self {
         Self {
-            publisher: Some(publisher),
+            publisher: Some(publisher.for_runs().clone()),
             ..self
         }
     }
@@ -31,9 +31,8 @@ impl Executor {
         let (configurator, redactor) = (run.configurator().clone(), redactor.clone());
         WarningHandler::new(move |warning| {
             let subject = Subject::watched(&configurator, &object.key, &object.uid);
-            publisher.publish(
-                HostEvent::warning(subject, "ApiWarning", redactor.redact(warning)).distinct(),
-            );
+            let event = HostEvent::warning(subject, "ApiWarning", warning.to_owned());
+            publisher.emit(redactor.pass(event).map(HostEvent::distinct));
         })
     }
 }

@@ -540,7 +540,7 @@ impl HostBuilder {
             .unwrap_or_else(|| READ_CACHE_MEMORY.of(available_memory()));
         let cache_budgets = Arc::new(CacheBudgets::new(cache_memory));
         let metrics = Arc::new(
-            Metrics::new(guest.clone(), response_budget.clone(), background)
+            Metrics::new(guest.clone(), response_budget.clone(), background.clone())
                 .with_cache_memory(cache_budgets.total(), cache_memory)
                 .with_configurators(clock.clone()),
         );
@@ -624,6 +624,7 @@ impl HostBuilder {
                 partitions,
             },
             handlers: Handlers {
+                background,
                 random_keys: Arc::new(random_keys),
                 guest,
                 call_mode: self.call_mode,

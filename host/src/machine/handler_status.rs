@@ -6,6 +6,8 @@ use configurator_core::fault::Fault;
 use parking_lot::Mutex;
 use serde_json::Value;
 
+use crate::redaction::Redacted;
+
 /// The status fields that all handlers have returned so far. An apply removes the fields that it omits, so each apply must contain all
 /// fields.
 #[derive(Default)]
@@ -31,7 +33,7 @@ impl HandlerStatus {
     }
 
     /// Defers an update to the next [`apply`](Self::apply).
-    pub(crate) async fn defer(&self, update: &Value) {
+    pub(crate) async fn defer(&self, update: &Redacted<Value>) {
         let mut deferred = self.deferred.lock().await;
         json_patch::merge(deferred.get_or_insert_with(|| self.fields()), update);
     }
@@ -42,8 +44,8 @@ impl HandlerStatus {
     /// `write` returns the object, or `None` if it is deleted.
     pub(crate) async fn apply<F>(
         &self,
-        update: Option<&Value>,
-        write: impl FnOnce(Value) -> F,
+        update: Option<&Redacted<Value>>,
+        write: impl FnOnce(Redacted<Value>) -> F,
     ) -> Result<(), Fault>
     where
         F: Future<Output = Result<Option<Value>, Fault>>,
@@ -56,7 +58,7 @@ impl HandlerStatus {
         if let Some(update) = update {
             json_patch::merge(&mut fields, update);
         }
-        let written = write(fields.clone()).await;
+        let written = write(Redacted::outside_run(fields.clone())).await;
         if !written.as_ref().is_err_and(|fault| fault.kind.is_outage()) {
             *deferred = None;
         }

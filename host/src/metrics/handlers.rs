@@ -13,7 +13,7 @@ use prometheus_client::metrics::MetricType;
 use prometheus_client::metrics::counter::ConstCounter;
 use prometheus_client::metrics::histogram::Histogram;
 
-use crate::redaction::Redactor;
+use crate::redaction::{Reach, Redact, Redacted, Redactor};
 
 /// The maximum number of series of one Configurator, as Prometheus counts them.
 const MAX_SERIES: usize = 2000;
@@ -31,13 +31,9 @@ pub(crate) struct HandlerMetrics {
 }
 
 impl HandlerMetrics {
-    /// Applies a sample, with the secrets in its labels redacted.
-    pub(crate) fn record(&self, sample: Sample, redactor: &Redactor) {
-        let is_safe = sample
-            .labels
-            .keys()
-            .chain([&sample.name])
-            .all(|name| redactor.redact(name) == *name);
+    /// Applies a sample.
+    pub(crate) fn record(&self, sample: Redacted<Sample>) {
+        let sample = sample.into_inner();
         let mut labels = own_labels(&self.configurator);
         // Prometheus treats an empty label as absent.
         for (name, value) in sample
@@ -45,15 +41,12 @@ impl HandlerMetrics {
             .into_iter()
             .filter(|(_, value)| !value.is_empty())
         {
-            // Redact first, because the redactor cannot recognize the start of a secret.
-            let value = redactor.redact(&value);
             let (start, _) = value.split_at(value.floor_char_boundary(MAX_VALUE));
             labels.push((name, start.replace(char::is_control, " ")));
         }
         let mut table = self.table.lock();
         let reason = match sample.violation.as_deref() {
             Some(rule) => rule,
-            None if !is_safe => "the name of a metric or a label contains a secret; rename it",
             None if table.record(&sample.name, Arc::new(labels), sample.update) => return,
             None => {
                 "the Configurator has too many series; use fewer label values, or remove old series"
@@ -63,6 +56,21 @@ impl HandlerMetrics {
             tracing::warn!(configurator = %self.configurator, "the host drops samples of metrics: {reason}");
         }
         table.dropped += 1;
+    }
+}
+
+impl Redact for Sample {
+    fn redact(&mut self, redactor: &Redactor) {
+        let has_secret = |name: &String| redactor.text(Reach::Statuses, name, "") != *name;
+        if has_secret(&self.name) || self.labels.keys().any(has_secret) {
+            self.name.clear();
+            self.labels.clear();
+            self.violation =
+                Some("the name of a metric or a label contains a secret; rename it".to_owned());
+        }
+        for value in self.labels.values_mut() {
+            redactor.message(Reach::Statuses, value, "");
+        }
     }
 }
 

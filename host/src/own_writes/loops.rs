@@ -14,7 +14,7 @@ use parking_lot::Mutex;
 
 use crate::clock::SharedClock;
 use crate::informers::CachedObject;
-use crate::redaction::Redactor;
+use crate::redaction::{Redacted, Redactor};
 use crate::watched::LazyObject;
 
 /// The maximum number of characters in the description of a loop.
@@ -77,7 +77,7 @@ impl Loops {
                     .redactors
                     .entry(member.key.clone())
                     .or_default()
-                    .learn_needles(redactor.needles().iter());
+                    .learn_all(redactor);
             }
         }
     }
@@ -133,7 +133,7 @@ impl Loops {
             descriptions.insert(
                 key.clone(),
                 redactor
-                    .redact(&finding.to_string())
+                    .pass(finding.to_string())
                     .chars()
                     .take(MAX_DESCRIPTION)
                     .collect(),
@@ -148,7 +148,12 @@ impl Loops {
     }
 
     /// Records that a set pauses the repairs of a member until `next_repair`. The set has its own backoff, which spares its other members.
-    pub(crate) fn on_contention(&self, owner: &ObjectRef, redacted: &str, next_repair: Timestamp) {
+    pub(crate) fn on_contention(
+        &self,
+        owner: &ObjectRef,
+        redacted: &Redacted,
+        next_repair: Timestamp,
+    ) {
         let mut state = self.state.lock();
         let until = state.contended.entry(owner.clone()).or_default();
         *until = next_repair.after(CONTENTION_GRACE).max(*until);

@@ -6,7 +6,7 @@ use configurator_core::request::ObjectRef;
 use serde::{Deserialize, Serialize};
 
 use crate::dry_run::change::{Change, ChangeAction};
-use crate::redaction::{REDACTED, Redactor};
+use crate::redaction::{REDACTED, Redact, Redactor};
 
 /// The changes that a Configurator would make.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -54,8 +54,8 @@ impl Preview {
     }
 }
 
-impl OwnerPreview {
-    pub(super) fn redact(&mut self, redactor: &Redactor) {
+impl Redact for OwnerPreview {
+    fn redact(&mut self, redactor: &Redactor) {
         let mut texts: Vec<&mut String> = self
             .irreversible
             .iter_mut()

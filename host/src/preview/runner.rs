@@ -31,6 +31,7 @@ use crate::executor::{Executor, IdempotencyKeys, ReadyConditions, SendContext};
 use crate::host_context::HostContext;
 use crate::identity::Origins;
 use crate::metrics::{Metrics, SetMetrics};
+use crate::redaction::Source;
 use crate::restore::Detector;
 use crate::seal::HostKey;
 use crate::sets::{InventoryStore, ServedKinds, SetRun, Sets, Stores};
@@ -165,17 +166,23 @@ impl<'a> Runner<'a> {
             Ok(()) | Err(StopReason::Stopped) => Vec::new(),
             Err(StopReason::Failed(errors)) => errors,
         };
-        let redactor = self.journal.redactor();
+        let redactor = Arc::new(self.journal.redactor());
         let (changes, notes) = self.journal.take();
-        let mut preview = OwnerPreview {
+        let preview = OwnerPreview {
             owner: owner.key(),
             irreversible: Vec::new(),
             changes,
             notes,
             errors,
         };
-        preview.redact(&redactor);
-        preview
+        let size = serde_json::to_vec(&preview).map_or(0, |json| json.len());
+        let owner = configurator_guest::owner::owner_of(&self.loaded.configurator.limits);
+        let redacting = redactor.run(
+            (&self.host.handlers.background, owner),
+            size,
+            move |redactor| redactor.pass(preview),
+        );
+        redacting.await.into_inner()
     }
 
     async fn try_run(&self, owner: &Owner) -> Result<(), StopReason> {
@@ -315,7 +322,7 @@ impl<'a> Runner<'a> {
                 permit: None,
                 metrics: &self.metrics,
                 clock,
-                publisher: &self.publisher,
+                publisher: self.publisher.for_runs(),
                 redactor: &redactor,
                 yields,
                 client: &self.client,
@@ -325,7 +332,14 @@ impl<'a> Runner<'a> {
                 journal: Some(&self.journal),
             };
             step = match step {
-                Step::Call(call) => run.on_call(self.call(run, &call).await?, clock.now()),
+                Step::Call(call) => {
+                    let result = self.call(run, &call).await?;
+                    let mut sources = Source::of_input(&call.input);
+                    sources.extend(result.iter().flat_map(Source::of_output));
+                    self.journal
+                        .learn(|redactor| drop(redactor.learn_from(&sources)));
+                    run.on_call(result, clock.now())
+                }
                 Step::Execute(plan) => {
                     ReadyConditions::of(&plan).map_err(StopReason::failed)?;
                     let plan = match set_run.read_members(&plan).await {

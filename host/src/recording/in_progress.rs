@@ -27,6 +27,8 @@ const MAX_CALLS: usize = 128;
 pub(crate) struct RecordingInProgress<M> {
     recorder: Arc<Recorder>,
     placeholders: Placeholders,
+    /// The responses of the secret store from before the first call.
+    known: Vec<Document>,
     recording: Recording,
     calls: Vec<OriginalCall<M>>,
 }
@@ -49,14 +51,15 @@ impl<M: Clone + Send + 'static> RecordingInProgress<M> {
         Self {
             recorder,
             placeholders: Placeholders::new(key),
+            known: Vec::new(),
             recording,
             calls: Vec::new(),
         }
     }
 
-    /// Collects the secrets in earlier responses from the secret store.
+    /// Keeps earlier responses from the secret store. Their placeholders take too long to derive on an async thread.
     pub(crate) fn learn<'a>(&mut self, responses: impl IntoIterator<Item = &'a Document>) {
-        self.placeholders.learn_responses(responses);
+        self.known.extend(responses.into_iter().cloned());
     }
 
     /// Returns whether the recording cannot hold another call.
@@ -144,6 +147,7 @@ impl<M: Clone + Send + 'static> RecordingInProgress<M> {
     }
 
     fn replace_secrets(mut self, end: String) -> Result<EndedRecording<M>, ReplaceError> {
+        self.placeholders.learn_responses(&self.known);
         let mut inputs = Vec::new();
         for call in &mut self.calls {
             let mut input = HandlerInput::clone(&call.input);
@@ -156,7 +160,7 @@ impl<M: Clone + Send + 'static> RecordingInProgress<M> {
             inputs.push(input);
         }
         self.learn_random_values()?;
-        let replacer = self.placeholders.into_replacer()?;
+        let replacer = self.placeholders.into_replacer();
         let mut waiting = VecDeque::new();
         let mut recording = self.recording;
         for (index, (mut call, mut input)) in self.calls.into_iter().zip(inputs).enumerate() {

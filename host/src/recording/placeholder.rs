@@ -1,8 +1,8 @@
 //! Placeholders, which replace secrets in a recording. A placeholder has the same length and character classes as its secret.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
-use aho_corasick::{AhoCorasick, MatchKind};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use configurator_core::document::Document;
@@ -11,7 +11,7 @@ use serde_json::{Map, Number, Value};
 use sha2::Sha256;
 
 use super::parts::Part;
-use crate::redaction::{MIN_LENGTH, base64_encodings, encodings};
+use crate::redaction::{Finder, MIN_LENGTH, base64_encodings, encodings};
 
 /// The annotation in which `kubectl apply` stores a copy of the object.
 const LAST_APPLIED: &str =
@@ -71,6 +71,12 @@ impl Placeholders {
             Value::Object(fields) => {
                 if is_secret(fields) {
                     self.collect_data(fields);
+                }
+                if fields
+                    .get("kind")
+                    .is_some_and(|kind| kind == "TokenRequest")
+                {
+                    self.collect(value.pointer("/status/token").unwrap_or_default());
                 }
                 fields
                     .values()
@@ -142,11 +148,10 @@ impl Placeholders {
         }
         let punctuation = secret.bytes().filter(u8::is_ascii_punctuation).count();
         let is_mostly_punctuation = punctuation > secret.len() / 2;
-        let mut position = 0;
+        let (mut position, numbers) = (0, self.pseudorandom(secret.as_bytes()));
         let mut pick = |first: char, class_size: u32| {
             position += 1;
-            let pseudorandom =
-                self.pseudorandom(secret.as_bytes(), position) % u64::from(class_size);
+            let pseudorandom = numbers(position) % u64::from(class_size);
             let pseudorandom = u32::try_from(pseudorandom).unwrap_or_default();
             char::from_u32(u32::from(first) + pseudorandom).unwrap_or(first)
         };
@@ -169,9 +174,9 @@ impl Placeholders {
     }
 
     fn placeholder_for_bytes(&self, secret: &[u8]) -> Vec<u8> {
-        let positions = 0_u32..;
-        let pseudorandom =
-            positions.map(|position| self.pseudorandom(secret, position).to_le_bytes()[0]);
+        let pseudorandom = (0..)
+            .map(self.pseudorandom(secret))
+            .map(|number| number.to_le_bytes()[0]);
         pseudorandom.take(secret.len()).collect()
     }
 
@@ -191,15 +196,20 @@ impl Placeholders {
             .collect()
     }
 
-    /// Returns a pseudorandom number that only a holder of the key can reproduce.
-    fn pseudorandom(&self, secret: &[u8], position: u32) -> u64 {
+    /// Returns a pseudorandom number for each position, which only a holder of the key can reproduce. Hashes the secret once.
+    fn pseudorandom(&self, secret: &[u8]) -> impl Fn(u32) -> u64 + use<> {
         let mut mac = Hmac::<Sha256>::new_from_slice(&self.key)
             .unwrap_or_else(|_| unreachable!("HMAC accepts keys of any length"));
         mac.update(secret);
-        mac.update(&position.to_be_bytes());
-        let pseudorandom = mac.finalize().into_bytes();
-        let first = pseudorandom.iter().take(8);
-        first.fold(0, |number, byte| (number << 8) | u64::from(*byte))
+        move |position| {
+            let pseudorandom = mac
+                .clone()
+                .chain_update(position.to_be_bytes())
+                .finalize()
+                .into_bytes();
+            let first = pseudorandom.iter().take(8);
+            first.fold(0, |number, byte| (number << 8) | u64::from(*byte))
+        }
     }
 
     /// Replaces every string and number, however short.
@@ -238,25 +248,22 @@ impl Placeholders {
     }
 
     /// Builds the replacer for the collected secrets.
-    ///
-    /// # Errors
-    /// Fails if building the matcher for the secrets fails.
-    pub fn into_replacer(self) -> Result<Replacer, ReplaceError> {
-        let finder = AhoCorasick::builder()
-            .match_kind(MatchKind::LeftmostLongest)
-            .build(self.pairs.keys())
-            .map_err(|_| ReplaceError)?;
-        Ok(Replacer {
-            finder,
+    pub fn into_replacer(mut self) -> Replacer {
+        let (secrets, replacements) = std::mem::take(&mut self.pairs).into_iter().unzip();
+        Replacer {
+            finder: Finder::new(secrets),
+            replacements,
             placeholders: self,
-        })
+        }
     }
 }
 
 /// Replaces secrets with placeholders, once all secrets are known.
 pub struct Replacer {
     placeholders: Placeholders,
-    finder: AhoCorasick,
+    finder: Finder,
+    /// The placeholder of each needle.
+    replacements: Vec<String>,
 }
 
 impl Replacer {
@@ -268,7 +275,7 @@ impl Replacer {
         let placeholders = &self.placeholders;
         match part {
             Part::Document(document) => {
-                if placeholders.pairs.is_empty() && !may_be_secret(document) {
+                if self.replacements.is_empty() && !may_be_secret(document) {
                     return Ok(());
                 }
                 self.rewrite(document, |_| {})
@@ -289,9 +296,7 @@ impl Replacer {
                 Ok(())
             }
             Part::Body(body) => {
-                if self.has_secret(&*body) {
-                    *body = self.finder.replace_all_bytes(body, &self.replacements());
-                }
+                *body = self.replace_bytes(body);
                 Ok(())
             }
             Part::Name(_) => Ok(()),
@@ -302,7 +307,7 @@ impl Replacer {
     /// original seed.
     #[must_use]
     pub fn seed(&self, seed: u64) -> u64 {
-        self.placeholders.pseudorandom(&seed.to_be_bytes(), 0) >> 11
+        self.placeholders.pseudorandom(&seed.to_be_bytes())(0) >> 11
     }
 
     /// Returns whether the text contains a secret.
@@ -381,25 +386,39 @@ impl Replacer {
     }
 
     fn replace_text(&self, text: &str) -> String {
-        match self.has_secret(text) {
-            true => self.finder.replace_all(text, &self.replacements()),
-            false => text.to_owned(),
-        }
+        String::from_utf8_lossy(&self.replace_bytes(text.as_bytes())).into_owned()
     }
 
-    fn replacements(&self) -> Vec<&str> {
-        self.placeholders
-            .pairs
-            .values()
-            .map(String::as_str)
-            .collect()
+    fn replace_bytes(&self, text: &[u8]) -> Vec<u8> {
+        let mut matches: Vec<(usize, Range<usize>)> = Vec::new();
+        self.finder.find(text, |needle, range| {
+            while matches
+                .pop_if(|(_, inner)| inner.start >= range.start)
+                .is_some()
+            {}
+            matches.push((needle, range));
+        });
+        let (mut replaced, mut end) = (Vec::with_capacity(text.len()), 0);
+        for (needle, range) in matches {
+            let placeholder = self.replacements.get(needle).map_or("", String::as_str);
+            // An overlapping secret gets the rest of its placeholder.
+            let (_, rest) = placeholder
+                .split_at(placeholder.ceil_char_boundary(usize::saturating_sub(end, range.start)));
+            replaced.extend_from_slice(text.get(end..range.start).unwrap_or_default());
+            replaced.extend_from_slice(rest.as_bytes());
+            end = range.end;
+        }
+        replaced.extend_from_slice(text.get(end..).unwrap_or_default());
+        replaced
     }
 }
 
-/// Returns whether the document may contain a Kubernetes Secret.
+/// Returns whether the document may contain a Kubernetes Secret or a token.
 fn may_be_secret(document: &Document) -> bool {
     let text = document.as_str();
-    text.contains("\"data\"") || text.contains("\"stringData\"")
+    text.contains("\"data\"")
+        || text.contains("\"stringData\"")
+        || text.contains("\"TokenRequest\"")
 }
 
 /// Returns whether the object is a Kubernetes Secret. A list item may lack its `kind`.
@@ -420,7 +439,9 @@ fn data_values<'s>(secret: &'s Map<String, Value>, field: &str) -> impl Iterator
 
 /// Parses a string that contains a JSON object or array.
 pub(super) fn parse_embedded_json(text: &str) -> Option<Value> {
-    let is_json = text.trim_start().starts_with(['{', '[']);
+    // With this escape for a backslash, a small text can nest hundreds of strings, and each would double the size of the placeholder.
+    let nests_cheaply = || text.contains(r"\u005c") || text.contains(r"\u005C");
+    let is_json = text.trim_start().starts_with(['{', '[']) && !nests_cheaply();
     is_json.then(|| serde_json::from_str(text).ok()).flatten()
 }
 
@@ -434,7 +455,7 @@ mod tests {
         let mut placeholders = Placeholders::new([7; 32]);
         let response = format!(r#"{{"name":"n","version":1,"value":{value}}}"#);
         placeholders.learn_responses([&Document::parse(response).unwrap()]);
-        placeholders.into_replacer().unwrap()
+        placeholders.into_replacer()
     }
 
     fn replaced(replacer: &Replacer, value: &Value) -> Value {
@@ -481,6 +502,14 @@ mod tests {
             "://:@/"
         );
         assert!(!punctuation_of("a!@^~?_").contains(['!', '@', '^', '~', '?', '_']));
+    }
+
+    #[test]
+    fn a_repetitive_secret_is_replaced_even_where_it_overlaps_itself() {
+        let secret = "a".repeat(20_000);
+        let text = replacer_for(&format!("{secret:?}")).replace_text(&format!("<{secret}aaa>"));
+        assert_eq!(text.len(), secret.len() + 5);
+        assert!(!text.contains("aaaaaaaa"));
     }
 
     #[test]
@@ -550,7 +579,7 @@ mod tests {
         });
         let mut placeholders = Placeholders::new([7; 32]);
         placeholders.learn(&Part::Document(&mut Document::of(&secret).unwrap()));
-        let replacer = placeholders.into_replacer().unwrap();
+        let replacer = placeholders.into_replacer();
         let other = replaced(&replacer, &secret);
         let text = other.to_string();
         assert!(!text.contains("MTIzNA"), "{text}");

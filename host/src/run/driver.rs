@@ -7,17 +7,19 @@ mod calls;
 mod context;
 mod held_log;
 mod publishing;
+mod secrets;
 
 use std::pin::pin;
 use std::sync::Arc;
 
 use configurator_core::fault::{Fault, FaultKind, Reaction};
 use configurator_core::plan::{Failure, Plan, PlannedAction, PlannedStep};
-use configurator_core::request::{KubernetesVerb, ObjectRef, Operation, SinkName};
+use configurator_core::request::{KubernetesVerb, ObjectRef, Operation};
 use configurator_core::result::RequestResult;
 use configurator_core::retry::Attempts;
 use configurator_core::run::{
-    Chain, Pause, Run, RunEnd, RunOutcome, SetOutcome, SetRequest, Step, UnreadyPlan, host_failure,
+    Chain, DepartedMember, Pause, Run, RunEnd, RunOutcome, SetOutcome, SetRequest, Step,
+    UnreadyPlan, host_failure,
 };
 use configurator_core::time::Timestamp;
 use configurator_guest::module::Module;
@@ -32,7 +34,7 @@ use crate::idempotency::{KeyedPlan, RunEffects};
 use crate::machine::awaited::AwaitedObject;
 use crate::machine::handler_status::HandlerStatus;
 use crate::recording::RecordingInProgress;
-use crate::redaction::Redactor;
+use crate::redaction::{Reach, Redact as _, Redacted, Redactor, Source};
 use crate::run::turn::{Checkpoint, MachineMemory, SetClaim};
 use crate::sets::SetRun;
 use crate::shards::Permit;
@@ -95,8 +97,6 @@ pub(crate) async fn drive(
         failures = run.failures(),
         outcome = tracing::field::Empty,
     );
-    let mut redactor = Redactor::default();
-    redactor.learn(run.secrets());
     let recorder = context.recorder.as_ref();
     let recording =
         recorder.map(|recorder| recorder.start(&run, run.secrets(), context.clock.now()));
@@ -106,7 +106,7 @@ pub(crate) async fn drive(
         context,
         recording,
         run,
-        redactor: Arc::new(redactor),
+        redactor: Arc::default(),
         effects: RunEffects::default(),
         own_writes: Vec::new(),
         has_written: false,
@@ -154,10 +154,18 @@ struct Driver {
 impl Driver {
     /// Executes steps until the run ends or pauses. Boxes the futures of optional features, so that other runs do not copy them.
     async fn run_steps(mut self, mut step: Step) -> RunOutcome<Run> {
+        let known = self
+            .run
+            .secrets()
+            .iter()
+            .cloned()
+            .map(Source::Known)
+            .collect();
+        self.learn(known).await;
         loop {
-            self.redact_failure(&mut step);
             step = match step {
                 Step::Call(call) => {
+                    self.learn(Source::of_input(&call.input)).await;
                     self.context
                         .writes
                         .loops
@@ -176,13 +184,13 @@ impl Driver {
                         && let Some(failure) =
                             self.publish_statuses(&RunEnd::Paused(pause.clone())).await
                     {
-                        let finish = self.fail_status(failure);
+                        let finish = self.fail_status(failure).await;
                         return self.end(RunEnd::Finished(finish)).await;
                     }
                     let size = self.run.size_of_responses();
                     if let Some(reservation) = self.responses.pause(size) {
                         self.run.attach(Arc::new(reservation));
-                        self.publish_events();
+                        self.publish_events().await;
                         return self.end(RunEnd::Paused(pause)).await;
                     }
                     tracing::info!(
@@ -224,10 +232,6 @@ impl Driver {
             && let Err(fault) = Box::pin(context.cache.confirm_absences(&self.run)).await
         {
             let reaction = fault.kind.reaction();
-            let fault = Fault {
-                message: self.redactor.redact(&fault.message),
-                ..fault
-            };
             return self.run.on_host_failure(host_failure(fault, reaction));
         }
         self.needs_mark |= plan.steps.iter().any(PlannedStep::is_effect);
@@ -280,22 +284,18 @@ impl Driver {
             .effects
             .remove_answered(&keyed, &executed.results, &mut self.effects, fences)
             .await;
-        if executed
-            .results
-            .iter()
-            .any(|result| result.sink == SinkName::Secretstore)
-        {
-            let redactor = Arc::make_mut(&mut self.redactor);
-            redactor.learn_results(&executed.results);
-            redactor.learn_written(plan);
-        }
-        // A server may echo secrets from the request in its error message.
+        let sources = Source::of_exchange(
+            plan.steps.iter().map(|step| &step.request),
+            &executed.results,
+        );
+        self.learn(sources).await;
+        // A server may echo secrets from the request in its error message, which the next handler receives.
         for fault in executed
             .results
             .iter_mut()
             .filter_map(|result| result.error.as_mut())
         {
-            fault.message = self.redactor.redact(&fault.message);
+            fault.message = self.redactor.text(Reach::Data, &fault.message, "");
         }
 
         self.own_writes.extend(executed.own_writes);
@@ -325,12 +325,11 @@ impl Driver {
         sent: &[usize],
         results: &[RequestResult],
     ) -> Step {
-        unready.reason = self.redactor.redact(&unready.reason);
         for step in &mut unready.plan.steps {
             if let PlannedAction::Keep(result) = &mut step.action
                 && let Some(fault) = &mut result.error
             {
-                fault.message = self.redactor.redact(&fault.message);
+                fault.message = self.redactor.text(Reach::Data, &fault.message, "");
             }
             let has_succeeded = match &step.action {
                 PlannedAction::Keep(result) => result.error.is_none(),
@@ -367,10 +366,13 @@ impl Driver {
             }
             Err(fault) => (Err(fault), None),
         };
-        let mut secrets = request.set.secret_values().peekable();
-        if secrets.peek().is_some() {
-            Arc::make_mut(&mut self.redactor).learn_values(secrets);
-        }
+        let sources = request
+            .set
+            .secret_values()
+            .cloned()
+            .map(Source::Stored)
+            .collect();
+        self.learn(sources).await;
         let outcome = match (placed, self.set_run()) {
             (Err(fault), _) => SetOutcome::Refused(Failure::of_request("desired", fault)),
             (Ok(is_new), Some(set_run)) => {
@@ -494,7 +496,7 @@ impl Driver {
                 self.context
                     .mark(self.run.configurator(), member, self.permit.as_deref());
             if let Err(fault) = Box::pin(marking).await {
-                return tracing::warn!(object = %member.key, %fault, "cannot mark the object; the host retries in its next run");
+                return tracing::warn!(object = %member.key, fault = %self.redactor.display(fault), "cannot mark the object; the host retries in its next run");
             }
         }
     }
@@ -524,14 +526,34 @@ impl Driver {
     }
 
     async fn end(mut self, end: RunEnd) -> RunOutcome<Run> {
-        self.suspended_log = None;
+        let departed = self.run.take_departed();
+        let failures = departed
+            .iter()
+            .map(|departed| &departed.failure)
+            .chain(end.failure());
+        let size = failures.map(|failure| failure.fault.message.len()).sum();
+        let (end, departed) = self
+            .with_redactor(size, move |redactor| {
+                (redactor.pass(end), redactor.pass(departed))
+            })
+            .await;
         if let Some(message) = self.run.entry_error_mut() {
-            *message = self.redactor.redact(message);
+            message.redact(&self.redactor);
         }
+        self.report_end(end, departed).await
+    }
+
+    /// Builds the outcome, from which the statuses of the Configurator and of Commands take all their text about a run.
+    async fn report_end(
+        mut self,
+        end: Redacted<RunEnd>,
+        departed: Redacted<Vec<DepartedMember>>,
+    ) -> RunOutcome<Run> {
+        let (end, departed) = (end.into_inner(), departed.into_inner());
+        self.suspended_log = None;
         if !matches!(end, RunEnd::Paused(Pause::Park { .. })) {
             self.mark().await;
         }
-        let departed = self.run.take_departed();
         if self.machine.is_none() {
             self.publish_progress(&end, &departed).await;
         }

@@ -20,6 +20,7 @@ use super::progress::Progress;
 use crate::cluster::faults::{fault_of, is_uid_mismatch};
 use crate::objects;
 use crate::permissions::WatchedResource;
+use crate::redaction::Redacted;
 use crate::unchanged::Apply;
 
 impl RunContext {
@@ -29,7 +30,7 @@ impl RunContext {
         &self,
         configurator: &Configurator,
         member: &RunMember,
-        status: Value,
+        status: Redacted<Value>,
     ) -> Result<Option<Value>, Fault> {
         let update = StatusUpdate::new(configurator, member, Some(status), None);
         self.update_status(update, None).await
@@ -41,8 +42,8 @@ impl RunContext {
         &self,
         configurator: &Configurator,
         member: &RunMember,
-        fields: Option<Value>,
-        progress: Option<&Progress>,
+        fields: Option<Redacted<Value>>,
+        progress: Option<&Redacted<Progress>>,
     ) -> Result<Option<Value>, Fault> {
         let update = StatusUpdate::new(configurator, member, fields, progress);
         if update.fields.is_none() && !update.has_conditions {
@@ -226,9 +227,13 @@ impl<'a> StatusUpdate<'a> {
     fn new(
         configurator: &'a Configurator,
         member: &'a RunMember,
-        fields: Option<Value>,
-        progress: Option<&'a Progress>,
+        fields: Option<Redacted<Value>>,
+        progress: Option<&'a Redacted<Progress>>,
     ) -> Self {
+        let (fields, progress) = (
+            fields.map(Redacted::into_inner),
+            progress.map(|progress| &**progress),
+        );
         let has_failed = matches!(progress, Some(Progress::Retrying(..) | Progress::Failed(_)));
         let is_released =
             member.event == WatchEvent::Deleted && matches!(progress, Some(Progress::Ready));

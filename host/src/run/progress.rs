@@ -14,6 +14,7 @@ use parking_lot::Mutex;
 
 use super::driver::RunContext;
 use crate::events::{HostEvent, Subject};
+use crate::redaction::{Redact, Redacted, Redactor};
 use crate::resource::FailureStatus;
 
 /// The maximum length of a message in a status, in characters.
@@ -29,6 +30,18 @@ pub(crate) enum Progress {
     Failed(String),
     /// The host holds the object after a restore.
     Restored(String),
+}
+
+impl Redact for Progress {
+    fn redact(&mut self, redactor: &Redactor) {
+        match self {
+            Self::Ready => {}
+            Self::Retrying(failure, _) => failure.redact(redactor),
+            Self::Waiting(text) | Self::Failed(text) | Self::Restored(text) => {
+                text.redact(redactor)
+            }
+        }
+    }
 }
 
 impl Progress {
@@ -180,9 +193,9 @@ impl RunContext {
         &self,
         configurator: &Configurator,
         RunMember { key, uid, .. }: &RunMember,
-        progress: &Progress,
+        progress: &Redacted<Progress>,
     ) {
-        let Progress::Retrying(failure, attempts) = progress else {
+        let Progress::Retrying(failure, attempts) = &**progress else {
             return self.retrying.remove(uid);
         };
         // An outage says nothing about the object, and would cause an Event for every one.

@@ -67,13 +67,11 @@ impl SetRun<'_> {
         let fences = Permit::fences_of(self.permit);
         self.sets.inventories.discard(&owner, fences).await?;
         self.sets.forget(&member.uid);
-        self.publisher.publish(HostEvent::warning(
+        self.publisher.emit(self.redactor.pass(HostEvent::warning(
             self.subject(member),
             "SetAbandoned",
-            self.redactor.redact(&format!(
-                "the set is abandoned, and no member was deleted ({reason}): {marks_outcome}"
-            )),
-        ));
+            format!("the set is abandoned, and no member was deleted ({reason}): {marks_outcome}"),
+        )));
         Ok(())
     }
 }

@@ -58,7 +58,7 @@ pub(super) struct MemberActions<'a> {
     pub(super) metrics: &'a Metrics,
     pub(super) clock: &'a SharedClock,
     pub(super) stores: &'a Stores,
-    pub(super) publisher: &'a crate::events::Publisher,
+    pub(super) publisher: &'a crate::events::RunPublisher,
     pub(super) journal: Option<&'a crate::dry_run::Journal>,
     pub(super) cache: Option<&'a MemberCache>,
 }

@@ -191,18 +191,14 @@ impl MemberActions<'_> {
 
     /// Publishes a warning about the owner, or notes it in a preview.
     pub(super) fn warn(self, reason: &'static str, message: String) {
-        let message = self.redactor.redact(&message);
         if let Some(journal) = self.journal {
             journal.note(message);
         } else if let Some(owner) = self.run.members().first() {
-            self.publisher.publish(
-                HostEvent::warning(
-                    Subject::watched(self.run.configurator(), &owner.key, &owner.uid),
-                    reason,
-                    message,
-                )
-                .distinct(),
-            );
+            let subject = Subject::watched(self.run.configurator(), &owner.key, &owner.uid);
+            let event = self
+                .redactor
+                .pass(HostEvent::warning(subject, reason, message));
+            self.publisher.emit(event.map(HostEvent::distinct));
         }
     }
 

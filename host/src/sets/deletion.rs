@@ -180,12 +180,12 @@ impl SetRun<'_> {
             && !set.members.is_empty()
             && !self.run.configurator().has_namespace_sets()
         {
-            self.publisher.publish(HostEvent::warning(
+            self.publisher.emit(self.redactor.pass(HostEvent::warning(
                 self.subject(member),
                 "SetKept",
                 "the object is being deleted, but its termination policy is DoNotTerminate. The object and its members remain. \
                  To delete them, change the policy".to_owned(),
-            ));
+            )));
         }
         if let AttemptEnd::Complete = outcome {
             if set.stored.has_history {

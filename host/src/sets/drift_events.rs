@@ -37,12 +37,12 @@ impl SetRun<'_> {
                 .nth(1)
                 .unwrap_or(conflict),
         };
-        tracing::info!(configurator = %self.run.configurator().key, object = %owner.key, member = %key, "a member had drifted and was repaired");
+        tracing::info!(configurator = %self.run.configurator().key, object = %owner.key, member = %self.redactor.display(key), "a member had drifted and was repaired");
         let emit_event = |reason: &'static str, message: String| {
-            self.publisher.publish(HostEvent {
+            self.publisher.emit(self.redactor.pass(HostEvent {
                 action: key.to_string(),
-                ..HostEvent::warning(self.subject(owner), reason, self.redactor.redact(&message))
-            });
+                ..HostEvent::warning(self.subject(owner), reason, message)
+            }));
         };
         emit_event(
             "DriftRepaired",
@@ -56,7 +56,7 @@ impl SetRun<'_> {
             let cause = format!(
                 "another client changes the member {key}, and the host changes it back:{conflicts}"
             );
-            loops.on_contention(&owner.key, &self.redactor.redact(&cause), next_repair);
+            loops.on_contention(&owner.key, &self.redactor.pass(cause), next_repair);
         }
         if starts_contention {
             self.sets.metrics.contention_started();

@@ -74,14 +74,14 @@ impl SetRun<'_> {
                 _ => "changed",
             };
             if let Some(owner) = self.run.members().first() {
-                self.publisher.publish(HostEvent {
+                self.publisher.emit(self.redactor.pass(HostEvent {
                     action: key.to_string(),
                     ..HostEvent::warning(
                         self.subject(owner),
                         "Drifted",
                         format!("{key} was {verb} externally; the host does not repair it, because the object's current phase has no upkeep handler"),
                     )
-                });
+                }));
             }
         }
         set.drifted = drifted;

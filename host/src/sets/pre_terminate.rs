@@ -23,7 +23,7 @@ use super::reconcile::{SetRun, invalid, restart_instead_of_resend};
 use crate::executor::{IdempotencyKeys, SendContext};
 use crate::objects::text;
 use crate::readiness::ReadyWhen;
-use crate::redaction::Redactor;
+use crate::redaction::{Reach, Redactor};
 use crate::resource::object_set::SentRequest;
 use crate::seal::StateKey;
 use crate::sinks::cipher::Cipher;
@@ -184,7 +184,7 @@ pub(super) fn check(run: &Run, redactor: &Redactor, requests: &[Request]) -> Res
             ..fault
         };
         let text = text_of(std::slice::from_ref(request));
-        if redactor.redact(&text) != text {
+        if redactor.text(Reach::Data, &text, "") != text {
             return Err(with_name(invalid(
                 "it contains a secret, but the host stores such requests; pass a reference to the secret instead".to_owned(),
             )));

@@ -40,7 +40,7 @@ use super::turn::{Goal, HoldReason};
 use super::{abandonment, permissions, pre_terminate};
 use crate::clock::SharedClock;
 use crate::dry_run::Journal;
-use crate::events::{Publisher, Subject};
+use crate::events::{RunPublisher, Subject};
 use crate::executor::Executor;
 use crate::metrics::Metrics;
 use crate::redaction::Redactor;
@@ -64,7 +64,7 @@ pub(crate) struct SetRun<'a> {
     pub(crate) permit: Option<&'a Permit>,
     pub(crate) metrics: &'a Metrics,
     pub(crate) clock: &'a SharedClock,
-    pub(crate) publisher: &'a Publisher,
+    pub(crate) publisher: &'a RunPublisher,
     pub(crate) redactor: &'a Arc<Redactor>,
     /// True to yield between requests, as in [`SendContext`](crate::executor::SendContext).
     pub(crate) yields: bool,
@@ -443,9 +443,10 @@ impl<'a> SetRun<'a> {
         let LiveSet {
             stored, members, ..
         } = set;
+        let status = status.map(|status| self.redactor.pass(status.clone()));
         self.sets
             .inventories
-            .save(stored, members.inventory(), status, fences)
+            .save(stored, members.inventory(), status.as_ref(), fences)
             .await
     }
 

@@ -14,6 +14,7 @@ use configurator_core::graph::plan::{EntryState, Plan, SetState};
 use configurator_core::graph::removal::RemovalState;
 use configurator_core::time::Timestamp;
 
+use crate::redaction::{Reach, Redact, Redactor};
 use crate::resource::object_set::{
     MAX_LISTED_MEMBERS, MemberStatus, ObjectSetStatus, SetCondition, SetOwner,
 };
@@ -287,7 +288,49 @@ fn name_of(graph: &Graph, index: usize) -> String {
 }
 
 fn truncated(reason: &str) -> String {
-    reason.chars().take(MAX_REASON).collect()
+    // The mark lets the redactor recognize the start of a secret.
+    match reason.chars().nth(MAX_REASON) {
+        Some(_) => reason.chars().take(MAX_REASON - 1).chain(['…']).collect(),
+        None => reason.to_owned(),
+    }
+}
+
+impl Redact for ObjectSetStatus {
+    /// Spares the names of the owner and of the members, which the inventory lists.
+    fn redact(&mut self, redactor: &Redactor) {
+        let Self {
+            owner,
+            waiting_for,
+            members,
+            conditions,
+            state: _,
+            owner_generation: _,
+            revision: _,
+            objects: _,
+            ready: _,
+        } = self;
+        let mut visible = owner.clone();
+        let mut texts = vec![waiting_for];
+        texts.extend(
+            conditions
+                .iter_mut()
+                .map(|condition| &mut condition.message),
+        );
+        for MemberStatus {
+            object,
+            entry,
+            waits_for,
+            reason,
+            state: _,
+        } in members
+        {
+            visible.extend([" ", object]);
+            texts.extend([entry, waits_for, reason]);
+        }
+        for text in texts {
+            redactor.message(Reach::Statuses, text, &visible);
+        }
+    }
 }
 
 impl super::live::LiveSet {

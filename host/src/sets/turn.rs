@@ -212,7 +212,7 @@ impl SetRun<'_> {
         let (_, mut status) = outcome_and_status(state, &set.members);
         self.complete(set, &mut status);
         if let Err(fault) = self.publish(set, status, counts(state)).await {
-            tracing::debug!(object_set = %set.stored.object_set, %fault, "the progress of the set could not be published");
+            tracing::debug!(object_set = %set.stored.object_set, fault = %self.redactor.display(fault), "the progress of the set could not be published");
         }
     }
 
@@ -382,6 +382,7 @@ impl SetRun<'_> {
             members,
         };
         self.sets.count(&set.stored.owner.uid, counts);
+        let status = self.redactor.pass(status);
         self.sets.inventories.publish(&mut set.stored, status).await
     }
 

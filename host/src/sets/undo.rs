@@ -160,10 +160,14 @@ impl SetRun<'_> {
             journal.learn(|redactor| redactor.learn_needles(stored.history.secrets()));
         }
         let undo = stored.requested(self.sets.key.get().await?, owner);
+        let text = serde_json::to_string(&request.set.entries)
+            .ok()
+            .filter(|text| text.len() <= options.max_bytes);
+        let secrets = self.redactor.needles_in(&text.unwrap_or_default());
         let returned = ReturnedSet {
             set: (!request.is_partial).then_some(&request.set),
             requests: &requests,
-            secrets: self.redactor.needles(),
+            secrets: &secrets,
             inputs: &inputs_digest(self.run, owner),
             undo,
         };

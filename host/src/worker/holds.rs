@@ -15,6 +15,7 @@ use futures::future::BoxFuture;
 use serde_json::json;
 
 use super::Worker;
+use crate::redaction::Redacted;
 use crate::report::RESTORED;
 use crate::resource::FailureStatus;
 use crate::run::progress::Progress;
@@ -197,7 +198,7 @@ impl Worker {
             content: ContentDigest::default(),
             scheduled_at: None,
         };
-        let progress = Progress::Restored(message.to_owned());
+        let progress = Redacted::outside_run(Progress::Restored(message.to_owned()));
         self.lookups.push(Box::pin(async move {
             if let Err(fault) = context.report_status(&configurator, &member, None, Some(&progress)).await {
                 tracing::warn!(object = %member.key, %fault, "cannot write the conditions of a restored object");

@@ -59,7 +59,7 @@ pub struct ReturnedSet<'a> {
     pub set: Option<&'a DesiredSet>,
     /// The mutating requests that the run has sent.
     pub requests: &'a BTreeSet<String>,
-    /// The texts that the run redacts.
+    /// The texts in the set that the run redacts.
     pub secrets: &'a BTreeSet<String>,
     /// A digest of the owner's content, the parameters and the modules. A [hold](History) ends when this digest changes.
     pub inputs: &'a str,
@@ -255,12 +255,7 @@ impl Revision {
             digest: digest_of([text.as_bytes()]),
             set: fits.then_some(set),
             requests: returned.requests.clone(),
-            secrets: returned
-                .secrets
-                .iter()
-                .filter(|secret| fits && text.contains(*secret))
-                .cloned()
-                .collect(),
+            secrets: returned.secrets.iter().filter(|_| fits).cloned().collect(),
             ..Self::default()
         }
     }

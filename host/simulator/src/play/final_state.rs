@@ -17,10 +17,11 @@ use crate::outcome::Outcome;
 use crate::scenario::ObjectName;
 
 /// The reasons of the Events that only a scenario with `recovery` records.
-const DIAGNOSTIC_REASONS: [&str; 4] = [
+const DIAGNOSTIC_REASONS: [&str; 5] = [
     "ApiWarning",
     "AttemptFailed",
     "CleanupSkipped",
+    "SecretStored",
     "StatusRedacted",
 ];
 

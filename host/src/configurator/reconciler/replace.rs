@@ -158,6 +158,7 @@ impl Reconciler {
             machine: store.map(|store| Arc::new(MachineContext::new(store, pinned_modules))),
             guest: host.handlers.guest.clone(),
             call_mode: host.handlers.call_mode.clone(),
+            background: host.handlers.background.clone(),
             random_keys: host.handlers.random_keys.clone(),
             fresh_keys: crate::random_keys::FreshKeys::default(),
             rollout: Arc::new(Rollout::new(module, rolled_back)),

@@ -1,13 +1,12 @@
-//! Calls the handlers of a run, and redacts secrets from their logs and results.
+//! Calls the handlers of a run.
 
 use std::pin::pin;
 use std::sync::Arc;
 
-use configurator_core::document::Document;
 use configurator_core::fault::Fault;
-use configurator_core::handler::{CallFault, CallLimits, HandlerError, HandlerOutput, Outcome};
+use configurator_core::handler::CallLimits;
 use configurator_core::rounds::is_suspension;
-use configurator_core::run::{Call, Finish, Pause, Step, host_failure};
+use configurator_core::run::{Call, Step, host_failure};
 use configurator_guest::log::no_log;
 use configurator_guest::module::Module;
 use configurator_guest::origin;
@@ -20,6 +19,7 @@ use super::held_log::HeldLog;
 use crate::call_mode::CallMode;
 use crate::call_report::{log_sink, log_trap, outcome_of};
 use crate::random_keys::{self, RunKey};
+use crate::redaction::Source;
 
 impl Driver {
     pub(super) async fn call(&mut self, call: &Call) -> Step {
@@ -41,12 +41,15 @@ impl Driver {
         if let Some(repeated) = self.suspended_log.take() {
             repeated.discard();
         }
-        let held_log = HeldLog::new(log_sink(
-            &self.run.configurator().key,
-            &call.input.context,
-            self.redactor.clone(),
-            span.clone(),
-        ));
+        let sink_of = |driver: &Self| {
+            log_sink(
+                &driver.run.configurator().key,
+                &call.input.context,
+                driver.redactor.clone(),
+                span.clone(),
+            )
+        };
+        let mut held_log = HeldLog::new(sink_of(self));
         let log = held_log.sink();
         let module = context.rollout.module_for(self.run.called_module());
         let call = &self.with_origin(call, &module);
@@ -71,8 +74,16 @@ impl Driver {
             .slot
             .call(pin!(calling), &context.clock, has_reserve)
             .await;
-        if result.is_err() {
-            log_trap(&held_log.sink(), &result);
+        match &result {
+            Ok(output) => self.learn(Source::of_output(output)).await,
+            Err(_) => log_trap(&held_log.sink(), &result),
+        }
+        if !self.redactor.is_empty() {
+            // The call may have logged a secret that it returns.
+            held_log.set_target(sink_of(self));
+            let length = held_log.longest_line();
+            self.with_redactor(length, move |redactor| redactor.prepare(length))
+                .await;
         }
         match &result {
             Ok(output) if is_suspension(output) => self.suspended_log = held_log.unless_empty(),
@@ -97,7 +108,9 @@ impl Driver {
         if let Ok(output) = &mut result {
             context.observer.alter_output(&self.run, call, output);
         }
-        let result = self.redact(result);
+        if !self.redactor.is_empty() {
+            result = Box::pin(self.redact_result(result)).await;
+        }
         span.record("outcome", outcome_of(&result));
         context
             .series
@@ -180,84 +193,5 @@ impl Driver {
             .call(choosing, &context.clock, has_reserve)
             .await?;
         Ok(Some(guest.with_random_key(key)))
-    }
-
-    /// Redacts the failure that ends an attempt. A handler may have put a secret into the name or the target of a request.
-    pub(super) fn redact_failure(&self, step: &mut Step) {
-        if let Step::Pause(Pause::Resend { failure, .. } | Pause::Park { failure, .. })
-        | Step::Finish(
-            Finish::Restart { failure, .. }
-            | Finish::Failed { failure, .. }
-            | Finish::Split { failure },
-        ) = step
-        {
-            failure.request_name = self.redactor.redact(&failure.request_name);
-            failure.fault.message = self.redactor.redact(&failure.fault.message);
-        }
-    }
-
-    /// Redacts the parts of a handler's output that a machine stores, because users can read the stored state.
-    fn redact_persisted(&self, output: &mut HandlerOutput) {
-        let clean = |document: &mut Document| {
-            let value = document.to_value();
-            let clean = self.redactor.redact_value(value.clone());
-            if clean != value {
-                *document = Document::of(&clean).unwrap_or_else(|_| Document::null());
-            }
-        };
-        let persisted = [&mut output.data, &mut output.output, &mut output.details];
-        let args = output.pass_through_args.iter_mut().map(|(_, arg)| arg);
-        persisted.into_iter().flatten().chain(args).for_each(clean);
-        if let Some(progress) = &mut output.progress {
-            progress.message = self.redactor.redact(&progress.message);
-        }
-    }
-
-    /// Redacts the secrets that the handler received. They must not appear in its failure messages, which users see.
-    fn redact(&self, result: Result<HandlerOutput, CallFault>) -> Result<HandlerOutput, CallFault> {
-        if self.redactor.is_empty() {
-            return result;
-        }
-        let clean = |message: String| self.redactor.redact(&message);
-        let clean_error = |error: HandlerError| HandlerError {
-            message: clean(error.message),
-            ..error
-        };
-        match result {
-            Ok(mut output) => {
-                if let Outcome::Failed(error) = output.outcome {
-                    output.outcome = Outcome::Failed(clean_error(error));
-                }
-                if self.run.token().is_some() {
-                    self.redact_persisted(&mut output);
-                }
-                Ok(output)
-            }
-            Err(fault) => Err(match fault {
-                CallFault::Handler(error) => CallFault::Handler(clean_error(error)),
-                CallFault::Trap { message } => CallFault::Trap {
-                    message: clean(message),
-                },
-                CallFault::Deadline { deadline, message } => CallFault::Deadline {
-                    deadline,
-                    message: clean(message),
-                },
-                CallFault::Memory { limit, message } => CallFault::Memory {
-                    limit,
-                    message: clean(message),
-                },
-                CallFault::Stack { message } => CallFault::Stack {
-                    message: clean(message),
-                },
-                CallFault::InvalidOutput { message } => CallFault::InvalidOutput {
-                    message: clean(message),
-                },
-                CallFault::InputTooLarge { .. }
-                | CallFault::OutputTooLarge { .. }
-                | CallFault::StatusTooLarge { .. }
-                | CallFault::UnknownHandler { .. }
-                | CallFault::Host { .. } => fault,
-            }),
-        }
     }
 }

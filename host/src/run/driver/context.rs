@@ -33,6 +33,8 @@ pub struct RunContext {
     pub guest: GuestRuntime,
     /// The mode in which the host calls handlers.
     pub call_mode: CallMode,
+    /// Runs large redactions.
+    pub(crate) background: configurator_background::work::Background,
     /// The keys from which calls get secure random numbers.
     pub(crate) random_keys: Arc<RandomKeys>,
     /// The keys of the calls that get new numbers in each run.
@@ -110,7 +112,7 @@ impl RunContext {
             permit,
             metrics: &self.metrics,
             clock: &self.clock,
-            publisher: &self.publisher,
+            publisher: self.publisher.for_runs(),
             redactor,
             yields: matches!(self.call_mode, CallMode::Parallel),
             client: &self.client,

@@ -25,6 +25,20 @@ impl HeldLog {
         Arc::new(move |line| lines.lock().push(line))
     }
 
+    /// Returns an upper bound for the length of a line.
+    pub(super) fn longest_line(&self) -> usize {
+        self.lines
+            .lock()
+            .iter()
+            .map(|line| line.to_string().len())
+            .max()
+            .unwrap_or_default()
+    }
+
+    pub(super) fn set_target(&mut self, target: LogSink) {
+        self.target = target;
+    }
+
     /// Drops an empty log, which would only keep the span of its call open.
     pub(super) fn unless_empty(self) -> Option<Self> {
         let has_lines = !self.lines.lock().is_empty();

@@ -13,6 +13,7 @@ use serde_json::{Value, json};
 
 use super::Driver;
 use crate::events::{CONFIGURE, HostEvent, Subject};
+use crate::redaction::Redacted;
 use crate::run::object_status::merge;
 use crate::run::progress::Progress;
 
@@ -24,44 +25,61 @@ impl Driver {
                 .await,
             &finish,
         ) {
-            return self.fail_status(failure);
+            return self.fail_status(failure).await;
         }
-        self.publish_events();
+        self.publish_events().await;
         finish
     }
 
     /// Ends an attempt whose status write failed. Drops its Events if a retry will return them again.
-    pub(super) fn fail_status(&mut self, failure: Failure) -> Finish {
+    pub(super) async fn fail_status(&mut self, failure: Failure) -> Finish {
         let is_permanent = failure.reaction == Reaction::Fail && self.run.is_leaf();
         let finish = self.run.restart(failure);
         if is_permanent || matches!(finish, Finish::Failed { .. }) {
-            self.publish_events();
+            self.publish_events().await;
         }
         finish
     }
 
     /// Publishes the Events and the samples of metrics.
-    pub(super) fn publish_events(&mut self) {
-        for sample in self.run.take_samples() {
-            self.context.handler_metrics.record(sample, &self.redactor);
-        }
-        for event in self.run.take_events() {
-            let Some(subject) = self.subject(event.of.as_ref()) else {
-                continue;
-            };
-            let message = self
-                .redactor
-                .except_in(&subject.key.to_string())
-                .redact(&event.message);
-            self.context.publisher.publish(HostEvent {
-                subject,
+    pub(super) async fn publish_events(&mut self) {
+        let samples = self.run.take_samples();
+        let events = Vec::from_iter(self.run.take_events().into_iter().filter_map(|event| {
+            Some(HostEvent {
+                subject: self.subject(event.of.as_ref())?,
                 is_warning: event.event_type == EventType::Warning,
-                reason: self.redactor.redact(&event.reason),
-                // An Event series keeps only its first message, so a different message must start a new series.
-                action: format!("{CONFIGURE}: {message}"),
-                message,
-            });
+                reason: event.reason,
+                action: String::new(),
+                message: event.message,
+            })
+        }));
+        let labels = samples.iter().flat_map(|sample| &sample.labels);
+        let texts = events
+            .iter()
+            .map(|event| (&event.reason, &event.message))
+            .chain(labels);
+        let size = texts.map(|(name, text)| name.len() + text.len()).sum();
+        let redacting = self.with_redactor(size, move |redactor| {
+            (
+                Vec::from_iter(samples.into_iter().map(|sample| redactor.pass(sample))),
+                Vec::from_iter(events.into_iter().map(|event| redactor.pass(event))),
+            )
+        });
+        let (samples, events) = redacting.await;
+        for sample in samples {
+            self.context.handler_metrics.record(sample);
         }
+        for event in events {
+            // An Event series keeps only its first message, so a different message must start a new series.
+            self.emit(event.map(|event| HostEvent {
+                action: format!("{CONFIGURE}: {}", event.message),
+                ..event
+            }));
+        }
+    }
+
+    pub(super) fn emit(&self, event: Redacted<HostEvent>) {
+        self.context.publisher.for_runs().emit(event);
     }
 
     /// Publishes the statuses of the run in one apply per object, because each apply must contain all fields.
@@ -77,11 +95,17 @@ impl Driver {
                 fields,
             );
         }
+        let length = end
+            .failure()
+            .map_or(0, |failure| failure.fault.message.len());
+        self.with_redactor(length, move |redactor| redactor.prepare(length))
+            .await;
         let mut failure = None;
         for member in self.run.members() {
-            let status = statuses
-                .remove(&member.key)
-                .map(|status| self.redact_status(member, status));
+            let status = match statuses.remove(&member.key) {
+                Some(status) => Some(self.redact_status(member, status).await),
+                None => None,
+            };
             if let Err(fault) = self.publish_status(member, status, end).await {
                 failure = Some(Failure::of_request("status", fault));
             }
@@ -91,34 +115,45 @@ impl Driver {
     }
 
     /// Redacts a status. Leaves the text that the rest of the object shows to the same readers, and warns about any other change.
-    fn redact_status(&self, member: &RunMember, status: Value) -> Value {
+    async fn redact_status(&self, member: &RunMember, status: Value) -> Redacted<Value> {
+        let object = member.object.clone();
+        let visible = move || {
+            let mut visible = object.to_value();
+            if let Value::Object(fields) = &mut visible {
+                fields.remove("status");
+            }
+            visible.to_string()
+        };
         if self.redactor.is_empty() {
-            return status;
+            return self.redactor.pass_status(status, visible);
         }
-        let mut visible = member.object.to_value();
-        if let Value::Object(fields) = &mut visible {
-            fields.remove("status");
-        }
+        let (size, copy) = (
+            member.object.size() + status.to_string().len(),
+            status.clone(),
+        );
         let clean = self
-            .redactor
-            .except_in(&visible.to_string())
-            .redact_value(status.clone());
-        if clean != status {
+            .with_redactor(size, move |redactor| redactor.pass_status(copy, visible))
+            .await;
+        if *clean != status {
             let subject = Subject::watched(self.run.configurator(), &member.key, &member.uid);
             let message = "the status contained the value of a secret, which the host replaced with [redacted]; leave the value out, or keep it outside the secret";
-            self.context.publisher.publish(HostEvent::warning(
-                subject,
-                "StatusRedacted",
-                message.to_owned(),
-            ));
+            let event = HostEvent::warning(subject, "StatusRedacted", message.to_owned());
+            self.emit(self.redactor.pass(event));
         }
         clean
     }
 
     /// Returns the progress of an object that stayed in the run, or `None` if its batch is split and the outcome is open.
-    fn progress_of(&self, member: &RunMember, end: &RunEnd) -> Option<Progress> {
+    fn progress_of(&self, member: &RunMember, end: &RunEnd) -> Option<Redacted<Progress>> {
         let is_split = matches!(end, RunEnd::Finished(Finish::Split { .. }));
-        (!is_split).then(|| Progress::of(end, self.run.failures(), &self.context, &member.uid))
+        (!is_split).then(|| {
+            self.redactor.pass(Progress::of(
+                end,
+                self.run.failures(),
+                &self.context,
+                &member.uid,
+            ))
+        })
     }
 
     /// Reports how the attempt has ended for each object of a chain.
@@ -140,6 +175,7 @@ impl Driver {
                 true => Progress::Failed(failure.fault.to_string()),
                 false => Progress::Retrying(Box::new(failure.clone()), attempts),
             };
+            let progress = self.redactor.pass(progress);
             self.context
                 .record_progress(self.run.configurator(), member, &progress);
             self.publish_conditions(member, &progress).await;
@@ -147,17 +183,17 @@ impl Driver {
     }
 
     /// Writes the conditions for an attempt that has failed already, so another fault changes nothing.
-    async fn publish_conditions(&self, member: &RunMember, progress: &Progress) {
+    async fn publish_conditions(&self, member: &RunMember, progress: &Redacted<Progress>) {
         if let Err(fault) = self.report(member, None, Some(progress)).await {
-            tracing::debug!(object = %member.key, %fault, "the conditions could not be written");
+            tracing::debug!(object = %member.key, fault = %self.redactor.display(fault), "the conditions could not be written");
         }
     }
 
     async fn report(
         &self,
         member: &RunMember,
-        status: Option<Value>,
-        progress: Option<&Progress>,
+        status: Option<Redacted<Value>>,
+        progress: Option<&Redacted<Progress>>,
     ) -> Result<(), Fault> {
         let configurator = self.run.configurator();
         if status.is_some() || configurator.status_conditions {
@@ -174,7 +210,7 @@ impl Driver {
     async fn publish_status(
         &self,
         member: &RunMember,
-        status: Option<Value>,
+        status: Option<Redacted<Value>>,
         end: &RunEnd,
     ) -> Result<(), Fault> {
         let write = |status| async move {

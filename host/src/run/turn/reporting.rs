@@ -5,6 +5,7 @@ use configurator_core::run::{RunEnd, RunStart};
 
 use super::MachineMemory;
 use super::failures::end_by_failure;
+use crate::redaction::Redacted;
 use crate::run::driver::RunContext;
 use crate::run::progress::Progress;
 use crate::shards::Permit;
@@ -31,12 +32,13 @@ pub(super) async fn report(
             &member.uid,
         )
     };
-    let mut progress = match (progress_after(&end), memory) {
+    let progress = match (progress_after(&end), memory) {
         (Progress::Ready, Some(memory)) => {
             Progress::of_machine(&machine.store.machine(), &memory.state)
         }
         (progress, _) => progress,
     };
+    let mut progress = Redacted::outside_run(progress);
     if start.configurator.status_conditions {
         if let Some(permit) = permit {
             permit.ready(None).await;
@@ -46,7 +48,7 @@ pub(super) async fn report(
                 .await;
         if let (Err(fault), None) = (written, end.failure()) {
             end = end_by_failure(start, Failure::of_request("status", fault));
-            progress = progress_after(&end);
+            progress = Redacted::outside_run(progress_after(&end));
         }
     }
     context.record_progress(&start.configurator, member, &progress);

@@ -15,6 +15,7 @@ use futures::future::abortable;
 use super::failures::end_by_failure;
 use super::memory::{ParkReason, ParkedEntry};
 use super::{LeafEnd, MachineRun, TurnEnd};
+use crate::redaction::{Redactor, Source};
 use crate::sets::Sets;
 use crate::sinks::response_budget::PausedResponses;
 
@@ -64,14 +65,18 @@ impl MachineRun {
         let context = self.context.clone();
         let permit = self.permit.clone();
         let (run, _) = Run::start(start, context.clock.now());
+        let known = run.secrets().iter().chain(&self.memory.secrets);
+        let known = Vec::from_iter(known.cloned().map(Source::Known));
         let inspecting = async move {
             let responses = context.responses.resume(PausedResponses::default());
-            let redactor = Arc::default();
+            let mut redactor = Redactor::default();
+            redactor.learn_from(&known);
+            let redactor = Arc::new(redactor);
             let failure = match context.set_run(&run, &responses, permit.as_deref(), &redactor) {
                 Some(set_run) => set_run.inspect().await.err(),
                 None => None,
             };
-            LeafEnd::Inspected(failure.map(Box::new))
+            LeafEnd::Inspected(failure.map(|failure| Box::new(redactor.pass(failure).into_inner())))
         };
         let (inspecting, abort) = abortable(inspecting);
         self.aborts.insert(UPKEEP, abort);

@@ -46,6 +46,7 @@ use super::pre_terminate::PreTerminate;
 use crate::cluster::faults::fault_of;
 use crate::identity::Origins;
 use crate::objects::WrittenObject;
+use crate::redaction::Redacted;
 use crate::resource::object_set::{
     MemberSpec, ObjectSet, ObjectSetSpec, ObjectSetStatus, SetConfigurator, SetOwner,
 };
@@ -277,7 +278,7 @@ impl InventoryStore {
         &self,
         stored: &mut StoredInventory,
         members: impl Iterator<Item = (&'a MemberKey, &'a Member)>,
-        status: Option<&ObjectSetStatus>,
+        status: Option<&Redacted<ObjectSetStatus>>,
         fences: &[Fence],
     ) -> Result<(), Fault> {
         let mut members: Vec<(&MemberKey, &Member)> = members.collect();
@@ -305,7 +306,7 @@ impl InventoryStore {
         }
         let page_count = u32::try_from(stored.pages.len()).unwrap_or(u32::MAX);
         // With several pages, write the status later, so that it never describes members that are not stored yet.
-        let status = status.filter(|_| page_count == 1);
+        let status = status.filter(|_| page_count == 1).map(|status| &**status);
         for (index, (page, members)) in stored.pages.iter_mut().zip(distributed).enumerate() {
             let members = members.into_iter();
             let members: Vec<MemberSpec> = members
@@ -421,8 +422,9 @@ impl InventoryStore {
     pub(crate) async fn publish(
         &self,
         stored: &mut StoredInventory,
-        status: ObjectSetStatus,
+        status: Redacted<ObjectSetStatus>,
     ) -> Result<(), Fault> {
+        let status = status.into_inner();
         let Some(head) = stored.pages.first_mut() else {
             return Ok(());
         };

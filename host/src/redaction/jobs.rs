@@ -1,0 +1,30 @@
+//! Keeps large redactions off the async threads.
+
+use std::sync::Arc;
+
+use configurator_background::owners::Owner;
+use configurator_background::work::{Background, LARGE_DOCUMENT_BYTES};
+
+use super::Redactor;
+
+/// The size of the secrets and the text from which a redaction is a background job. It takes longer than parsing as many bytes.
+pub(super) const LARGE: usize = LARGE_DOCUMENT_BYTES / 8;
+
+impl Redactor {
+    /// Does work on `size` bytes with this redactor, in the background if those or the secrets are large.
+    pub(crate) async fn run<T: Send + 'static>(
+        self: &Arc<Self>,
+        (background, owner): (&Background, Owner),
+        size: usize,
+        work: impl FnOnce(&Self) -> T + Clone + Send + 'static,
+    ) -> T {
+        if size > 0 && size.saturating_add(self.size) >= LARGE {
+            let (redactor, job) = (self.clone(), work.clone());
+            // Without a thread, the work must still be done.
+            if let Ok(done) = Box::pin(background.run(owner, move || job(&redactor))).await {
+                return done;
+            }
+        }
+        work(self)
+    }
+}

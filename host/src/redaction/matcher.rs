@@ -1,0 +1,176 @@
+//! Replaces secrets in texts and JSON values.
+
+use std::cell::OnceCell;
+use std::collections::{BTreeSet, HashMap};
+use std::ops::Range;
+use std::sync::OnceLock;
+
+use configurator_background::pause::pause_if_due;
+use serde_json::Value;
+
+use super::{Finder, REDACTED, encodings};
+
+/// The mark that the host leaves where it cuts off the end of a text.
+pub(super) const CUT: char = '…';
+/// The mark of a guest's log whose start is cut off.
+const CUT_START: &str = "\n…";
+/// The number of bytes that identify a secret whose end is cut off.
+const HEAD: usize = 8;
+
+/// The encodings of some secrets.
+pub(super) struct Matcher {
+    pub(super) finder: Finder,
+    longest: usize,
+    /// The length of the longest needle with each head.
+    heads: OnceLock<HashMap<[u8; HEAD], usize>>,
+}
+
+impl Matcher {
+    pub(super) fn new<'a>(secrets: impl Iterator<Item = &'a str>) -> Self {
+        let mut needles = BTreeSet::new();
+        for secret in secrets {
+            pause_if_due();
+            needles.extend(encodings(secret));
+        }
+        Self {
+            longest: needles.iter().map(String::len).max().unwrap_or_default(),
+            finder: Finder::new(needles),
+            heads: OnceLock::new(),
+        }
+    }
+
+    /// Returns a filter that spares the secrets in a text which the readers can see anyway.
+    pub(super) fn except_in<'a>(&'a self, visible: &'a str) -> Filter<'a> {
+        Filter {
+            matcher: self,
+            visible,
+            spared: OnceCell::new(),
+        }
+    }
+
+    /// Returns the ranges that may hold the rest of a secret after a cut. It compares only heads on purpose. If the result depended on
+    /// each further byte, whoever controls the text could guess a secret byte by byte.
+    fn fragments(&self, text: &str) -> Vec<Range<usize>> {
+        // A quote may end between the text and the mark.
+        let end_of = |(at, _)| at - usize::from(text.split_at(at).0.ends_with('"'));
+        let cuts = Vec::from_iter(text.match_indices(CUT).map(end_of));
+        let mut ranges = Vec::new();
+        if cuts.is_empty() || self.longest == 0 {
+            return ranges;
+        }
+        let heads = self.heads.get_or_init(|| {
+            let mut heads = HashMap::new();
+            for needle in self.finder.needles() {
+                if let Some(head) = needle.as_bytes().first_chunk() {
+                    let longest = heads.entry(*head).or_default();
+                    *longest = needle.len().max(*longest);
+                }
+            }
+            heads
+        });
+        for (start, head) in text.as_bytes().windows(HEAD).enumerate() {
+            if let Some(length) = heads.get(head)
+                && let Some(&cut) = cuts
+                    .split_at(cuts.partition_point(|cut| *cut < start + length))
+                    .0
+                    .last()
+                && cut >= start + HEAD
+            {
+                join(&mut ranges, start..cut);
+            }
+        }
+        let starts = text.match_indices(CUT_START);
+        ranges.extend(
+            starts.map(|(at, _)| {
+                at + 1..text.ceil_char_boundary(at + CUT_START.len() + self.longest)
+            }),
+        );
+        ranges
+    }
+}
+
+pub(super) struct Filter<'a> {
+    matcher: &'a Matcher,
+    visible: &'a str,
+    spared: OnceCell<BTreeSet<usize>>,
+}
+
+impl Filter<'_> {
+    /// Redacts secrets, and what a cut has left of them.
+    pub(super) fn message(&self, text: &str) -> String {
+        let mut all = [self.find(text), self.matcher.fragments(text)].concat();
+        all.sort_by_key(|range| range.end);
+        let mut ranges = Vec::new();
+        all.into_iter().for_each(|range| join(&mut ranges, range));
+        replaced(text, ranges)
+    }
+
+    /// Redacts whole secrets.
+    pub(super) fn text(&self, text: &str) -> String {
+        replaced(text, self.find(text))
+    }
+
+    /// Redacts strings, field names and numbers. If a secret spans several of them, redacts the whole value.
+    pub(super) fn value(&self, value: Value) -> Value {
+        let clean = self.nested(value);
+        match self.find(&clean.to_string()).is_empty() {
+            true => clean,
+            false => REDACTED.into(),
+        }
+    }
+
+    fn nested(&self, value: Value) -> Value {
+        match value {
+            Value::Null | Value::Bool(_) => value,
+            Value::String(text) => self.text(&text).into(),
+            Value::Number(number) => {
+                let text = number.to_string();
+                match self.text(&text) {
+                    clean if clean == text => Value::Number(number),
+                    clean => clean.into(),
+                }
+            }
+            Value::Array(items) => items.into_iter().map(|item| self.nested(item)).collect(),
+            Value::Object(fields) => fields
+                .into_iter()
+                .map(|(name, field)| (self.text(&name), self.nested(field)))
+                .collect(),
+        }
+    }
+
+    fn find(&self, text: &str) -> Vec<Range<usize>> {
+        let (finder, mut ranges) = (&self.matcher.finder, Vec::new());
+        // Most texts have no secret, and need no search of the visible text.
+        if self.spared.get().is_none()
+            && !self.visible.is_empty()
+            && !finder.is_match(text.as_bytes())
+        {
+            return ranges;
+        }
+        let spared = self.spared.get_or_init(|| finder.occurring(self.visible));
+        finder.find(text.as_bytes(), |needle, range| {
+            // A shorter needle that ends here is part of this one, and so it is just as visible.
+            if !spared.contains(&needle) {
+                join(&mut ranges, range);
+            }
+        });
+        ranges
+    }
+}
+
+/// Appends a range, and joins it with the last ranges if they overlap.
+fn join(ranges: &mut Vec<Range<usize>>, mut next: Range<usize>) {
+    while let Some(last) = ranges.pop_if(|last| last.end > next.start) {
+        next = last.start.min(next.start)..last.end.max(next.end);
+    }
+    ranges.push(next);
+}
+
+fn replaced(text: &str, ranges: Vec<Range<usize>>) -> String {
+    let (mut clean, mut end) = (String::new(), 0);
+    for range in ranges {
+        clean.extend([text.get(end..range.start).unwrap_or_default(), REDACTED]);
+        end = range.end;
+    }
+    clean + text.get(end..).unwrap_or_default()
+}

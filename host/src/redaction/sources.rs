@@ -1,0 +1,331 @@
+//! Finds the secrets in what a handler receives and returns.
+
+use std::slice;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use configurator_core::desired::Content;
+use configurator_core::document::Document;
+use configurator_core::handler::{HandlerInput, HandlerOutput, ResourceObject};
+use configurator_core::request::{Operation, Request, SinkName};
+use configurator_core::result::{RequestResult, ResultEntry};
+use serde_json::{Value, json};
+
+use super::{Reach, Redactor, for_each_text};
+use crate::objects::text;
+
+/// The words that mark a key or a header as a credential.
+const CREDENTIAL_WORDS: [&str; 7] = [
+    "authorization",
+    "cookie",
+    "password",
+    "secret",
+    "token",
+    "api-key",
+    "private_key",
+];
+/// The last words of the keys under which Secrets hold public values by convention.
+const PUBLIC_WORDS: [&str; 16] = [
+    "bucket",
+    "crt",
+    "database",
+    "db",
+    "dbname",
+    "host",
+    "hostname",
+    "name",
+    "namespace",
+    "provider",
+    "pub",
+    "region",
+    "type",
+    "user",
+    "username",
+    "version",
+];
+/// The length up to which a value of only letters counts as an ordinary word, such as `postgres`.
+const MAX_WORD: usize = 10;
+/// The number of notes that a machine keeps. A machine may get a new token in each entry.
+const MAX_NOTES: usize = 256;
+
+/// A place that may hold secrets.
+#[derive(Clone)]
+pub(crate) enum Source {
+    /// One of [`Run::secrets`](configurator_core::run::Run::secrets): a response of the secret store, or a note of an earlier redactor.
+    Known(Document),
+    /// A value that the host sends to the secret store.
+    Stored(Document),
+    /// A value that a handler returns for the secret store.
+    Returned(Document),
+    /// An object that may be a Secret or a TokenRequest.
+    Object(Document),
+    /// A Secret, or a patch to one.
+    Secret(Document),
+    /// The value of a header with a credential.
+    Header(String),
+    /// An HTTP body that may be the response to an OAuth login.
+    Login(Vec<u8>),
+}
+
+impl Source {
+    pub(crate) fn of_input(input: &HandlerInput) -> Vec<Self> {
+        let watched = match &input.resource_object {
+            ResourceObject::One(object) => slice::from_ref(object),
+            ResourceObject::Batch(objects) => objects,
+        };
+        // The members of a set are results of no request.
+        let results = input
+            .request_results
+            .iter()
+            .flat_map(|(_, entry)| match entry {
+                ResultEntry::One(result) => slice::from_ref(result),
+                ResultEntry::Group(results) => results,
+            });
+        let objects = watched.iter().map(|watched| &watched.object);
+        objects
+            .chain(results.flat_map(|result| &result.query_objects))
+            .filter_map(Self::of_object)
+            .collect()
+    }
+
+    pub(crate) fn of_output(output: &HandlerOutput) -> Vec<Self> {
+        let mut sources = Vec::new();
+        for request in output
+            .requests
+            .resource_requests
+            .iter()
+            .chain(&output.reads)
+        {
+            match &request.operation {
+                Operation::Secret(secret) => {
+                    sources.extend(secret.value.clone().map(Self::Returned))
+                }
+                Operation::Kubernetes(request)
+                    if request.group.is_empty() && request.plural == "secrets" =>
+                {
+                    sources.extend(request.body.clone().map(Self::Secret));
+                }
+                Operation::Http(request) => {
+                    let credentials = request
+                        .headers
+                        .iter()
+                        .filter(|(name, _)| is_credential(name));
+                    sources.extend(credentials.map(|(_, value)| Self::Header(value.clone())));
+                }
+                Operation::Kubernetes(_) | Operation::Config(_) | Operation::Extension(_) => {}
+            }
+        }
+        let entries = output.desired.iter().flat_map(|set| &set.entries);
+        sources.extend(entries.filter_map(|entry| match &entry.content {
+            Content::Secret(secret) => secret.value.clone().map(Self::Returned),
+            Content::Kubernetes(object) => Self::of_object(object),
+            Content::Config(_) => None,
+        }));
+        sources
+    }
+
+    /// Returns the sources in executed requests and their results.
+    pub(crate) fn of_exchange<'a>(
+        requests: impl Iterator<Item = &'a Request>,
+        results: &[RequestResult],
+    ) -> Vec<Self> {
+        let mut sources = Vec::from_iter(requests.filter_map(|request| match &request.operation {
+            Operation::Secret(secret) => secret.value.clone().map(Self::Stored),
+            _ => None,
+        }));
+        for result in results {
+            sources.extend(
+                result
+                    .query_objects
+                    .iter()
+                    .filter_map(|object| match result.sink {
+                        SinkName::Secretstore => Some(Self::Known(object.clone())),
+                        _ => Self::of_object(object),
+                    }),
+            );
+            if let Some(response) = &result.http_response
+                && memchr::memmem::find(&response.body, b"_token\"").is_some()
+            {
+                sources.push(Self::Login(response.body.clone()));
+            }
+        }
+        sources
+    }
+
+    /// Rules out most objects without parsing them.
+    fn of_object(object: &Document) -> Option<Self> {
+        let has = |part: &str| {
+            memchr::memmem::find(object.as_str().as_bytes(), part.as_bytes()).is_some()
+        };
+        let may_hold_secrets =
+            has("\"Secret\"") || has("\"TokenRequest\"") || has("\"data\":") && has("\"type\":");
+        may_hold_secrets.then(|| Self::Object(object.clone()))
+    }
+
+    pub(crate) fn size(&self) -> usize {
+        match self {
+            Self::Known(document)
+            | Self::Stored(document)
+            | Self::Returned(document)
+            | Self::Object(document)
+            | Self::Secret(document) => document.size(),
+            Self::Header(value) => value.len(),
+            Self::Login(body) => body.len(),
+        }
+    }
+}
+
+type Found = Vec<(Reach, String)>;
+
+impl Redactor {
+    /// Learns the secrets in these sources. Returns a note of the new ones, which a run keeps across pauses and entries.
+    pub(crate) fn learn_from(&mut self, sources: &[Source]) -> Option<Document> {
+        let mut found = Found::new();
+        for source in sources {
+            match source {
+                Source::Known(note) if is_note(note) => {
+                    for (reach, value) in note.read::<Found>().unwrap_or_default() {
+                        self.add(reach, &value);
+                    }
+                }
+                Source::Known(response) => self.learn([response]),
+                Source::Stored(value) => self.learn_values([value]),
+                Source::Returned(value) => {
+                    for_each_text("", &value.to_value(), &mut |key, value| {
+                        collect(key, value, &mut found)
+                    })
+                }
+                Source::Object(object) => collect_object(&object.to_value(), &mut found),
+                Source::Secret(secret) => collect_secret(&secret.to_value(), &mut found),
+                // The scheme, such as `Bearer`, is public.
+                Source::Header(value) => {
+                    let credential = value.split_once(' ').filter(|(scheme, _)| is_word(scheme));
+                    collect("", credential.map_or(value, |(_, rest)| rest), &mut found);
+                }
+                Source::Login(body) => {
+                    let body: Value = serde_json::from_slice(body).unwrap_or_default();
+                    for field in ["/access_token", "/refresh_token", "/id_token"] {
+                        collect("", text(&body, field), &mut found);
+                    }
+                }
+            }
+        }
+        found.retain(|(reach, value)| self.add(*reach, value));
+        Document::of(&found).ok().filter(|_| !found.is_empty())
+    }
+
+    /// Learns all values of a Kubernetes Secret, even the public ones.
+    pub(crate) fn learn_secret(&mut self, secret: &Value) {
+        for (_, value) in values_of(secret) {
+            self.add(Reach::Messages, &value);
+        }
+    }
+}
+
+/// Returns whether one of a run's secrets is a note. The responses of the store are objects.
+fn is_note(known: &Document) -> bool {
+    known.as_str().starts_with('[')
+}
+
+/// Drops the oldest notes above the limit.
+pub(crate) fn limit_notes(known: &mut Vec<Document>) {
+    let mut notes = known.iter().filter(|known| is_note(known)).count();
+    known.retain(|known| {
+        let is_dropped = notes > MAX_NOTES && is_note(known);
+        notes -= usize::from(is_dropped);
+        !is_dropped
+    });
+}
+
+fn collect_object(object: &Value, found: &mut Found) {
+    match (text(object, "/apiVersion"), text(object, "/kind")) {
+        ("v1", "Secret") => collect_secret(object, found),
+        // The items of a list may omit their kind.
+        (_, "") if object.get("type").is_some() => collect_secret(object, found),
+        (_, "TokenRequest") => collect("", text(object, "/status/token"), found),
+        _ => {}
+    }
+}
+
+fn collect_secret(secret: &Value, found: &mut Found) {
+    // A JSON patch is an array.
+    for operation in secret.as_array().into_iter().flatten() {
+        let (mut path, value) = (
+            text(operation, "/path").split('/').skip(1),
+            operation.get("value"),
+        );
+        match (path.next(), path.next()) {
+            (Some(field), Some(key)) => collect_secret(&json!({field: {key: value}}), found),
+            (Some(field), None) => collect_secret(&json!({field: value}), found),
+            (None, _) => {}
+        }
+    }
+    let names = [
+        text(secret, "/metadata/name"),
+        text(secret, "/metadata/namespace"),
+    ];
+    for (key, value) in values_of(secret).filter(|(_, value)| !names.contains(&value.as_str())) {
+        collect(key, &value, found);
+        // A value may be a file with credentials, such as `.dockerconfigjson`.
+        for_each_text(
+            "",
+            &serde_json::from_str(&value).unwrap_or_default(),
+            &mut |key, value| {
+                if key == "auth" || is_credential(key) {
+                    collect(key, value, found);
+                }
+            },
+        );
+    }
+}
+
+/// Returns the keys and the values of a Secret. A binary value stays in base64.
+fn values_of(secret: &Value) -> impl Iterator<Item = (&str, String)> {
+    let fields = |name: &str| {
+        let fields = secret
+            .get(name)
+            .and_then(Value::as_object)
+            .into_iter()
+            .flatten();
+        fields.filter_map(|(key, value)| Some((key.as_str(), value.as_str()?.to_owned())))
+    };
+    let decode = |value: &str| String::from_utf8(STANDARD.decode(value).ok()?).ok();
+    fields("data")
+        .map(move |(key, value)| (key, decode(&value).unwrap_or(value)))
+        .chain(fields("stringData"))
+}
+
+fn collect(key: &str, value: &str, found: &mut Found) {
+    let last_word = key.rsplit(['.', '-', '_']).next().unwrap_or_default();
+    let is_origin = value.split_once("://").is_some_and(|(scheme, rest)| {
+        is_word(scheme)
+            && rest
+                .trim_end_matches('/')
+                .bytes()
+                .all(|byte| byte.is_ascii_alphanumeric() || b".-:".contains(&byte))
+    });
+    let is_public = is_origin
+        || PUBLIC_WORDS
+            .iter()
+            .any(|word| word.eq_ignore_ascii_case(last_word));
+    if !is_public || is_credential(key) {
+        found.push((reach_of(value), value.to_owned()));
+    }
+}
+
+/// Returns the reach of a value that the host only presumes to be secret. An ordinary word would match names and enums in a status.
+pub(super) fn reach_of(value: &str) -> Reach {
+    match is_word(value.trim()) {
+        true => Reach::Messages,
+        false => Reach::Statuses,
+    }
+}
+
+fn is_word(text: &str) -> bool {
+    text.len() <= MAX_WORD && text.bytes().all(|byte| byte.is_ascii_alphabetic())
+}
+
+fn is_credential(key: &str) -> bool {
+    let key = key.to_ascii_lowercase();
+    CREDENTIAL_WORDS.iter().any(|word| key.contains(word))
+}

@@ -1,0 +1,207 @@
+//! Tests of the redactor.
+
+use configurator_background::work::Background;
+use configurator_core::fault::{Fault, FaultKind};
+use configurator_core::plan::{PlannedAction, PlannedStep};
+use configurator_core::request::{OnError, Request, SecretRequest, SecretVerb};
+use configurator_core::time::Timestamp;
+use expect_test::expect;
+use serde_json::json;
+
+use super::*;
+
+fn secret(value: &str) -> RequestResult {
+    RequestResult {
+        request_name: "s".into(),
+        sink: SinkName::Secretstore,
+        is_declarative: false,
+        query_objects: vec![
+            Document::parse(format!(r#"{{"name":"n","version":1,"value":{value}}}"#)).unwrap(),
+        ],
+        created: Timestamp::default(),
+        finished: None,
+        error: None,
+        http_response: None,
+    }
+}
+
+#[test]
+fn secrets_are_redacted_in_every_encoding() {
+    let mut redactor = Redactor::default();
+    assert_eq!(redactor.redact("hunter22"), "hunter22");
+    redactor.learn_results(&[secret(
+        r#"{"user":"admin","password":"hunter22","lines":["one\ntwo!"],"pin":123456}"#,
+    )]);
+    assert_eq!(
+        redactor.redact(r#"login hunter22hunter22 {"l":"one\ntwo!"} pin=123456 admin"#),
+        r#"login [redacted][redacted] {"l":"[redacted]"} pin=[redacted] admin"#
+    );
+    assert_eq!(
+        redactor.redact("Basic YWRtaW46aHVudGVyMjI= aHVudGVyMjI="),
+        "Basic YWRtaW46[redacted]= [redacted]="
+    );
+    redactor.learn_results(&[secret(r#""<a&b> né""#)]);
+    assert_eq!(
+        redactor.redact(r"Go \u003ca\u0026b\u003e né, Python <a&b> n\u00e9"),
+        "Go [redacted], Python [redacted]"
+    );
+    redactor.learn_results(&[secret(r#""later1""#)]);
+    assert_eq!(redactor.redact("later1 hunter22"), "[redacted] [redacted]");
+}
+
+#[test]
+fn a_written_secret_is_redacted_even_if_the_response_omits_it() {
+    let request = SecretRequest {
+        name: "s".into(),
+        verb: SecretVerb::Create,
+        value: Some(Document::of(&json!({"password": "hunter22"})).unwrap()),
+        version: None,
+        partition: None,
+    };
+    let plan = Plan {
+        order: None,
+        is_serial: false,
+        steps: vec![PlannedStep {
+            request: Request::new("r", Operation::Secret(request)),
+            on_error: OnError::Fail,
+            action: PlannedAction::Refuse(Fault::new(FaultKind::NotSent, "")),
+        }],
+    };
+    let mut redactor = Redactor::default();
+    redactor.learn_written(&plan);
+    assert_eq!(redactor.redact("it is hunter22"), "it is [redacted]");
+}
+
+#[test]
+fn a_redacted_value_keeps_its_structure() {
+    let mut redactor = Redactor::default();
+    let value = json!({"pin": 123456, "level": 3});
+    assert_eq!(redactor.redact_value(value.clone()), value);
+    redactor.learn_results(&[secret(
+        r#"{"password":"hunter22","pin":123456,"code":-12345.5,"parts":"1,234567"}"#,
+    )]);
+    let value = json!({
+        "pin": 123456, "code": -12345.5, "longer": 91234567, "level": 3, "ready": true, "none": null,
+        "login": ["admin", "hunter22"], "hunter22": {"of": "x hunter22"},
+    });
+    expect![[r#"{"[redacted]":{"of":"x [redacted]"},"code":"[redacted]","level":3,"login":["admin","[redacted]"],"longer":"9[redacted]7","none":null,"pin":"[redacted]","ready":true}"#]]
+        .assert_eq(&redactor.redact_value(value).to_string());
+    // This secret spans two numbers.
+    assert_eq!(redactor.redact_value(json!([1, 234567])), REDACTED);
+}
+
+fn knowing(values: Value) -> Redactor {
+    let mut redactor = Redactor::default();
+    redactor.learn_values([&Document::of(&values).unwrap()]);
+    redactor
+}
+
+#[test]
+fn no_part_of_an_overlapping_trimmed_or_cut_secret_remains() {
+    let redactor = knowing(json!([
+        "abcdef12",
+        "ef123456",
+        "0123456789ABCDEF",
+        "trimmed1\n",
+        "bell\u{7}ring"
+    ]));
+    for (text, expected) in [
+        ("<abcdef123456>", "<[redacted]>"),
+        ("<trimmed1>", "<[redacted]>"),
+        (r"<bell\u{7}ring>", "<[redacted]>"),
+        ("is 0123456789A… and", "is [redacted]… and"),
+        ("is \"0123456789ABCDE\"… and", "is \"[redacted]\"… and"),
+        // A wrong guess looks like a right one.
+        ("is 01234567xyz… and", "is [redacted]… and"),
+        (
+            "is 01234567 and much more text…",
+            "is 01234567 and much more text…",
+        ),
+        (
+            "its log:\n…9ABCDEF and some more. Then a panic",
+            "its log:\n[redacted] Then a panic",
+        ),
+    ] {
+        assert_eq!(redactor.redact(text), expected);
+    }
+}
+
+#[test]
+fn repetitive_and_numerous_secrets_are_redacted() {
+    const SIZE: usize = 1 << 16;
+    for values in [
+        vec!["a".repeat(SIZE)],
+        vec!["é1".repeat(SIZE / 3)],
+        vec!["a".repeat(6), "a".repeat(SIZE) + "b"],
+        (6..300).map(|length| "a".repeat(length)).collect(),
+        (0..1000).map(|number| format!("{number:064}")).collect(),
+    ] {
+        let redactor = knowing(json!(values));
+        assert_eq!(redactor.redact("denied"), "denied");
+        let clean = redactor.redact(&format!("<{}>", values.concat()));
+        assert_eq!(clean.replace(REDACTED, ""), "<>");
+    }
+}
+
+#[test]
+fn a_long_secret_matches_only_as_a_whole_and_a_long_message_is_cut() {
+    let secret = "x".repeat(MAX_MESSAGE + 1);
+    let redactor = knowing(json!(secret));
+    for length in [SHORT_TEXT - 1, SHORT_TEXT, SHORT_TEXT + 1] {
+        assert_eq!(redactor.redact(&secret[..length]), secret[..length]);
+    }
+    assert_eq!(*redactor.pass(format!("is {secret}")), "is [redacted]…");
+}
+
+#[test]
+fn a_visible_secret_stays_unless_it_is_part_of_a_hidden_one() {
+    let redactor = knowing(json!(["orders", "my-orders", "orders-key"]));
+    let clean = redactor.text(Reach::Statuses, "orders orders-key", "shop/my-orders");
+    assert_eq!(clean, "orders [redacted]");
+}
+
+#[test]
+fn each_source_gives_its_values_a_reach_that_a_note_preserves() {
+    let document = |value| Document::of(&value).unwrap();
+    let values = json!({
+        "password": "postgres", "key": "hunter22", "DB_HOST": "db.example", "owner": "team-a", "url": "https://db.example:5432/",
+        "dsn": "pg://a:b@db", "file": r#"{"auth":"inner1","x":"other1"}"#,
+    });
+    let note = Redactor::default().learn_from(&[
+        Source::Object(document(json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"namespace": "team-a"}, "stringData": values}))),
+        Source::Object(document(json!({"type": "Opaque", "data": {"listed": "bGlzdGVkMQ==", "binary": "////////"}}))),
+        Source::Object(document(json!({"kind": "ConfigMap", "data": {"type": "public1"}}))),
+        Source::Object(document(json!({"kind": "TokenRequest", "status": {"token": "token1"}}))),
+        Source::Secret(document(json!([{"op": "add", "path": "/stringData/a", "value": "patch1"}]))),
+        Source::Returned(document(json!({"user": "public2", "pin": 123456}))),
+        Source::Header("Bearer header1".into()),
+        Source::Login(br#"{"access_token": "login1", "next_token": "public3"}"#.into()),
+    ]);
+    let mut later = Redactor::default();
+    assert_eq!(
+        later.learn_from(&[
+            Source::Known(note.unwrap()),
+            Source::Header("header1".into())
+        ]),
+        None
+    );
+    expect![[r#"[{"postgres"}, {"////////", "123456", "header1", "hunter22", "inner1", "listed1", "login1", "patch1", "pg://a:b@db", "token1", "{\"auth\":\"inner1\",\"x\":\"other1\"}"}, {}]"#]]
+        .assert_eq(&format!("{:?}", later.secrets));
+}
+
+#[tokio::test]
+async fn only_large_work_leaves_the_thread_and_never_in_a_simulation() {
+    let thread = |_: &Redactor| std::thread::current().id();
+    for (background, secret, text, stays) in [
+        (Background::new(1), 10, 10, true),
+        (Background::new(1), jobs::LARGE, 10, false),
+        (Background::new(1), 10, jobs::LARGE, false),
+        (Background::inline(), jobs::LARGE, jobs::LARGE, true),
+    ] {
+        let redactor = Arc::new(knowing(json!("a".repeat(secret))));
+        let used = redactor
+            .run((&background, Default::default()), text, thread)
+            .await;
+        assert_eq!(used == thread(&redactor), stays);
+    }
+}
