@@ -2,11 +2,12 @@
 
 use std::sync::Arc;
 
+use configurator_core::document::Document;
 use configurator_core::plan::Failure;
 use configurator_core::run::{Run, RunStart};
 
 use super::driver::RunContext;
-use crate::redaction::Redactor;
+use crate::redaction::{Redactor, Source};
 use crate::sets::Unattended;
 use crate::shards::Permit;
 use crate::sinks::response_budget::PausedResponses;
@@ -16,15 +17,21 @@ impl RunContext {
     pub(crate) async fn inspect_set(
         &self,
         start: RunStart,
+        secrets: &[Document],
         permit: Option<&Permit>,
         why: Unattended,
     ) -> Result<(), Failure> {
         let (run, _) = Run::start(start, self.clock.now());
         let responses = self.responses.resume(PausedResponses::default());
         let mut redactor = Redactor::default();
-        redactor.learn(run.secrets());
-        match self.set_run(&run, &responses, permit, &Arc::new(redactor)) {
-            Some(set_run) => set_run.inspect(why).await,
+        let known = run.secrets().iter().chain(secrets);
+        redactor.learn_from(&Vec::from_iter(known.cloned().map(Source::Known)));
+        let redactor = Arc::new(redactor);
+        match self.set_run(&run, &responses, permit, &redactor) {
+            Some(set_run) => set_run
+                .inspect(why)
+                .await
+                .map_err(|failure| redactor.pass(failure).into_inner()),
             None => Ok(()),
         }
     }

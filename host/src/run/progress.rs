@@ -15,6 +15,7 @@ use parking_lot::Mutex;
 use super::driver::RunContext;
 use crate::cause;
 use crate::events::{HostEvent, Subject};
+use crate::redaction::{Redact, Redacted, Redactor};
 use crate::resource::{Cause, FailureStatus};
 
 /// The maximum length of a message in a status, in characters.
@@ -30,6 +31,18 @@ pub(crate) enum Progress {
     Failed(String),
     /// The host holds the object after a restore.
     Restored(String),
+}
+
+impl Redact for Progress {
+    fn redact(&mut self, redactor: &Redactor) {
+        match self {
+            Self::Ready => {}
+            Self::Retrying(failure, ..) => failure.redact(redactor),
+            Self::Waiting(text) | Self::Failed(text) | Self::Restored(text) => {
+                text.redact(redactor)
+            }
+        }
+    }
 }
 
 impl Progress {
@@ -191,9 +204,9 @@ impl RunContext {
         &self,
         configurator: &Configurator,
         RunMember { key, uid, .. }: &RunMember,
-        progress: &Progress,
+        progress: &Redacted<Progress>,
     ) {
-        let Progress::Retrying(failure, attempts, cause) = progress else {
+        let Progress::Retrying(failure, attempts, cause) = &**progress else {
             return self.retrying.remove(uid);
         };
         // An outage says nothing about the object, and would cause an Event for every one.

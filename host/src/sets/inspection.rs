@@ -193,14 +193,14 @@ impl SetRun<'_> {
                 Some(Presence::Present(present)) if !present.is_terminating => "changed",
                 _ => "deleted",
             };
-            self.publisher.publish(HostEvent {
+            self.publisher.emit(self.redactor.pass(HostEvent {
                 action: key.to_string(),
                 ..HostEvent::warning(
                     self.subject(owner),
                     "Drifted",
                     format!("{key} was {verb} externally; the host does not repair it, because the object's current phase has no upkeep handler"),
                 )
-            });
+            }));
         }
         set.drifted = drifted;
     }

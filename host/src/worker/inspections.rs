@@ -158,7 +158,7 @@ impl Worker {
                 biased;
                 () = stop.cancelled() => None,
                 () = if_some(permit.as_ref().map(Permit::lost)) => None,
-                inspected = context.inspect_set(start, permit.as_ref(), why) => inspected.err(),
+                inspected = context.inspect_set(start, &[], permit.as_ref(), why) => inspected.err(),
             };
             failure.is_some_and(|failure| {
                 tracing::debug!(object = %key, fault = %failure.fault, "cannot update the status of the object's set");

@@ -192,7 +192,6 @@ impl Reconciler {
             self.end_canary(self.observed.rolled_back.clone());
             self.permissions.stop();
             self.observed.running = None;
-            self.observed.permitted = None;
             self.observed.lacks_access = false;
         }
     }

@@ -170,7 +170,11 @@ impl Reconciler {
     }
 
     /// Records a refusal. A denial stops whatever still runs.
-    pub(super) async fn refuse(&mut self, resource: &resource::Configurator, refusal: Refusal) {
+    pub(super) async fn refuse(
+        &mut self,
+        resource: &Arc<resource::Configurator>,
+        refusal: Refusal,
+    ) {
         let is_new = self.observed.refusal.replace(refusal.clone()).as_ref() != Some(&refusal);
         if refusal.is_denial {
             self.stop_running().await;

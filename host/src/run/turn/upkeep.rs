@@ -59,9 +59,10 @@ impl MachineRun {
     fn inspect(&mut self, start: RunStart) {
         let context = self.context.clone();
         let permit = self.permit.clone();
+        let secrets = self.memory.secrets.clone();
         let inspecting = async move {
             let inspected = context
-                .inspect_set(start, permit.as_deref(), Unattended::NoUpkeep)
+                .inspect_set(start, &secrets, permit.as_deref(), Unattended::NoUpkeep)
                 .await;
             LeafEnd::Inspected(inspected.err().map(Box::new))
         };
