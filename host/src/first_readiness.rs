@@ -35,6 +35,9 @@ impl FirstReadiness {
     pub(crate) fn new(shards: Option<Arc<Shards>>, webhooks: Option<Webhooks>) -> Arc<Self> {
         // An embedded API has no other replica to call.
         let webhooks = webhooks.filter(|webhooks| webhooks.registration().is_some());
+        if let Some(shards) = &shards {
+            shards.stand_aside(webhooks.is_some());
+        }
         let pending = (shards.is_some() || webhooks.is_some()).then(|| Pending {
             awaited: "the Configurators and their modules".to_owned(),
             statuses: BTreeMap::new(),
@@ -91,13 +94,20 @@ impl FirstReadiness {
         let leases = self.shards.as_ref().map(|shards| shards.lease_report());
         let facts = self.facts(pending, leases.as_ref(), since.elapsed());
         let (lack, wait) = decide(&facts)?;
+        if let Some(shards) = &self.shards {
+            // This host could not run the objects of that Configurator.
+            shards.stand_aside(matches!(
+                (lack, wait),
+                (Lack::Webhooks(_), Wait::WhileServed(_))
+            ));
+        }
         metrics.problem(HostProblem::WebhooksNotLoaded, lack != Lack::Leases);
         let lack = match (lack, leases.and_then(|leases| leases.error)) {
             (Lack::Leases, Some((_, error))) => format!("Leases: {error}"),
             (Lack::Leases, None) => "the first renewal of its Lease".to_owned(),
-            (Lack::Webhooks(key), _) => format!(
-                "the webhooks of {key}, which this host cannot load (see `configurator status {key}`)"
-            ),
+            (Lack::Webhooks(key), _) => {
+                format!("the webhooks of {key}, which this host cannot load (see its log)")
+            }
         };
         pending.awaited = match wait {
             Wait::WhileServed(peer) => {

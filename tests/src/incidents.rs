@@ -49,7 +49,8 @@ impl Incidents {
             host = host.envs(info.vault_variables());
         }
         if !names.is_empty() {
-            host = host.args("--record recordings");
+            let address = crate::webhooks::free_address()?;
+            host = crate::webhooks::serving(host.args("--record recordings"), address, address);
         }
         let incidents = Self {
             host: host.start()?,

@@ -25,6 +25,7 @@ use tracing_subscriber::{EnvFilter, Layer as _};
 
 use self::environment::Endpoint;
 use self::repeats::Repeats;
+pub(crate) use self::repeats::omitted_lines;
 use crate::escape::Escaped;
 use crate::load_spinner;
 use crate::output::Stream;

@@ -64,9 +64,9 @@ pub fn decide(facts: &Facts) -> Option<(Lack<'_>, Wait<'_>)> {
         (unloaded.has_run || peer.is_some())
             .then(|| (Lack::Webhooks(&unloaded.key), peer.filter(|_| may_block)))
     });
-    match leases
-        .into_iter()
-        .chain(webhooks)
+    // Webhooks come first, because a replica takes no Lease while they block it.
+    match webhooks
+        .chain(leases)
         .min_by_key(|(_, peer)| peer.is_none())?
     {
         (lack, Some(peer)) => Some((lack, Wait::WhileServed(peer))),

@@ -298,7 +298,7 @@ impl Ring {
         self.busy.remove(&shard);
     }
 
-    /// Sets the limits that hosts with another number of shards cause.
+    /// Sets the limits that the other hosts cause.
     #[doc(hidden)]
     pub fn restrict(&mut self, restriction: Restriction) {
         self.restriction = restriction;
@@ -498,7 +498,7 @@ impl Ring {
 
     fn act_on_hosts(&mut self, now: Timestamp, actions: &mut Vec<RingAction>) {
         let host_lease = LeaseId::Host(self.options.host.clone());
-        if self.is_leaving {
+        if self.is_leaving || self.restriction.stands_aside {
             if let Some(known) = self.known.get(&host_lease) {
                 let version = known.lease.version.clone();
                 if self.may_write(&host_lease, now) {

@@ -238,7 +238,9 @@ impl Writer {
         let held = u16::try_from(shards.held().len()).unwrap_or(u16::MAX);
         let host_entry =
             status::host_status(state, shards.identity(), held, self.other_hosts().len() + 1);
-        if self.host_entry.as_deref() != Some(&host_entry) {
+        // The others would remove the entry of a host that has not joined yet.
+        let has_joined = self.host_entry.is_some() || shards.members().contains(shards.identity());
+        if has_joined && self.host_entry.as_deref() != Some(&host_entry) {
             match status::write_host(
                 &self.client,
                 &self.key,

@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use configurator_core::backoff::jittered;
@@ -196,7 +197,7 @@ impl Election {
             if self.ring.has_left(now) {
                 return;
             }
-            self.restrict();
+            self.restrict(now);
             self.report_health(now);
             for action in self.ring.act(now) {
                 self.execute(action);
@@ -221,8 +222,14 @@ impl Election {
         Timestamp::default().after(self.started.elapsed())
     }
 
-    fn restrict(&mut self) {
-        let restriction = self.census.restriction();
+    fn restrict(&mut self, now: Timestamp) {
+        let restriction = match self.shards.stands_aside.load(Ordering::Relaxed) {
+            true => self.census.stand_aside(now),
+            false => self.census.restriction(),
+        };
+        if restriction.stands_aside {
+            self.health.lock().excused_at = now;
+        }
         let was_excluded = self.is_excluded;
         self.is_excluded = restriction.must_wait && !restriction.differing.is_empty();
         if self.is_excluded && !was_excluded {

@@ -28,6 +28,8 @@ pub(super) struct LeaseHealth {
     pub(super) watch: Option<Result<(), LeaseError>>,
     /// The last failed write. It counts for one Lease duration, because the host may never repeat that write.
     pub(super) failed: Option<(Timestamp, LeaseError)>,
+    /// The last time at which the host was not supposed to have a Lease.
+    pub(super) excused_at: Timestamp,
     is_created: bool,
     renewed_at: Option<Timestamp>,
 }
@@ -48,7 +50,7 @@ impl LeaseHealth {
         let error = match (&self.watch, &self.failed) {
             (Some(Err(error)), _) => Some(error.clone()),
             (_, Some((time, error))) if is_recent(*time) => Some(error.clone()),
-            _ if is_recent(self.renewed_at.unwrap_or_default()) => None,
+            _ if is_recent(self.renewed_at.unwrap_or_default().max(self.excused_at)) => None,
             _ => Some((
                 HostProblem::LeasesUnavailable,
                 format!(

@@ -162,6 +162,8 @@ pub(crate) struct Shards {
     lease_report: Mutex<LeaseReport>,
     /// True until the host has passed the checks of its first readiness.
     is_starting: AtomicBool,
+    /// True while the host leaves all shards to any other host that serves.
+    stands_aside: AtomicBool,
     /// The tenure: a counter that increases when this host gains a shard while holding no other. Before each such gain, another group may
     /// have considered this host dead and claimed its Configurators. The counter changes only while `shards` is locked.
     tenure: AtomicU64,
@@ -199,6 +201,7 @@ impl Shards {
             members: Mutex::default(),
             lease_report: Mutex::default(),
             is_starting: AtomicBool::new(true),
+            stands_aside: AtomicBool::new(false),
             tenure: AtomicU64::new(FIRST_TENURE),
             changed: watch::Sender::default(),
             renewed: watch::Sender::default(),
@@ -251,6 +254,11 @@ impl Shards {
     /// Tells the other hosts, with the next renewal, that this one serves.
     pub(crate) fn mark_started(&self) {
         self.is_starting.store(false, Ordering::Relaxed);
+        self.stand_aside(false);
+    }
+
+    pub(crate) fn stand_aside(&self, stands_aside: bool) {
+        self.stands_aside.store(stands_aside, Ordering::Relaxed);
     }
 
     fn profile(&self) -> Profile {

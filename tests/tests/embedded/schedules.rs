@@ -7,6 +7,7 @@ use configurator_apiserver::ApiServerOptions;
 use configurator_host::call_mode::CallMode;
 use configurator_host::clock::{Clock as _, VirtualClock};
 use configurator_host::objects;
+use configurator_host::shards::Sharding;
 use configurator_tests::world::{Servers, StoreLocation, World, apply};
 use kube::Client;
 use serde_json::{Value, json};
@@ -174,4 +175,33 @@ async fn each_tick_generates_one_name_and_restarts_and_resyncs_generate_none() -
     }
     assert_eq!(stage.jobs().await?, ["a ", "a 10", "a 20"]);
     Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_tick_during_a_hand_over_is_caught_up_once() -> Result<()> {
+    let stage = Stage::new(json!({})).await?;
+    let join = async |name: &str| {
+        let sharding = Sharding {
+            shards: 1,
+            lease: Duration::from_secs(120),
+            ..Sharding::new("default", name)
+        };
+        World::start_on(stage.servers.clone(), |builder| {
+            builder
+                .sharding(sharding)
+                .clock(stage.clock)
+                .call_mode(CallMode::Inline)
+        })
+        .await
+    };
+    let mut hosts = [join("a").await?, join("b").await?];
+    pass(8).await;
+    hosts.sort_by_key(|host| host.metric("configurator_shards "));
+    let [standby, holder] = hosts;
+    holder.kill().await?;
+    pass(2).await;
+    assert!(stage.jobs().await?.is_empty());
+    pass(3).await;
+    assert_eq!(stage.jobs().await?, ["a 10"]);
+    standby.stop().await
 }

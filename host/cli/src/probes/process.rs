@@ -1,4 +1,4 @@
-//! The standard metrics of a process. The library leaves them out, because a program that embeds the host usually has its own.
+//! The metrics of a process. The library leaves them out, because a program that embeds the host usually has its own.
 
 use configurator_background::platform::resident_memory;
 use configurator_core::time::Timestamp;
@@ -11,6 +11,13 @@ pub(super) fn encode(started_at: Timestamp) -> String {
     let mut text = format!(
         "# HELP process_cpu_seconds User and system CPU time.\n# TYPE process_cpu_seconds counter\nprocess_cpu_seconds_total {}.{:09}\n",
         cpu.tv_sec, cpu.tv_nsec
+    );
+    let (name, omitted) = (
+        "configurator_log_lines_omitted",
+        crate::telemetry::omitted_lines(),
+    );
+    text += &format!(
+        "# HELP {name} Repeated warnings that the log omits.\n# TYPE {name} counter\n{name}_total {omitted}\n"
     );
     let open = std::fs::read_dir("/dev/fd")
         .ok()

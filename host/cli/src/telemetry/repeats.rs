@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 use std::fmt::Debug;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
@@ -19,6 +20,13 @@ const MAX_EQUAL: u8 = 2;
 const MAX_LINES: usize = 4096;
 /// The fields that only number the parts of one failure.
 const IGNORED_FIELDS: [&str; 2] = ["lease", "shard"];
+
+static OMITTED: AtomicU64 = AtomicU64::new(0);
+
+/// Returns the number of lines that this process has omitted.
+pub(crate) fn omitted_lines() -> u64 {
+    OMITTED.load(Ordering::Relaxed)
+}
 
 /// A filter for the lines of the log.
 #[derive(Default)]
@@ -74,7 +82,9 @@ impl<S> Filter<S> for Repeats {
                 format!("{value:?}").hash(&mut line);
             }
         });
-        self.0.lock().admits(line.finish(), Instant::now())
+        let is_admitted = self.0.lock().admits(line.finish(), Instant::now());
+        OMITTED.fetch_add(u64::from(!is_admitted), Ordering::Relaxed);
+        is_admitted
     }
 }
 
@@ -102,6 +112,7 @@ mod tests {
         let counts =
             ["outage", "distinct", "handler", "progress"].map(|word| log.matches(word).count());
         assert_eq!(counts, [2, 5, 5, 5]);
+        assert_eq!(omitted_lines(), 3);
     }
 
     #[test]

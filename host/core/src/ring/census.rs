@@ -17,13 +17,15 @@ pub struct Profile {
     pub is_starting: bool,
 }
 
-/// The limits that other numbers of shards put on a [`Ring`](super::Ring).
+/// The limits that the other hosts put on a [`Ring`](super::Ring).
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Restriction {
     /// The live hosts with another number. The ring assigns them no shard.
     pub differing: BTreeSet<String>,
     /// True if this host must hold no shard.
     pub must_wait: bool,
+    /// True if this host must have no lease at all, so that no other host releases a shard to it.
+    pub stands_aside: bool,
 }
 
 #[derive(Debug)]
@@ -108,6 +110,17 @@ impl Census {
         Restriction {
             must_wait: they_work || !(differing.is_empty() || we_work),
             differing,
+            stands_aside: false,
+        }
+    }
+
+    /// Keeps this host out of the ring while another one serves. Otherwise, works like [`restriction`](Self::restriction).
+    pub fn stand_aside(&mut self, now: Timestamp) -> Restriction {
+        let stands_aside = !self.serving(now).is_empty();
+        self.current_at.take_if(|_| stands_aside);
+        Restriction {
+            stands_aside,
+            ..self.restriction()
         }
     }
 
@@ -218,6 +231,16 @@ mod tests {
             renew(&mut census, "me", Some(3), &mine, 15);
             assert_eq!(census.restriction(), Restriction::default());
         }
+    }
+
+    #[test]
+    fn a_host_stands_aside_only_while_another_one_serves() {
+        let mut census = census();
+        renew(&mut census, "other", None, &[0, 1], 0);
+        renew(&mut census, "me", Some(3), &[2], 0);
+        let [alive, dead] =
+            [14_000, 15_000].map(|now| census.stand_aside(Timestamp::from_millis(now)));
+        assert!(alive.stands_aside && alive.must_wait && !dead.stands_aside);
     }
 
     #[test]

@@ -35,7 +35,8 @@ pub struct Fleet {
     /// The API's stored objects.
     store: Store,
     server: watch::Sender<ApiServer>,
-    shards: u16,
+    /// The number of shards of the hosts that join next.
+    pub shards: u16,
     hosts: BTreeMap<String, Member>,
     /// The module folder. If `None`, the hosts use the modules that `cargo xtask guests` builds.
     modules: Option<PathBuf>,

@@ -7,7 +7,9 @@ mod groups;
 mod journal;
 mod partition;
 mod processes;
+mod resizing;
 mod restored;
+mod rolling_update;
 
 use std::time::Duration;
 
