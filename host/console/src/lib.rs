@@ -7,6 +7,7 @@ mod actions;
 mod cause;
 mod cluster;
 mod error;
+mod foreign_fields;
 mod guard;
 mod hidden_flows;
 mod live;

@@ -11,7 +11,9 @@ use serde_json::{Value, json};
 use crate::clock::SharedClock;
 
 /// The label on a group's Leases. Its value is the name of the group.
-pub(super) const GROUP_LABEL: &str = "configurator.dev/ring";
+pub const GROUP_LABEL: &str = "configurator.dev/ring";
+/// The label on the Lease of a host without shards.
+pub const UNSHARDED_LABEL: &str = "configurator.dev/unsharded";
 
 const SHARDS: &str = "configurator.dev/shards";
 const STARTING: &str = "configurator.dev/starting";
@@ -23,7 +25,7 @@ pub(super) fn annotations(host: &str, profile: Profile) -> Value {
 }
 
 /// Returns the profile of a Lease's holder.
-pub(super) fn profile_of(lease: &Lease) -> Option<Profile> {
+pub fn profile_of(lease: &Lease) -> Option<Profile> {
     let annotations = lease.metadata.annotations.as_ref()?;
     let holder = lease.spec.as_ref()?.holder_identity.as_ref()?;
     (annotations.get(ANNOTATED_BY)? == holder).then_some(Profile {
@@ -33,7 +35,7 @@ pub(super) fn profile_of(lease: &Lease) -> Option<Profile> {
 }
 
 /// Returns the shard number in a Lease's name, or `None` if the Lease is not one of this group's shard Leases.
-pub(super) fn shard_of(group: &str, lease: &str) -> Option<u16> {
+pub fn shard_of(group: &str, lease: &str) -> Option<u16> {
     let shard = lease.strip_prefix(group)?.strip_prefix("-shard-")?;
     shard.parse().ok()
 }

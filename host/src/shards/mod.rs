@@ -10,7 +10,8 @@ mod claim_client;
 mod configurator_claim;
 mod election;
 mod health;
-mod leases;
+#[doc(hidden)]
+pub mod leases;
 mod permit;
 
 use std::collections::BTreeSet;

@@ -317,6 +317,7 @@ fn doctor_explains_how_to_fix_each_problem() -> Result<()> {
         ✓ clock: within 10 s of the API server
         ✓ resources: all configurator.dev CRDs are installed
         ✓ permissions: you can manage Configurators in the namespace "default"
+        ✓ hosts: alive
         ✓ cluster permissions: you can manage ClusterConfigurators
         ✓ Pod permissions: you can read logs and fetch recordings in the namespace "configurator"
         exit status: 0
@@ -336,7 +337,7 @@ fn doctor_explains_how_to_fix_each_problem() -> Result<()> {
         ✗ cluster: no kubeconfig found, and this process does not run in a Pod; pass --kubeconfig or set KUBECONFIG
         exit status: 1
         exit status: 0
-        ✗ resources: the cluster does not serve commands; run `configurator crds | kubectl apply --server-side -f -`
+        ✗ resources: the cluster does not serve commands; run `configurator crds | kubectl apply --server-side --force-conflicts -f -`
         exit status: 1
     "#]].assert_eq(&lines);
     let sandbox = cluster.kill()?;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use configurator_console::queries::hosts::{GROUP_LABEL, UNSHARDED_LABEL};
+use configurator_host::shards::leases::{GROUP_LABEL, UNSHARDED_LABEL};
 use k8s_openapi::api::coordination::v1::Lease;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::MicroTime;
 use kube::api::{Patch, PatchParams};

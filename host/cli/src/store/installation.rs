@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail, ensure};
 use clap::Args;
+use configurator_host::shards::leases::GROUP_LABEL;
 use configurator_host::sinks::configstore::{ClaimedStore, ConfigStore, is_host_record};
 use configurator_host::sinks::secretstore::SecretStore;
 use configurator_host::{cluster, objects};
@@ -23,8 +24,6 @@ use crate::{cluster_store, embedded, servers};
 
 /// The namespace whose uid identifies a cluster.
 pub const IDENTITY_NAMESPACE: &str = "kube-system";
-/// The label on the Leases of hosts.
-const LEASE_LABEL: &str = "configurator.dev/ring";
 /// The longest wait for the renewal of a Lease, in seconds.
 const MAX_LEASE_SECONDS: i32 = 600;
 
@@ -249,7 +248,7 @@ async fn check_stopped(client: &Client, settings: &Settings) -> Result<()> {
 }
 
 async fn held_leases(client: &Client, settings: &Settings) -> Result<Vec<Lease>> {
-    let params = ListParams::default().labels(LEASE_LABEL);
+    let params = ListParams::default().labels(GROUP_LABEL);
     let within = |namespace: &str| Api::<Lease>::namespaced(client.clone(), namespace);
     let api = settings
         .sharding

@@ -1,5 +1,6 @@
 //! The page of a member of a set. The console reads the member with the user's client, and does not keep it.
 
+use configurator_core::field_manager;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::partition::strip_partition;
 use configurator_core::request::ObjectRef;
@@ -17,10 +18,15 @@ use super::object::set_of;
 use super::{plan, set};
 use crate::Error;
 use crate::cluster::REQUEST_TIMEOUT;
+use crate::foreign_fields::{ForeignField, foreign_fields};
 use crate::queries::sets::members;
 use crate::reader::Reader;
-use crate::widgets::card;
 use crate::widgets::events::events;
+use crate::widgets::table::paged;
+use crate::widgets::{age, card, shortened};
+
+/// The length of a value in the table, in characters. The manifest has all of it.
+const MAX_VALUE: usize = 200;
 
 pub(super) async fn page(
     reader: &Reader,
@@ -48,8 +54,17 @@ pub(super) async fn page(
             .flatten(),
         None => Err(Error::not_found("only the host can read its stores")),
     };
-    let (manifest, events) = match object {
-        Ok(object) => {
+    let is_secret = key
+        .as_ref()
+        .is_some_and(|key| key.group_kind() == ("", "Secret"));
+    let was_written = set
+        .spec
+        .members
+        .iter()
+        .any(|member| member.uid.is_some() && Some(member.key()) == key);
+    let (observed, rest) = match object {
+        Ok(Some(mut object)) => {
+            let entries = object.metadata.managed_fields.take().unwrap_or_default();
             let namespace = object.metadata.namespace.as_deref().unwrap_or_default();
             let events = events(
                 reader,
@@ -57,18 +72,28 @@ pub(super) async fn page(
                 object.metadata.uid.as_deref().unwrap_or_default(),
             )
             .await;
-            let is_secret = key.is_some_and(|key| key.group_kind() == ("", "Secret"));
+            let manifest = manifest(&object, is_secret);
+            let yaml = configurator_yaml::to_string(&manifest).map_err(Error::unavailable)?;
+            let fields = foreign_fields(&manifest, &entries, &field_manager::of_sets(configurator));
             (
-                html! { pre.document tabindex="0" { (manifest(object, is_secret)?) } },
-                events,
+                edits(reader, &fields),
+                html! { (card("Manifest", "", html! { pre.document tabindex="0" { (yaml) } })) (events) },
             )
         }
+        Ok(None) if was_written => (
+            html! { p.error { "The member was deleted after the host wrote it." } },
+            html! {},
+        ),
+        Ok(None) => (
+            html! { p.empty { "The host has not created the member yet." } },
+            html! {},
+        ),
         Err(error) => (
             html! { p.empty { "The console cannot read the member: " (error) } },
             html! {},
         ),
     };
-    let difference = difference(reader, configurator, owner, name).await;
+    let planned = planned(reader, configurator, owner, name).await;
     let tone = reader.reported(set::tone(&status.state));
     Ok(Page {
         title: name.to_owned(),
@@ -76,9 +101,8 @@ pub(super) async fn page(
         badge: tone.badge(&status.state),
         body: html! {
             @if !status.reason.is_empty() { div class={ "banner " (tone) } { (tone.icon()) p { (status.reason) } } }
-            (card("Difference", "The changes that the host would make now.", difference))
-            (card("Manifest", "", manifest))
-            (events)
+            (card("Difference", "", html! { (observed) h3 { "What the host would change" } (planned) }))
+            (rest)
         },
         ..Page::default()
     })
@@ -99,7 +123,7 @@ fn parse_key(name: &str) -> Option<MemberKey> {
     })
 }
 
-async fn read(client: &Client, key: &MemberKey) -> Result<DynamicObject, Error> {
+async fn read(client: &Client, key: &MemberKey) -> Result<Option<DynamicObject>, Error> {
     let (group, kind) = key.group_kind();
     // The author of a status must not choose another path for the user's request.
     let is_segment =
@@ -111,12 +135,11 @@ async fn read(client: &Client, key: &MemberKey) -> Result<DynamicObject, Error> 
     let (resource, _) =
         found.ok_or_else(|| Error::not_found("the cluster does not serve its kind"))?;
     Ok(objects::api_for(client.clone(), &resource, key.namespace())
-        .get(key.name())
+        .get_opt(key.name())
         .await?)
 }
 
-fn manifest(mut object: DynamicObject, is_secret: bool) -> Result<String, Error> {
-    object.metadata.managed_fields = None;
+fn manifest(object: &DynamicObject, is_secret: bool) -> Value {
     let mut manifest = serde_json::json!(object);
     // Tools such as kubectl copy the values of a Secret into its annotations.
     for pointer in ["/data", "/stringData", "/metadata/annotations"] {
@@ -126,7 +149,27 @@ fn manifest(mut object: DynamicObject, is_secret: bool) -> Result<String, Error>
                 .for_each(|value| *value = REDACTED.into());
         }
     }
-    configurator_yaml::to_string(&manifest).map_err(Error::unavailable)
+    manifest
+}
+
+fn edits(reader: &Reader, fields: &[ForeignField<'_>]) -> Markup {
+    if fields.is_empty() {
+        return html! { p.empty { "No other client has changed or added a field." } };
+    }
+    paged(
+        reader,
+        "fields",
+        &["Field", "Value", "Written by", "Age"],
+        fields,
+        |field| {
+            html! {
+                td.value { (field.path) }
+                td.value { ins { (shortened(&field.value.to_string(), MAX_VALUE)) } }
+                td data-label="Written by" { (field.manager) }
+                td { (age(field.time, reader.now)) }
+            }
+        },
+    )
 }
 
 /// A plan names a member of a store with the prefix of its partition, and a status names it with its namespace.
@@ -146,14 +189,14 @@ fn is_same_member(planned: &str, member: &str) -> bool {
 }
 
 /// Returns the member's part of the plan for its owner. Only a host can compute the desired state.
-async fn difference(
+async fn planned(
     reader: &Reader,
     configurator: &ObjectRef,
     owner: &ObjectRef,
     name: &str,
 ) -> Markup {
     let Some(planner) = reader.app.options.reachable_planner() else {
-        return html! { p.empty { "The difference needs a running host. Start the console with its --data-dir or --admin-socket, or run " code { "configurator plan" } " in its Pod." } };
+        return html! { p.empty { "For the desired values and for removed fields, run " code { "configurator plan" } " in a host's Pod, or start the console with --admin-socket." } };
     };
     let request = PreviewRequest::new(configurator.clone(), Subject::Stored(vec![owner.clone()]));
     let mut planned = match planner.preview(request).await {

@@ -6,6 +6,7 @@ use axum::http::{StatusCode, header};
 use configurator_core::evidence::{Doubt, Evidence, Report, Role, SeenLease, Server};
 use configurator_host::objects::describe_error;
 use configurator_host::resource::Configurator;
+use configurator_host::shards::leases::{GROUP_LABEL, UNSHARDED_LABEL, profile_of, shard_of};
 use jiff::Timestamp;
 use jiff::fmt::rfc2822::DateTimeParser;
 use k8s_openapi::api::coordination::v1::Lease;
@@ -17,12 +18,6 @@ use tokio::time::timeout;
 
 use crate::Error;
 
-/// The label whose value names the group of a Lease.
-pub const GROUP_LABEL: &str = "configurator.dev/ring";
-/// The label on the Lease of a host without shards.
-pub const UNSHARDED_LABEL: &str = "configurator.dev/unsharded";
-/// The annotation with the number of shards of a group.
-const SHARDS: &str = "configurator.dev/shards";
 const DEFAULT_NAMESPACE: &str = "configurator";
 const MAX_LEASES: u32 = 5000;
 const TIMEOUT: Duration = Duration::from_secs(8);
@@ -125,19 +120,10 @@ fn seen(lease: &Lease, now: Timestamp) -> SeenLease {
     });
     let renewed = renewals.max().or(spec.renew_time.map(|time| time.0));
     let group = lease.labels().get(GROUP_LABEL).cloned().unwrap_or_default();
-    let role = match lease
-        .name_any()
-        .strip_prefix(&format!("{group}-shard-"))
-        .map(str::parse)
-    {
+    let role = match shard_of(&group, &lease.name_any()) {
         _ if group.is_empty() => Role::Unsharded,
-        Some(Ok(shard)) => Role::Shard(shard),
-        _ => Role::Host(
-            lease
-                .annotations()
-                .get(SHARDS)
-                .and_then(|count| count.parse().ok()),
-        ),
+        Some(shard) => Role::Shard(shard),
+        None => Role::Host(profile_of(lease).map(|profile| profile.shards)),
     };
     SeenLease {
         group: (lease.namespace().unwrap_or_default(), group),

@@ -1,7 +1,9 @@
 //! `configurator console` on a data folder, over HTTP. `incidents::browser` tests it in a browser.
 
 mod actions;
+mod details;
 mod guards;
+mod hosts;
 mod pages;
 
 use anyhow::Result;
