@@ -87,19 +87,51 @@ fn parse_service(text: &str) -> Result<(String, String)> {
     Ok((namespace.to_owned(), name.to_owned()))
 }
 
+/// Returns the CRDs that need a host, and the ClusterConfigurators. A CRD with one version never calls its webhook.
+async fn gather(client: &Client) -> Result<(Vec<Value>, Vec<Value>)> {
+    let needs_host = |definition: &Value| {
+        items(definition, "/spec/versions").len() > 1
+            && (stanza::has_placeholder(definition) || stanza::converter(definition).is_some())
+    };
+    let stays = |found: &Value| found.pointer("/metadata/deletionTimestamp").is_none();
+    Ok((
+        find(
+            client,
+            ApiResource::erase::<CustomResourceDefinition>(&()),
+            needs_host,
+        )
+        .await?,
+        find(
+            client,
+            ApiResource::erase::<ClusterConfigurator>(&()),
+            stays,
+        )
+        .await?,
+    ))
+}
+
+/// Returns a message for each conversion that lacks its ClusterConfigurator, or whose ClusterConfigurator is one of `without_host`.
+///
+/// # Errors
+/// Fails if a request fails.
+pub async fn stranded(client: &Client, without_host: &[String]) -> Result<Vec<String>> {
+    let (definitions, configurators) = gather(client).await?;
+    let messages = definitions.iter().filter_map(|definition| {
+        let missing = match configurators.iter().find(|found| converts(found, definition)) {
+            None => "ClusterConfigurator",
+            Some(found) if without_host.iter().any(|name| name == text(found, "/metadata/name")) => "host",
+            Some(_) => return None,
+        };
+        Some(format!(
+            "no {missing} converts {}, so requests for other versions and deletions of namespaces fail; `configurator conversions list` shows the way out",
+            text(definition, "/metadata/name")
+        ))
+    });
+    Ok(messages.collect())
+}
+
 async fn list(client: &Client, output: OutputArgs) -> Result<()> {
-    let definitions = find(
-        client,
-        ApiResource::erase::<CustomResourceDefinition>(&()),
-        |definition| stanza::has_placeholder(definition) || stanza::converter(definition).is_some(),
-    )
-    .await?;
-    let configurators = find(
-        client,
-        ApiResource::erase::<ClusterConfigurator>(&()),
-        |found| found.pointer("/metadata/deletionTimestamp").is_none(),
-    )
-    .await?;
+    let (definitions, configurators) = gather(client).await?;
     let rows = Vec::from_iter(
         definitions
             .iter()
@@ -184,11 +216,11 @@ fn converts(configurator: &Value, definition: &Value) -> bool {
             == Some(text(definition, "/spec/group"))
 }
 
-/// Warns about each CRD that one of the manifests converts, and that lacks the placeholder.
+/// Warns about each CRD that one of the manifests converts, and that names no webhook.
 pub fn warn_about_missing_placeholders(manifests: &[Manifest]) {
     for definition in manifests {
         if definition.kind() == "CustomResourceDefinition"
-            && !stanza::has_placeholder(&definition.object)
+            && text(&definition.object, "/spec/conversion/strategy") != "Webhook"
             && manifests
                 .iter()
                 .any(|other| other.is_configurator() && converts(&other.object, &definition.object))

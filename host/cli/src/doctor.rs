@@ -176,7 +176,7 @@ async fn check_cluster(client: &Client, host_namespace: &str) -> bool {
     is_healthy
 }
 
-/// Fails if a Configurator lacks a host. Only warns about missing evidence, and about a status that a host may be about to write.
+/// Fails if a Configurator or a conversion lacks a host. Only warns about missing evidence, and about a status that a host may be about to write.
 async fn check_hosts(client: &Client, host_namespace: &str) -> bool {
     let mut found = Vec::new();
     let kinds = [
@@ -202,8 +202,14 @@ async fn check_hosts(client: &Client, host_namespace: &str) -> bool {
         hosts::gather(client, Some(host_namespace)).await,
         Doubts::default(),
     );
+    let is_fatal = |doubt: &Doubt| doubt.is_proven() && *doubt != Doubt::Outdated;
+    let mut without_host = Vec::new();
     for object in &found {
-        all.add(&key_of(object), doubts::of_untyped(&evidence, object));
+        let (key, doubts) = (key_of(object), doubts::of_untyped(&evidence, object));
+        if doubts.iter().any(is_fatal) {
+            without_host.push(key.to_string());
+        }
+        all.add(&key, doubts);
     }
     if all.0.is_empty() {
         let result = match hosts::doubts(&evidence, None).first() {
@@ -214,15 +220,24 @@ async fn check_hosts(client: &Client, host_namespace: &str) -> bool {
     }
     let mut is_healthy = true;
     for (doubt, line) in all.lines() {
-        match doubt.is_proven() && *doubt != Doubt::Outdated {
+        match is_fatal(doubt) {
             true => is_healthy = report("hosts", Err(anyhow!(line))),
             false => report_optional("hosts", Err(anyhow!(line))),
         }
     }
+    match with_timeout(crate::conversions::stranded(client, &without_host)).await {
+        Ok(stranded) => {
+            for message in stranded {
+                is_healthy = report("conversions", Err(anyhow!(message)));
+            }
+        }
+        // A tenant may not list CRDs.
+        Err(error) => report_optional("conversions", Err(error)),
+    }
     is_healthy
 }
 
-async fn with_timeout(check: impl Future<Output = Result<String>>) -> Result<String> {
+async fn with_timeout<T>(check: impl Future<Output = Result<T>>) -> Result<T> {
     let result = tokio::time::timeout(TIMEOUT, check).await;
     result.map_err(|_| {
         anyhow!("no response within {TIMEOUT:?}; check the server's address and your network")
@@ -281,7 +296,7 @@ async fn check_resources(client: &Client) -> Result<String> {
     let missing = Vec::from_iter(plurals.filter(|name| served.iter().all(|one| one.name != *name)));
     ensure!(
         missing.is_empty(),
-        "the cluster does not serve {}; run `configurator crds | kubectl apply --server-side -f -`",
+        "the cluster does not serve {}; run `configurator crds | kubectl apply --server-side --force-conflicts -f -`",
         missing.join(", ")
     );
     Ok(format!("all {GROUP} CRDs are installed"))

@@ -119,21 +119,27 @@ impl Conversions {
                 continue;
             }
             let webhook = configuration::webhook_name(key);
-            let found = match followed.repair(registrar, name, bundle, is_writer).await {
+            let route = Route::new(Hook::Convert, &handlers.declared);
+            let client = configuration::client_config(&registrar.options, bundle, &route);
+            let found = match followed.repair(registrar, name, &client, is_writer).await {
                 Ok(found) => found,
                 Err(error) => {
                     pass.refused.insert(webhook, error);
                     continue;
                 }
             };
-            let has_placeholder = stanza::has_placeholder(&found);
-            if has_placeholder && stanza::converter(&found).is_none() {
+            if !is_writer && stanza::converter(&found).is_some() && !stanza::calls(&found, &client)
+            {
+                pass.pending.insert(webhook.clone());
+            }
+            let is_guarded = stanza::is_guarded(&found);
+            if is_guarded && stanza::converter(&found).is_none() {
                 publish("ConversionReset", reset(name, &registrar.options));
             }
             let warning = warning(
                 name,
                 &registrar.options,
-                has_placeholder,
+                is_guarded,
                 followed.is_watch_denied,
             );
             let reason = warning.as_ref().map(|(reason, _)| *reason);
@@ -192,17 +198,12 @@ impl Followed {
         &mut self,
         registrar: &Registrar,
         name: &str,
-        bundle: &str,
+        client: &Value,
         is_writer: bool,
     ) -> Result<Value, String> {
         let api = registrar.api(Hook::Convert);
-        let client = configuration::client_config(
-            &registrar.options,
-            bundle,
-            &Route::new(Hook::Convert, &self.handlers.declared),
-        );
         let found = read(&api, name).await?;
-        if stanza::next_change(&found, &client).is_none() {
+        if stanza::next_change(&found, client).is_none() {
             return Ok(found);
         }
         // Any replica repairs a definition that calls no host, because no replica may be the writer. Otherwise, it only looks for an error.
@@ -226,7 +227,7 @@ impl Followed {
         {
             return Err(reset(name, &registrar.options));
         }
-        register(&api, name, &client).await?;
+        register(&api, name, client).await?;
         self.rewrites = if pause < 2 * RETRY_DELAY {
             self.rewrites.saturating_add(1)
         } else {
@@ -298,7 +299,7 @@ fn placeholder_command(options: &WebhookOptions) -> String {
 fn warning(
     name: &str,
     options: &WebhookOptions,
-    has_placeholder: bool,
+    is_guarded: bool,
     is_watch_denied: bool,
 ) -> Option<(&'static str, String)> {
     let missing = format!(
@@ -308,9 +309,9 @@ fn warning(
     );
     let polled = format!(
         "the host checks the conversion only once a minute, because it may not list and watch \
-         customresourcedefinitions.apiextensions.k8s.io {name}; apply the output of `configurator rbac`"
+         customresourcedefinitions.apiextensions.k8s.io {name}; apply the output of `configurator rbac --separate`"
     );
-    match (has_placeholder, is_watch_denied) {
+    match (is_guarded, is_watch_denied) {
         (true, false) => None,
         (true, true) => Some(("DefinitionNotWatched", polled)),
         (false, false) => Some(("PlaceholderMissing", missing)),

@@ -24,6 +24,7 @@ use super::route::Route;
 use super::trust::Flaw;
 use super::{WebhookOptions, configuration};
 use crate::clock::SharedClock;
+use crate::cluster::race::Race;
 use crate::events::Publisher;
 use crate::informers::Watch;
 use crate::objects;
@@ -215,7 +216,7 @@ impl Registrar {
         };
         let secret = match written {
             // Another replica was first.
-            Err(kube::Error::Api(status)) if status.code == 409 => api.get(&name).await?,
+            Err(error) if Race::of(&error, "secrets").is_some() => api.get(&name).await?,
             written => written?,
         };
         load(&secret.data.unwrap_or_default())
@@ -264,11 +265,11 @@ impl Registrar {
             Ok(()) if is_writer => return Ok(()),
             Ok(()) => {}
             // The change that caused the conflict starts the next pass.
-            Err(kube::Error::Api(status)) if status.code == 409 => {}
+            Err(error) if Race::of(&error, &resource.plural).is_some() => {}
             Err(kube::Error::Api(status)) if status.code == 403 && !exists => {
                 return Err(format!(
                     "the {kind} {name} is missing, so writes pass unchecked, and the host needs create and patch on {} {name} to restore it; \
-                     run `helm upgrade`, or apply the output of `configurator rbac --webhooks`: {}",
+                     run `helm upgrade`, or apply the output of `configurator rbac --webhooks --separate`: {}",
                     resource.plural, status.message
                 ));
             }
@@ -309,7 +310,7 @@ pub(super) fn kind_of(hook: Hook) -> ApiResource {
 
 fn describe(kind: &str, name: &str, error: &(dyn std::error::Error + 'static)) -> String {
     format!(
-        "cannot use the {kind} {name} for webhooks: {}; the host retries, and `configurator rbac --webhooks` prints the permissions that it needs",
+        "cannot use the {kind} {name} for webhooks: {}; the host retries, and `configurator rbac --webhooks --separate` prints the permissions that it needs",
         objects::describe_error(error)
     )
 }

@@ -22,7 +22,7 @@ pub(crate) struct Registration {
     /// The generation whose handlers the pass saw, by the uid of the Configurator.
     generations: BTreeMap<String, Option<i64>>,
     /// The names of the webhooks that are not written yet.
-    pending: BTreeSet<String>,
+    pub(super) pending: BTreeSet<String>,
     /// The errors of single webhooks, by name.
     pub(super) refused: BTreeMap<String, String>,
     /// The errors that affect all webhooks.

@@ -66,6 +66,30 @@ fn webhook(client: Value, is_marked: bool) -> Value {
     json!({"strategy": "Webhook", "webhook": {"conversionReviewVersions": versions, "clientConfig": client}})
 }
 
+/// Returns whether a live CRD's manifest names a webhook, so that applying it loses no field.
+pub(super) fn is_guarded(definition: &Value) -> bool {
+    has_placeholder(definition)
+        || items(definition, "/metadata/managedFields")
+            .iter()
+            .any(|manager| {
+                !is_host(manager)
+                    && manager
+                        .pointer("/fieldsV1/f:spec/f:conversion/f:webhook")
+                        .is_some()
+            })
+}
+
+pub(super) fn calls(definition: &Value, client: &Value) -> bool {
+    definition.pointer(CLIENT) == Some(client)
+}
+
+/// Recognizes a host's entry of `managedFields` by its fields, because its name depends on the program.
+fn is_host(manager: &Value) -> bool {
+    let conversion = manager.pointer("/fieldsV1/f:spec/f:conversion");
+    text(manager, "/operation") == "Update"
+        && manager.get("fieldsV1") == Some(&json!({"f:spec": {"f:conversion": conversion}}))
+}
+
 /// Returns the next operation of a JSON Patch that makes a CRD call `client`, or `None` if it does.
 ///
 /// The first operation makes the host the owner of fields, so a server-side apply of the manifest would conflict. The second one gives them up.
@@ -75,11 +99,7 @@ pub(super) fn next_change(definition: &Value, client: &Value) -> Option<Value> {
         return Some(json!({"op": "add", "path": "/spec/conversion", "value": wanted}));
     }
     let managers = items(definition, "/metadata/managedFields");
-    let index = managers.iter().position(|manager| {
-        let conversion = manager.pointer("/fieldsV1/f:spec/f:conversion");
-        text(manager, "/operation") == "Update"
-            && manager.get("fieldsV1") == Some(&json!({"f:spec": {"f:conversion": conversion}}))
-    })?;
+    let index = managers.iter().position(is_host)?;
     // An API server ignores a write that empties the list.
     (managers.len() > 1)
         .then(|| json!({"op": "remove", "path": format!("/metadata/managedFields/{index}")}))
@@ -88,6 +108,25 @@ pub(super) fn next_change(definition: &Value, client: &Value) -> Option<Value> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn any_webhook_in_the_manifest_guards_a_definition() {
+        for (fields, expected) in [
+            (
+                json!({"f:group": {}, "f:conversion": {"f:webhook": {}}}),
+                true,
+            ),
+            (json!({"f:group": {}, "f:conversion": {}}), false),
+            (json!({"f:conversion": {"f:webhook": {}}}), false),
+        ] {
+            let manager = json!({"operation": "Update", "fieldsV1": {"f:spec": fields}});
+            assert_eq!(
+                is_guarded(&json!({"metadata": {"managedFields": [manager]}})),
+                expected,
+                "{fields}"
+            );
+        }
+    }
 
     #[test]
     fn only_the_path_of_a_host_names_a_converter() {

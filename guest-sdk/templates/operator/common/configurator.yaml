@@ -19,6 +19,3 @@ spec:
   capabilities:
     kubernetes: [{apiGroups: [apps], resources: [deployments], namespaces: ["*"], verbs: [apply, get, delete, watch]}]
     configstore: [{prefixes: ["basic/apps."], verbs: [update, delete]}]
-  # For a second version with other fields, write a conversion handler, and add the output of
-  # `configurator conversions placeholder` to the CRD's spec. Without it, writes can lose fields.
-  # webhooks: {convert: {handler: convert}}

@@ -9,6 +9,7 @@ import (
 )
 
 //go:generate go tool controller-gen crd paths=. output:crd:dir=crds
+//go:generate sh -c "cat conversion.txt >>crds/example.org_apps.yaml"
 
 // App is an application that runs one image.
 // +kubebuilder:subresource:status

@@ -32,4 +32,5 @@ crd = {
     "metadata": {"name": "apps.example.org"},
     "spec": {"group": "example.org", "scope": "Namespaced", "names": {"kind": "App", "plural": "apps"}, "versions": [version]},
 }
-(Path(__file__).parent / "crds/example.org_apps.yaml").write_text(yaml.safe_dump(crd, sort_keys=False))
+folder = Path(__file__).parent
+(folder / "crds/example.org_apps.yaml").write_text(yaml.safe_dump(crd, sort_keys=False) + (folder / "conversion.txt").read_text())

@@ -1,7 +1,9 @@
 //! Webhooks behave the same on the embedded API and on a real one.
 
+mod conversion;
 mod cronjob;
 mod real;
+mod repairs;
 
 use anyhow::{Result, ensure};
 use configurator_host::objects;

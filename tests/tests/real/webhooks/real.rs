@@ -20,16 +20,16 @@ use super::{
 };
 use crate::deploy::cluster::{Cluster, rbac};
 
-const READY: &str = r#""status":"True","type":"Ready""#;
+pub(super) const READY: &str = r#""status":"True","type":"Ready""#;
 
 /// A cluster with the objects that the chart creates.
-struct Installation {
-    cluster: Cluster,
-    address: SocketAddr,
+pub(super) struct Installation {
+    pub(super) cluster: Cluster,
+    pub(super) address: SocketAddr,
 }
 
 impl Installation {
-    async fn new(configurator: &str, flags: &str) -> Result<Self> {
+    pub(super) async fn new(configurator: &str, flags: &str) -> Result<Self> {
         let cluster = Cluster::private(&ControlPlaneOptions::API).await;
         for definition in definitions() {
             apply(&cluster.client, &definition).await?;
@@ -57,7 +57,7 @@ impl Installation {
         })
     }
 
-    fn host(&self, listen: SocketAddr) -> Result<Program> {
+    pub(super) fn host(&self, listen: SocketAddr) -> Result<Program> {
         webhooks::host(
             &self.cluster.info.dir.join("host.kubeconfig"),
             listen,
@@ -316,5 +316,23 @@ async fn a_failed_registration_shows_in_the_status_and_spares_the_neighbors() ->
     until_status(client, &tenant, READY).await?;
     until_attempt(client, "shop", json!({"size": 1}), "blue").await?;
     cluster.kubectl("delete configurator widgets -n shop", "");
+    until_unregistered(cluster).await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_tenant_loses_the_webhook_of_an_earlier_host_with_its_grant() -> Result<()> {
+    let installation = Installation::new("tenant.yaml", "--webhooks").await?;
+    let (cluster, client) = (&installation.cluster, &installation.cluster.client);
+    let host = installation.host(installation.address)?.start()?;
+    let mut tenant = manifest("tenant.yaml")?;
+    apply(client, &policy(true, &["watch", "patch"])).await?;
+    apply(client, &tenant).await?;
+    until_attempt(client, "shop", json!({"size": 1}), "blue").await?;
+    drop(host);
+    tenant["spec"]["module"]["file"] = json!("typo.wasm");
+    apply(client, &tenant).await?;
+    let _host = installation.host(installation.address)?.start()?;
+    until_attempt(client, "shop", json!({"size": 1}), "is not running").await?;
+    cluster.kubectl("delete rolebinding configurator-default -n shop", "");
     until_unregistered(cluster).await
 }

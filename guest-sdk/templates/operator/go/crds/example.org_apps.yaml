@@ -107,3 +107,16 @@ spec:
     storage: true
     subresources:
       status: {}
+  # With a second version, requests fail rather than lose fields until spec.webhooks.convert runs.
+  # For GitOps, use `configurator conversions placeholder --service NAMESPACE/NAME`.
+  conversion:
+    strategy: Webhook
+    webhook:
+      clientConfig:
+        service:
+          name: waiting.for.configurator
+          namespace: kube-system
+        url: null
+      conversionReviewVersions:
+      - v1
+      - configurator
