@@ -15,7 +15,8 @@ func (r *RequestResult) checkWithheld(document JSON, reader any) error {
 	if rule == "" {
 		return nil
 	}
-	expectsContent := r.Sink != SinkKubernetes || document.At("kind").Text() == "Secret"
+	// The deletion of a key has the same response, so only a reader that names the value fails there.
+	expectsContent := r.Sink == SinkSecretstore || document.At("kind").Text() == "Secret"
 	target := reflect.TypeOf(reader)
 	for target != nil && target.Kind() == reflect.Pointer {
 		target = target.Elem()

@@ -22,11 +22,11 @@ func TestWithheldContentNamesItsRule(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, untyped := result.ObjectJSON()
-		for _, err := range []error{untyped, result.Object(&struct{ Value, Data any }{})} {
-			if err == nil || !strings.HasSuffix(err.Error(), rule) {
-				t.Errorf("want %s, got %v", rule, err)
-			}
+		if err := result.Object(&struct{ Value, Data any }{}); err == nil || !strings.HasSuffix(err.Error(), rule) {
+			t.Errorf("want %s, got %v", rule, err)
+		}
+		if _, err := result.ObjectJSON(); (err == nil) != (result.Sink == configurator.SinkConfigstore) {
+			t.Errorf("%s: the text gives %v", rule, err)
 		}
 		if err := result.Object(&struct{ Version, Metadata any }{}); err != nil {
 			t.Error(err)

@@ -32,7 +32,8 @@ pub(crate) fn check(
         RequestSink::Secretstore => {
             at("/name").map(|name| format!("secretstore: {{names: [{name}]"))
         }
-        RequestSink::Configstore => {
+        // The response to a deletion has the same shape, so only a reader that names the value fails.
+        RequestSink::Configstore if fields.is_some() => {
             at("/key").map(|key| format!("configstore: {{prefixes: [{key}]"))
         }
         RequestSink::Kubernetes if is_secret || fields.is_some() => kubernetes_rule(&document),
@@ -110,7 +111,7 @@ mod tests {
             version: u64,
         }
         #[derive(Deserialize, Debug)]
-        struct Pod {
+        struct Content {
             #[serde(rename = "status")]
             _status: Option<Value>,
         }
@@ -124,16 +125,19 @@ mod tests {
                 "secretstore: {names: [db], verbs: [get]}",
             ),
             (
-                key.objects::<Value>().unwrap_err(),
+                key.objects::<Content>().unwrap_err(),
                 "configstore: {prefixes: [zone], verbs: [get]}",
             ),
             (
-                pod.object::<Pod>().unwrap_err(),
+                pod.object::<Content>().unwrap_err(),
                 "[<plural of Pod>], names: [web], verbs: [get]}",
             ),
         ] {
             assert!(error.fatal && error.message.ends_with(rule), "{error}");
         }
+        let deleted =
+            RequestResult::answered("d", RequestSink::Configstore, [json!({"key": "zone"})]);
+        assert_eq!(deleted.object::<Value>()?["key"], "zone");
         assert_eq!(secret.object::<Version>()?.version, 1);
         assert_eq!(pod.object::<Value>()?["metadata"]["name"], "web");
         Ok(())

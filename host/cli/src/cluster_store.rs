@@ -1,6 +1,7 @@
 //! The settings of the cluster store, and the check that the cluster lets a host use it.
 
 use anyhow::Context as _;
+use configurator_host::cluster::race::Race;
 use configurator_host::objects::{self, ObjectError};
 use configurator_host::permissions::{Permission, Permissions};
 use k8s_openapi::api::authorization::v1::ResourceAttributes;
@@ -69,7 +70,7 @@ pub async fn prepare(client: &Client, namespace: &str) -> anyhow::Result<Access>
     if !denied.is_empty() {
         return Ok(Access::Denied(format!(
             "the cluster store needs permission to {} Secrets in the namespace {namespace}; grant the output of `configurator rbac \
-             --cluster-store --namespace {namespace}`, or set cluster_store.namespace",
+             --cluster-store --separate --namespace {namespace}`, or set cluster_store.namespace",
             denied.join(", ")
         )));
     }
@@ -101,7 +102,7 @@ async fn create_namespace(client: &Client, name: &str) -> Result<Access, ObjectE
     namespace.metadata.name = Some(name.to_owned());
     match api.create(&PostParams::default(), &namespace).await {
         Ok(_) => Ok(Access::Granted),
-        Err(kube::Error::Api(status)) if status.code == 409 => Ok(Access::Granted),
+        Err(error) if Race::of(&error, "namespaces") == Some(Race::Created) => Ok(Access::Granted),
         Err(error) if is_forbidden(&error) => Ok(Access::Denied(format!(
             "the cluster store needs the namespace {name}, which this host may not create; create it, or set cluster_store.namespace"
         ))),

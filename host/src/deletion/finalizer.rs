@@ -16,6 +16,7 @@ use serde_json::json;
 
 use crate::cache::ReadCache;
 use crate::cluster::faults::{fault_of, is_uid_mismatch};
+use crate::cluster::race::Race;
 use crate::objects;
 use crate::resource::key_of;
 
@@ -341,7 +342,10 @@ impl Finalizer {
                 Ok(None) => {
                     return Ok(ChangeOutcome::default());
                 }
-                Err(kube::Error::Api(status)) if status.code == 409 || is_uid_mismatch(&status) => {
+                Err(ref error @ kube::Error::Api(ref status))
+                    if Race::of(error, &self.resource.plural) == Some(Race::Changed)
+                        || is_uid_mismatch(status) =>
+                {
                     last_conflict = Some(status.message.clone())
                 }
                 Err(error) => return Err(fault_of("patching the finalizers", true, &error)),

@@ -23,6 +23,7 @@ use serde_json::json;
 use super::state_store::StateStore;
 use crate::clock::SharedClock;
 use crate::cluster::faults::fault_of;
+use crate::cluster::race::Race;
 use crate::informers::updates::{self, Update, Updates};
 use crate::informers::{Events, WatchError, try_map};
 use crate::metrics::Series;
@@ -267,7 +268,8 @@ async fn patch_status(client: &Client, key: &ObjectRef, body: &serde_json::Value
         .await
     {
         Ok(_) => {}
-        Err(kube::Error::Api(status)) if matches!(status.code, 404 | 409 | 422) => {}
+        Err(kube::Error::Api(status)) if status.code == 422 => {}
+        Err(error) if Race::of(&error, "commands").is_some() => {}
         Err(error) => {
             tracing::warn!(command = %key, %error, "the status of a Command could not be written");
         }
@@ -438,7 +440,7 @@ async fn run(
             });
             match api.delete(&key.name, &params).await {
                 Ok(_) => {}
-                Err(kube::Error::Api(status)) if matches!(status.code, 404 | 409) => {}
+                Err(error) if Race::of(&error, "commands").is_some() => {}
                 Err(error) => {
                     tracing::warn!(command = %key, %error, "a finished Command could not be deleted; the host retries after the next listing");
                 }

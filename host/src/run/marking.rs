@@ -7,6 +7,7 @@ use configurator_core::run::RunMember;
 
 use super::driver::RunContext;
 use crate::cluster::faults::{fault_of, is_uid_mismatch};
+use crate::cluster::race::Race;
 use crate::deletion::finalizer::Finalizer;
 use crate::events::{HostEvent, Subject};
 use crate::objects;
@@ -38,8 +39,8 @@ impl RunContext {
         }
         match written {
             Ok(_) => {}
-            Err(kube::Error::Api(status))
-                if matches!(status.code, 404 | 409) || is_uid_mismatch(&status) => {}
+            Err(ref error @ kube::Error::Api(ref status))
+                if Race::of(error, &self.resource.plural).is_some() || is_uid_mismatch(status) => {}
             Err(kube::Error::Api(status)) if matches!(status.code, 400 | 403 | 405 | 413 | 422) => {
                 if marks.record_refusal(&key.namespace, self.clock.now()) {
                     let message = format!(

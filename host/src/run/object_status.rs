@@ -18,6 +18,7 @@ use super::driver::RunContext;
 
 use super::progress::Progress;
 use crate::cluster::faults::{fault_of, is_uid_mismatch};
+use crate::cluster::race::Race;
 use crate::objects;
 use crate::permissions::WatchedResource;
 use crate::redaction::Redacted;
@@ -161,8 +162,10 @@ impl RunContext {
         let params = PatchParams::apply(&manager);
         let write = self.cache.begin_write(&self.resource, key, Some(key));
         let mut written = objects::apply_status(&api, &key.name, &params, &body).await;
-        if let Err(kube::Error::Api(refusal)) = &written
-            && (may_force(refusal) || refusal.code == 409 && self.lacks_status(member).await)
+        let race = |error: &kube::Error| Race::of(error, &self.resource.plural);
+        if let Err(error @ kube::Error::Api(refusal)) = &written
+            && (may_force(refusal)
+                || race(error) == Some(Race::Changed) && self.lacks_status(member).await)
         {
             self.writes.fields.record_forced(key);
             written = objects::apply_status(&api, &key.name, &params.force(), &body).await;
@@ -176,10 +179,12 @@ impl RunContext {
             {
                 Ok(None)
             }
-            Err(kube::Error::Api(status)) if status.code == 404 => {
-                self.check_subresource(key).await.map(|()| None)
-            }
-            Err(error) => Err(fault_of(&format!("the status of {key}"), true, &error)),
+            Err(error) => match fault_of(&format!("the status of {key}"), true, &error) {
+                fault if fault.kind == FaultKind::ResourceNotFound => {
+                    self.check_subresource(key).await.map(|()| None)
+                }
+                fault => Err(fault),
+            },
         }
     }
 

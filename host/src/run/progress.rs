@@ -62,8 +62,8 @@ impl Progress {
                     sets.peek(uid, |set| (set.first_failure(), set.waiting_for()))
                 });
                 match set.unwrap_or_default() {
-                    (Some(message), _) => {
-                        Self::retrying("desired", Cause::Member, message, attempts)
+                    (Some((message, cause)), _) => {
+                        Self::retrying("desired", cause, message, attempts)
                     }
                     (None, awaited) => Self::Waiting(awaited),
                 }

@@ -55,9 +55,7 @@ impl SetRun<'_> {
         let Some(owner) = self.run.members().first() else {
             return Ok(());
         };
-        if !self.sets.is_loaded_and_free(&owner.uid)
-            && !self.sets.has_inventory(&owner.key, &owner.uid).await?
-        {
+        if !self.sets.is_inspectable(&owner.key, &owner.uid).await? {
             return Ok(());
         }
         for _ in 0..MAX_ROUNDS {

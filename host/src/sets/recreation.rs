@@ -125,7 +125,10 @@ impl Update<'_> {
         };
         let request = self.requests().create(&params, object.to_string().into());
         match WrittenObject::send(self.actions.client, request).await {
-            Err(error) if !rehearsal(&error).allows_replacement(has_several_causes(refusal)) => {
+            Err(error)
+                if !rehearsal(&error, &self.member.1.plural)
+                    .allows_replacement(has_several_causes(refusal)) =>
+            {
                 let fault = fault_of(
                     &format!("{key} is not recreated, because the server refuses its replacement"),
                     true,

@@ -4,6 +4,7 @@ use configurator_core::desired::replacement::Rehearsal;
 use configurator_core::fault::{Fault, FaultKind};
 
 use crate::cluster::faults::is_immutable;
+use crate::cluster::race::Race;
 
 /// The message text with which servers reject an apply that conflicts with another field manager.
 pub(super) const FIELD_CONFLICT_MESSAGE: &str = "Apply failed with";
@@ -99,11 +100,11 @@ pub(super) fn has_several_causes(fault: &Fault) -> bool {
 }
 
 /// Reads the refusal of a dry run that creates an object whose name is taken. A server notices that last, after validation and admission.
-pub(super) fn rehearsal(error: &kube::Error) -> Rehearsal {
+pub(super) fn rehearsal(error: &kube::Error, plural: &str) -> Rehearsal {
     let kube::Error::Api(status) = error else {
         return Rehearsal::Refused;
     };
-    if status.reason == "AlreadyExists" || exceeds_only_counts(&status.message) {
+    if Race::of(error, plural) == Some(Race::Created) || exceeds_only_counts(&status.message) {
         Rehearsal::Passed
     } else if ["cannot create resource", "does not support dry run"]
         .iter()

@@ -59,6 +59,8 @@ struct RegistryState {
     watched: WatchedKinds,
     /// The uids of the owners that are being deleted with the propagation policy `Orphan`.
     orphaning: HashSet<String>,
+    /// The uids of the owners for which an inspection has found no inventory. Only a run of this host can create one.
+    without_inventory: HashSet<String>,
 }
 
 struct Slot {
@@ -271,6 +273,23 @@ impl Sets {
         self.inventories.exists(&identity(owner, uid)).await
     }
 
+    /// Returns whether an owner has a set to inspect. Asks the API only once about an owner that has none.
+    pub(super) async fn is_inspectable(&self, owner: &ObjectRef, uid: &str) -> Result<bool, Fault> {
+        if self.state().without_inventory.contains(uid) {
+            return Ok(false);
+        }
+        let exists = self.is_loaded_and_free(uid) || self.has_inventory(owner, uid).await?;
+        if !exists {
+            self.state().without_inventory.insert(uid.to_owned());
+        }
+        Ok(exists)
+    }
+
+    /// Forgets that an owner has no inventory.
+    pub(crate) fn forget_absence(&self, uid: &str) {
+        self.state().without_inventory.remove(uid);
+    }
+
     /// Records whether the deletion of an owner keeps its members. The garbage collector soon removes the finalizer that says so.
     pub(crate) fn set_orphaning(&self, uid: &str, is_orphaning: bool) {
         let orphaning = &mut self.state().orphaning;
@@ -325,6 +344,7 @@ impl Sets {
     pub(super) fn take(&self, owner: &ObjectRef, uid: &str) -> TakenSet {
         let inbox = Arc::<Inbox>::default();
         let mut state = self.state();
+        state.without_inventory.remove(uid);
         let location = SetLocation::InRun(inbox.clone());
         let before = match state.sets.get_mut(uid) {
             Some(slot) => Some(std::mem::replace(&mut slot.set, location)),
@@ -420,6 +440,7 @@ impl Sets {
     /// Forgets the set of an owner. The host reloads the set when a run needs it.
     pub(crate) fn forget(&self, uid: &str) {
         let mut state = self.state();
+        state.without_inventory.remove(uid);
         if let Some(slot) = state.sets.remove(uid) {
             self.release(&mut state, &slot);
         }
@@ -428,6 +449,7 @@ impl Sets {
     /// Forgets the sets of owners that another host has taken over.
     pub(crate) fn release_owners(&self, is_released: impl Fn(&str) -> bool) {
         let mut state = self.state();
+        state.without_inventory.retain(|uid| !is_released(uid));
         for (_, slot) in Vec::from_iter(state.sets.extract_if(|uid, _| is_released(uid))) {
             self.release(&mut state, &slot);
         }

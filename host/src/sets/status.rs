@@ -378,16 +378,22 @@ impl super::live::LiveSet {
     }
 
     /// Describes a member that has failed, or whose last action a server rejected.
-    pub(crate) fn first_failure(&self) -> Option<String> {
+    pub(crate) fn first_failure(&self) -> Option<(String, Cause)> {
         let rejected = std::collections::HashSet::<String>::from_iter(
             self.attempts.keys().map(MemberKey::to_string),
         );
-        let mut members = self.stored.status()?.members.iter();
-        members
-            .find(|member| {
-                MemberState::parse(&member.state) == Some(MemberState::Failed)
-                    || rejected.contains(&member.object)
-            })
-            .map(describe_member)
+        let status = self.stored.status()?;
+        let failed = status.members.iter().find(|member| {
+            MemberState::parse(&member.state) == Some(MemberState::Failed)
+                || rejected.contains(&member.object)
+        })?;
+        let listed = status
+            .causes
+            .iter()
+            .find(|listed| listed.object == failed.object);
+        Some((
+            describe_member(failed),
+            listed.map_or(Cause::Member, |listed| listed.cause.clone()),
+        ))
     }
 }

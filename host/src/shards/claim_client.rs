@@ -27,6 +27,7 @@ use tokio::time::Instant;
 
 use super::leases::{self, GROUP_LABEL, fence_name, wall_clock};
 use super::{ConfiguratorClaim, Shards};
+use crate::cluster::race::Race;
 use crate::sinks::configstore::{ConfigStore, CurrentFence};
 
 /// The name prefix of claims. The Configurator's uid follows it. All groups use the same prefix.
@@ -68,7 +69,7 @@ pub(crate) enum ClaimFault {
 impl ClaimFault {
     /// Returns whether the Lease has changed since this host read it.
     fn is_conflict(&self) -> bool {
-        matches!(self, Self::Api(kube::Error::Api(status)) if matches!(status.code, 404 | 409))
+        matches!(self, Self::Api(error) if Race::of(error, "leases").is_some())
     }
 }
 
@@ -236,7 +237,7 @@ impl ClaimClient {
             let uid = name.strip_prefix(PREFIX);
             if uid.is_some_and(|uid| !uids.contains(uid)) {
                 match leases::delete(&self.leases, &name, claim.resource_version()).await {
-                    Err(kube::Error::Api(status)) if matches!(status.code, 404 | 409) => {}
+                    Err(error) if Race::of(&error, "leases").is_some() => {}
                     deleted => deleted?,
                 }
             }

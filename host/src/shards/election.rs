@@ -30,6 +30,7 @@ use super::Shards;
 use super::health::{LeaseError, LeaseHealth, problem_of};
 use super::leases::{self, GROUP_LABEL, fence_name, wall_clock};
 use crate::clock::SharedClock;
+use crate::cluster::race::Race;
 use crate::events::{HostEvent, Publisher, Subject};
 use crate::informers::{Watch, WatchEvent};
 use crate::metrics::{HostProblem, Metrics};
@@ -127,9 +128,9 @@ impl WriteError {
 
     fn is_conflict(&self) -> bool {
         match self {
-            Self::Api(kube::Error::Api(status)) => matches!(status.code, 404 | 409),
+            Self::Api(error) => Race::of(error, "leases").is_some(),
             Self::Changed => true,
-            Self::Api(_) | Self::Store(_) => false,
+            Self::Store(_) => false,
         }
     }
 }

@@ -113,6 +113,9 @@ impl Worker {
         }
         self.runs.forget(&key);
         self.inspections.forget(&key);
+        if let Some(sets) = &self.parts.context.sets {
+            sets.forget_absence(&uid);
+        }
         if let Some(awaited) = self.watches.awaited() {
             awaited.set_awaited(&key, Vec::new());
         }

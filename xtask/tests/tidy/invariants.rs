@@ -91,6 +91,23 @@ fn the_host_spawns_its_tasks_in_one_place() {
 }
 
 #[test]
+fn only_race_reads_a_conflict() {
+    // The cache only becomes more careful after a 409, a dry run reads the managers in it, and the test plane produces it.
+    check(
+        &[HOST.as_slice(), &["host/cli/src", "host/console/src"]].concat(),
+        r#"\b409\b|"AlreadyExists"|is_already_exists|status\.is_conflict"#,
+        expect![[r#"
+            host/cluster/src/faults.rs
+            host/cluster/src/race.rs
+            host/sinks/src/blobs/requests.rs
+            host/src/cache/mod.rs
+            host/src/cache/writes.rs
+            host/src/dry_run/kubernetes.rs
+            host/src/testplane/support/faulty_sink.rs"#]],
+    );
+}
+
+#[test]
 fn the_program_prints_in_one_place() {
     // The compiler process answers its host through pipes.
     check(

@@ -13,6 +13,7 @@ use super::Findings;
 use super::api::{Collection, PAGE_SIZE, concurrently, failure};
 use super::resources::{OldResource, Successors, replace_owners};
 use crate::cluster::faults::fault_of;
+use crate::cluster::race::Race;
 use crate::objects;
 
 /// The retry limit for a patch that conflicts with another writer.
@@ -141,7 +142,7 @@ impl MarkedObject {
                 .filter(|manager| is_old_manager(manager))
                 .for_each(|manager| manager.insert(0, 'c'));
             match api.try_merge(name, &json!({"metadata": metadata})).await {
-                Err(kube::Error::Api(status)) if status.code == 409 => {}
+                Err(error) if Race::of(&error, &self.resource.plural) == Some(Race::Changed) => {}
                 result => return api.optional("patch", name, result).map(drop),
             }
             current = api

@@ -10,6 +10,7 @@ use serde_json::{Map, Value, json};
 
 use super::{SaveOutcome, StateHandle, StateStore};
 use crate::cluster::faults::{fault_of, is_uid_mismatch};
+use crate::cluster::race::Race;
 use crate::objects;
 
 /// The retry limit for a write that conflicts with another write to the object.
@@ -66,6 +67,10 @@ impl StateStore {
         text: &str,
     ) -> Result<SaveOutcome, Fault> {
         let description = format!("the state of {}", handle.key);
+        let plural = match self.location {
+            StateLocation::ConfigMap => "configmaps",
+            _ => &self.resource.plural,
+        };
         for _ in 0..MAX_CONFLICTS {
             handle.attempted = Some(text.to_owned());
             match self.send(handle, phase, &nodes, text).await {
@@ -77,10 +82,13 @@ impl StateStore {
                     }
                     return Ok(SaveOutcome::Stored);
                 }
-                Err(kube::Error::Api(status)) if status.code == 404 || is_uid_mismatch(&status) => {
+                Err(ref error @ kube::Error::Api(ref status))
+                    if Race::of(error, plural) == Some(Race::Deleted)
+                        || is_uid_mismatch(status) =>
+                {
                     return Ok(SaveOutcome::Gone);
                 }
-                Err(kube::Error::Api(status)) if status.code == 409 => {
+                Err(error) if Race::of(&error, plural).is_some() => {
                     let Some(object) = self.object(&handle.key, &handle.uid).await? else {
                         return Ok(SaveOutcome::Gone);
                     };

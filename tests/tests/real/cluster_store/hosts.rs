@@ -182,6 +182,15 @@ fn with_set(options: &Value) -> Value {
     json!({"sets": options, "parameters": {"root": {"requests": null, "desired": {"entries": [{"name": "output", "object": output()}]}}}})
 }
 
+fn with_secret() -> Value {
+    let mut spec = with_set(&json!({}));
+    spec["parameters"]["root"]["desired"]["entries"] =
+        json!([{"name": "output", "object": output()}, {"name": "password", "secret": "{name}"}]);
+    spec["capabilities"] =
+        json!({"secretstore": [{"names": ["*"], "verbs": ["get", "create", "update", "delete"]}]});
+    spec
+}
+
 fn with_flow(location: &str, serial: &[Value]) -> Value {
     json!({"chain": null, "machine": {
         "state": {"in": location},
@@ -231,6 +240,7 @@ async fn each_object_costs_the_published_requests() -> Result<()> {
         ("one HTTP `POST`", with_http()),
         ("a set", with_set(&json!({}))),
         ("a set with undo", with_set(&json!({"undo": {"keep": 2}}))),
+        ("a set with one generated secret", with_secret()),
         (
             "a flow of three steps, state in the status",
             with_flow("Status", &three_steps),

@@ -27,6 +27,7 @@ pub mod scene;
 mod scopes;
 mod stores;
 mod suspend;
+mod unattended;
 mod undo;
 mod validation;
 mod watches;

@@ -1,0 +1,186 @@
+//! The status of a set follows its members while no handler returns the set.
+
+use std::time::Duration;
+
+use anyhow::Result;
+use configurator_tests::world::SCENE;
+use kube::api::DeleteParams;
+use serde_json::{Value, json};
+
+use crate::sets::machines::{convert_to_machine, declare_creating_machine, until_phase};
+use crate::sets::scene::{CONFIG_MAP, Scene, entry, entry_after, on_both};
+
+/// Returns the entry `a`, which is ready while its text is `ready`.
+fn gate(text: &str) -> Value {
+    let mut entry = entry("a", text);
+    entry["readyWhen"] = json!("object.data.text == 'ready'");
+    entry["ignore"] = json!([".data.text"]);
+    entry
+}
+
+async fn write(scene: &Scene, name: &str, text: &str) -> Result<()> {
+    scene
+        .patch_externally("v1", "ConfigMap", name, json!({"data": {"text": text}}))
+        .await
+}
+
+async fn create(scene: &Scene) -> Result<()> {
+    scene
+        .owner("web", json!([gate("ready"), entry("b", "1")]))
+        .await?;
+    scene.until_state("web", "Ready").await.map(drop)
+}
+
+async fn break_handler(scene: &Scene) -> Result<()> {
+    scene.owner("web", json!("not a list")).await?;
+    scene.failure("web").await.map(drop)
+}
+
+fn unready_since(scene: &Scene) -> u64 {
+    scene
+        .world
+        .metric_sum("configurator_set_unready_since_seconds", "")
+}
+
+/// Lets one member lose and regain its readiness, and deletes the other.
+async fn check_that_status_follows(scene: &Scene) -> Result<()> {
+    write(scene, "a", "no").await?;
+    let status = scene.until_state("web", "Progressing").await?;
+    assert_eq!((status.ready, &*status.conditions[0].status), (1, "False"));
+    let since: jiff::Timestamp = status.conditions[0].last_transition_time.parse()?;
+    assert_eq!(unready_since(scene), since.as_second().unsigned_abs());
+    write(scene, "a", "ready").await?;
+    scene.until_state("web", "Ready").await?;
+    assert_eq!(unready_since(scene), 0);
+    scene
+        .api("v1", "ConfigMap")
+        .await?
+        .delete("b", &DeleteParams::default())
+        .await?;
+    let status = scene.until_state("web", "Drifted").await?;
+    assert_eq!((status.ready, &*status.members[0].entry), (1, "b"));
+    assert_eq!(json!(status)["cause"], "Member");
+    assert_eq!(scene.members().await?, ["a"]);
+    Ok(())
+}
+
+on_both!(the_handler_has_failed_permanently, async |scene: Scene| {
+    create(&scene).await?;
+    break_handler(&scene).await?;
+    check_that_status_follows(&scene).await?;
+    create(&scene).await?;
+    scene.world.stop().await
+});
+
+#[tokio::test(start_paused = true)]
+async fn the_handler_is_in_a_long_backoff() -> Result<()> {
+    let scene = Scene::embedded("backoff").await?;
+    create(&scene).await?;
+    let script = json!({"fail": {"message": "later", "afterMs": 3_600_000}});
+    scene
+        .configure(|object| object["spec"]["parameters"]["root"] = script)
+        .await?;
+    scene.events("AttemptFailed").await?;
+    check_that_status_follows(&scene).await
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_set_was_idle_and_its_successor_is_invalid() -> Result<()> {
+    let scene = Scene::embedded("idle").await?;
+    scene
+        .configure(|object| object["spec"]["sets"]["idleAfter"] = json!("1s"))
+        .await?;
+    create(&scene).await?;
+    let is_idle = async || Ok(scene.world.metric_sum("configurator_idle_sets", "") == 1);
+    scene.world.until("the set is idle", is_idle).await?;
+    scene
+        .owner("web", json!([entry_after("a", "1", &["a"])]))
+        .await?;
+    scene.failure("web").await?;
+    check_that_status_follows(&scene).await
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_upkeep_fails_across_a_restart() -> Result<()> {
+    let scene = Scene::embedded("upkeep").await?;
+    declare_creating_machine(&scene, Some("root")).await?;
+    create(&scene).await?;
+    until_phase(&scene, "web", "Running").await?;
+    break_handler(&scene).await?;
+    check_that_status_follows(&scene.restart().await?).await
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_unwritten_change_is_not_ready_after_a_restart() -> Result<()> {
+    let scene = Scene::embedded("unwritten").await?;
+    create(&scene).await?;
+    write(&scene, "a", "no").await?;
+    scene.until_state("web", "Progressing").await?;
+    let entries = json!([
+        gate("ready"),
+        entry_after("b", "2", &["a"]),
+        entry("c", "1")
+    ]);
+    scene.owner("web", entries.clone()).await?;
+    scene
+        .until_status("web", "b is blocked", |status| {
+            (status.objects, status.members.len()) == (3, 2)
+        })
+        .await?;
+    let since = unready_since(&scene);
+    break_handler(&scene).await?;
+    tokio::time::advance(Duration::from_secs(2)).await;
+    let scene = scene.restart().await?;
+    write(&scene, "c", "drift").await?;
+    write(&scene, "a", "ready").await?;
+    let status = scene
+        .until_status("web", "a is ready", |status| status.ready == 2)
+        .await?;
+    assert_eq!(
+        (&*status.state, &*status.members[0].entry),
+        ("Progressing", "b")
+    );
+    assert_eq!(unready_since(&scene), since);
+    // The host has read `c` without its entry, and must not take that content for the desired one.
+    scene.owner("web", entries).await?;
+    scene
+        .until_field(CONFIG_MAP, "c", "/data/text", json!("1"))
+        .await?;
+    scene.until_state("web", "Ready").await.map(drop)
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_owner_of_a_set_without_upkeep_is_ready_only_with_its_set() -> Result<()> {
+    const THING: (&str, &str) = ("sets.example/v1", "Thing");
+    let scene = Scene::embedded("conditions").await?;
+    scene.define_things().await?;
+    let phases = json!([{"name": "Creating", "handler": "root", "onDone": "Running"}, {"name": "Running", "stable": true}]);
+    let declare = |object: &mut Value| {
+        convert_to_machine(
+            object,
+            phases,
+            json!({"Creating": {"desiredAt": "/spec/set"}}),
+        );
+        json_patch::merge(
+            &mut object["spec"],
+            &json!({"statusConditions": true, "watch": {"apiVersion": THING.0, "kind": THING.1}}),
+        );
+    };
+    scene.configure(declare).await?;
+    let owner = json!({
+        "apiVersion": THING.0, "kind": THING.1,
+        "metadata": {"name": "web", "namespace": scene.name, "labels": {SCENE: scene.name}},
+        "spec": {"set": json!({"entries": [gate("ready"), entry("b", "1")]}).to_string()},
+    });
+    scene.world.apply(&owner).await?;
+    let ready = "/status/conditions/0/status";
+    scene
+        .until_field(THING, "web", ready, json!("True"))
+        .await?;
+    let scene = scene.restart().await?;
+    check_that_status_follows(&scene).await?;
+    scene
+        .until_field(THING, "web", ready, json!("False"))
+        .await
+        .map(drop)
+}
