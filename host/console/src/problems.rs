@@ -164,7 +164,12 @@ impl Problems {
             .iter()
             .find(|condition| condition.type_ == "Ready");
         let since = ready.and_then(|condition| condition.last_transition_time.parse().ok());
-        let cause = Cause::of_message(&status.waiting_for).unwrap_or(cause);
+        let cause = match status.cause.as_ref().map(Cause::of) {
+            // The state says more than these causes.
+            Some(Cause::MemberFailed | Cause::Request) => cause,
+            Some(reported) => reported,
+            None => Cause::of_message(&status.waiting_for).unwrap_or(cause),
+        };
         if cause != Cause::MemberNotReady || is_overdue(since, now) {
             let message = match status.state.as_str() {
                 "Progressing" | "Failed" => status.waiting_for.clone(),

@@ -24,7 +24,7 @@ pub struct Outcome {
     /// The final state of the objects that handlers wrote, and of the members of sets. It omits the internal fields of the server and the
     /// host.
     pub objects: Vec<Value>,
-    /// The status of each `ObjectSet` that exists at the end, without its conditions.
+    /// The status of each `ObjectSet` that exists at the end, without its conditions and causes.
     pub sets: Vec<Value>,
     /// Keys of the config store with their values.
     pub config: BTreeMap<String, String>,

@@ -129,12 +129,6 @@ pub fn status_of(
         .into_iter()
         .chain(
             state
-                .unguarded_conversion
-                .clone()
-                .map(|(reason, message)| ("ConversionGuarded", ("False", reason, message))),
-        )
-        .chain(
-            state
                 .has_volatile_keys
                 .then(|| (conditions::DURABLE, not_durable())),
         )

@@ -106,7 +106,7 @@ impl PermissionVerdict {
                     listed.push(format!("{more} more"));
                 }
                 let message = format!(
-                    "the cluster refuses {} of {}: {}; `configurator rbac -f FILE` prints the roles that grant them",
+                    "the cluster refuses {} of {}: {}; `configurator rbac --separate -f FILE` prints the roles that grant them",
                     permissions.len(),
                     describe_needed(*needed),
                     listed.join(", ")

@@ -120,6 +120,29 @@ fn describe(configurator: &Configurator, doubts: &[Doubt]) -> String {
         ["DELAYED", "FAULT", "REQUEST", "REFUSALS", "MESSAGE"],
         delays,
     );
+    let missing = status.missing_permissions.iter().cloned().map(|item| {
+        let account = Some(item.service_account).filter(|account| !account.is_empty());
+        let resource = format!("{}/{}", item.resource, item.subresource);
+        [
+            account.unwrap_or_else(|| "the host".to_owned()),
+            item.verb,
+            item.group,
+            resource.trim_end_matches('/').to_owned(),
+            item.namespace,
+            item.name,
+        ]
+    });
+    text += &section(
+        [
+            "ACCOUNT",
+            "MAY NOT",
+            "GROUP",
+            "RESOURCE",
+            "NAMESPACE",
+            "NAME",
+        ],
+        missing,
+    );
     if !status.failures.is_empty() {
         text += &format!("\nAfter you fix the cause, run `configurator retry {key}`.\n");
     }

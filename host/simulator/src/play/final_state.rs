@@ -53,7 +53,8 @@ impl World<'_> {
         let sets = statuses.map(|status| {
             let mut status = serde_json::to_value(status)?;
             if let Some(fields) = status.as_object_mut() {
-                fields.remove("conditions");
+                fields
+                    .retain(|name, _| !matches!(name.as_str(), "conditions" | "cause" | "causes"));
             }
             Ok(status)
         });

@@ -202,7 +202,7 @@ async fn release_if_stuck(
     };
     if let Err(fault) = releasing.await {
         let message = format!(
-            "{key} cannot remove its finalizers; apply the output of `configurator rbac`, or run `{}`: {fault}",
+            "{key} cannot remove its finalizers; apply the output of `configurator rbac --separate`, or run `{}`: {fault}",
             super::release::command(&key)
         );
         report(host, namespace, "FinalizersRemain", message);

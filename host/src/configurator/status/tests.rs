@@ -291,6 +291,7 @@ fn no_trouble_hides_another_on_any_host() {
     };
     let mut state = ObservedState {
         running_source_error: Some(String::new()),
+        unguarded_conversion: Some(("PlaceholderMissing", String::new())),
         key_risk: Some(("StateKeyLost", String::new())),
         unregistered: Some(("RegistrationFailed", String::new())),
         ..refused()
@@ -305,7 +306,7 @@ fn no_trouble_hides_another_on_any_host() {
         let further = conditions.into_iter().skip(conditions::ALL.len());
         Vec::from_iter(further.map(|condition| condition.reason)).join(" ")
     };
-    let all = "WatchForbidden SecretstoreUnavailable HttpUnavailable SourceUnavailable RegistrationFailed StateKeyLost ObjectsFailed";
+    let all = "WatchForbidden SecretstoreUnavailable HttpUnavailable SourceUnavailable RegistrationFailed PlaceholderMissing StateKeyLost ObjectsFailed";
     let other = [host_status(&state, "other", 1, 2)];
     assert_eq!(reasons(&refused(), &[]), "");
     assert_eq!(reasons(&state, &[]), all);

@@ -12,17 +12,19 @@ const STORES_AVAILABLE: &str = "StoresAvailable";
 const SERVERS_AVAILABLE: &str = "ServersAvailable";
 const SOURCE_AVAILABLE: &str = "SourceAvailable";
 const WEBHOOKS_READY: &str = "WebhooksReady";
+const CONVERSION_GUARDED: &str = "ConversionGuarded";
 const STATE_KEY_INTACT: &str = "StateKeyIntact";
 const EFFECTIVE: &str = "Effective";
 const OBJECTS_HEALTHY: &str = "ObjectsHealthy";
 const HOSTS_HEALTHY: &str = "HostsHealthy";
 
-pub(super) const ALL: [&str; 9] = [
+pub(super) const ALL: [&str; 10] = [
     WATCHING,
     STORES_AVAILABLE,
     SERVERS_AVAILABLE,
     SOURCE_AVAILABLE,
     WEBHOOKS_READY,
+    CONVERSION_GUARDED,
     STATE_KEY_INTACT,
     EFFECTIVE,
     OBJECTS_HEALTHY,
@@ -106,6 +108,7 @@ pub(super) fn of_host(state: &ObservedState) -> Vec<HostCondition> {
                 .clone()
                 .filter(|(reason, _)| *reason != "Registering"),
         ),
+        (CONVERSION_GUARDED, state.unguarded_conversion.clone()),
         (STATE_KEY_INTACT, state.key_risk.clone()),
     ];
     let all = of_worker

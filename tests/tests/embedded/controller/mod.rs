@@ -15,4 +15,5 @@ mod selection;
 mod shutdown;
 mod straight_line;
 mod throttling;
+mod typed_status;
 mod watches;

@@ -74,7 +74,7 @@ async fn missing_permissions_are_reported_and_failed_objects_are_retried_once_gr
     let actual = cluster
         .until_condition("greeter", "Permitted", "False Refused")
         .await?;
-    expect!["False Refused: the cluster refuses 12 of the 17 required permissions: delete *.apps, get *.apps, list *.apps, patch *.apps, update *.apps, get cronjobs.batch/*, patch cronjobs.batch/*, get jobs.batch/*, patch jobs.batch/*, create configmaps hello in permissions-shop, 2 more; `configurator rbac -f FILE` prints the roles that grant them"].assert_eq(&actual);
+    expect!["False Refused: the cluster refuses 12 of the 17 required permissions: delete *.apps, get *.apps, list *.apps, patch *.apps, update *.apps, get cronjobs.batch/*, patch cronjobs.batch/*, get jobs.batch/*, patch jobs.batch/*, create configmaps hello in permissions-shop, 2 more; `configurator rbac --separate -f FILE` prints the roles that grant them"].assert_eq(&actual);
     let events: Api<Event> = Api::namespaced(cluster.client.clone(), "default");
     cluster
         .until("an Event is published", async || {
@@ -152,7 +152,7 @@ async fn a_denied_watch_starts_once_granted_and_status_permission_is_checked_aft
     let actual = cluster
         .until_condition("teller", "Permitted", "False")
         .await?;
-    expect!["False Refused: the cluster refuses 2 of the 5 required permissions: list pods in permissions-tales, watch pods in permissions-tales; `configurator rbac -f FILE` prints the roles that grant them"].assert_eq(&actual);
+    expect!["False Refused: the cluster refuses 2 of the 5 required permissions: list pods in permissions-tales, watch pods in permissions-tales; `configurator rbac --separate -f FILE` prints the roles that grant them"].assert_eq(&actual);
     cluster
         .grant("teller", "teller", host_rules("pods"))
         .await?;
@@ -173,7 +173,7 @@ async fn a_denied_watch_starts_once_granted_and_status_permission_is_checked_aft
     let actual = cluster
         .until_condition("teller", "Permitted", "False")
         .await?;
-    expect!["False Refused: the cluster refuses 1 of the 6 required permissions: patch pods/status in permissions-tales; `configurator rbac -f FILE` prints the roles that grant them"].assert_eq(&actual);
+    expect!["False Refused: the cluster refuses 1 of the 6 required permissions: patch pods/status in permissions-tales; `configurator rbac --separate -f FILE` prints the roles that grant them"].assert_eq(&actual);
     let status_rule =
         json!([{"apiGroups": [""], "resources": ["pods/status"], "verbs": ["patch"]}]);
     cluster

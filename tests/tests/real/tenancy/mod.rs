@@ -7,6 +7,7 @@ mod partitions;
 mod policies;
 mod restores;
 mod scopes;
+mod statuses;
 
 use anyhow::Result;
 use configurator_tests::world::World;
