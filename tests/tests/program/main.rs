@@ -17,6 +17,7 @@ mod demo;
 mod disk;
 mod embedding;
 mod flows;
+mod inputs;
 mod installed;
 mod kubectl;
 mod logs;

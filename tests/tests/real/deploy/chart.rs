@@ -1,5 +1,7 @@
 //! Tests the Helm chart in `deploy/helm`.
 
+mod values;
+
 use std::path::Path;
 
 use configurator_tests::controlplane::ControlPlaneOptions;

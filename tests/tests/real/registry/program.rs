@@ -375,7 +375,7 @@ async fn local_errors_are_reported_with_a_remedy() -> Result<()> {
         &server,
         large,
         expect![[r"
-            error: cannot read large.wasm: the file has more than 134217728 bytes
+            error: cannot read large.wasm: the file has more than 128 MiB
         "]],
     )?;
     // A key is not a certificate.
