@@ -309,6 +309,11 @@ impl Metrics {
         self.handlers.register(configurator)
     }
 
+    /// Returns the latest result of [`handlers_of`](Self::handlers_of), if a worker still has it.
+    pub(crate) fn running_handlers_of(&self, configurator: &ObjectRef) -> Option<HandlerMetrics> {
+        self.handlers.find(configurator)
+    }
+
     pub(crate) fn parked(&self, sink: SinkName, is_parked: bool) {
         self.parked
             .get_or_create(&SinkLabels { sink: sink.name() })

@@ -170,6 +170,13 @@ pub(super) struct HandlerCollector(Arc<Mutex<Tables>>);
 type Tables = BTreeMap<ObjectRef, Weak<Mutex<Table>>>;
 
 impl HandlerCollector {
+    pub(super) fn find(&self, configurator: &ObjectRef) -> Option<HandlerMetrics> {
+        Some(HandlerMetrics {
+            table: self.0.lock().get(configurator)?.upgrade()?,
+            configurator: configurator.clone(),
+        })
+    }
+
     pub(super) fn register(&self, configurator: &ObjectRef) -> HandlerMetrics {
         let table = Arc::new(Mutex::new(Table::default()));
         let mut tables = self.0.lock();

@@ -3,13 +3,18 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use configurator_background::work::Background;
 use configurator_core::configurator::Configurator;
 use configurator_core::document::Document;
 use configurator_core::handler::{
     HandlerInput, HandlerOutput, Outcome, ResourceObject, WatchEvent, WatchedObject,
 };
+use configurator_core::metric;
+use configurator_guest::log::LogSink;
 use configurator_guest::module::Module;
+use configurator_guest::owner::owner_of;
 use configurator_guest::runtime::GuestRuntime;
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tokio::sync::Semaphore;
@@ -17,9 +22,9 @@ use tokio::sync::Semaphore;
 use super::mutation;
 use crate::call_mode::CallMode;
 use crate::clock::SharedClock;
-use crate::metrics::Series;
+use crate::metrics::{Metrics, Series};
 use crate::permissions::WatchedResource;
-use crate::redaction::Redactor;
+use crate::redaction::{Redact, Redacted, Redactor};
 use crate::resource::webhooks::AdmissionWebhookSpec;
 use crate::{call_report, objects, resource, seal};
 
@@ -87,7 +92,7 @@ pub(super) struct AdmissionRequest {
 }
 
 /// The `output` of a handler.
-#[derive(Default, Deserialize)]
+#[derive(Clone, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub(super) struct Verdict {
     pub(super) denied: Option<String>,
@@ -95,6 +100,37 @@ pub(super) struct Verdict {
     pub(super) object: Option<Value>,
     /// The object as the handler's type represents it, before any change.
     base: Option<Value>,
+}
+
+/// A verdict, or the reason why the handler gave none.
+type Response = Result<Verdict, String>;
+
+impl Redact for Response {
+    fn redact(&mut self, redactor: &Redactor) {
+        texts(self)
+            .into_iter()
+            .for_each(|text| text.redact(redactor));
+    }
+}
+
+/// Returns the texts that the client sees.
+fn texts(response: &mut Response) -> Vec<&mut String> {
+    match response {
+        Ok(Verdict {
+            denied,
+            warnings,
+            object: _,
+            base: _,
+        }) => warnings.iter_mut().chain(denied).collect(),
+        Err(error) => vec![error],
+    }
+}
+
+fn shortened(mut response: Response) -> Response {
+    for text in texts(&mut response) {
+        *text = text.chars().take(MAX_MESSAGE).collect();
+    }
+    response
 }
 
 /// The webhooks of one generation of a Configurator, with one module.
@@ -108,7 +144,9 @@ pub(crate) struct WebhookHandlers {
     pub(crate) guest: GuestRuntime,
     pub(crate) clock: SharedClock,
     pub(crate) series: Series,
+    pub(crate) metrics: Arc<Metrics>,
     pub(crate) redactor: Arc<Redactor>,
+    pub(crate) background: Background,
     /// The unused part of [`REVIEW_BYTES`].
     pub(crate) review_bytes: Arc<Semaphore>,
 }
@@ -133,11 +171,9 @@ impl WebhookHandlers {
             (None, Some(old)) => (old, WatchEvent::Deleted),
             (None, None) => return Err("the review has no object".to_owned()),
         };
-        let mut redactor = self.redactor.clone();
+        let mut secrets = Vec::new();
         if self.configurator.watch.group.is_empty() && self.configurator.watch.kind == "Secret" {
-            for secret in request.object.iter().chain(&request.old_object) {
-                Arc::make_mut(&mut redactor).learn_secret(&secret.to_value());
-            }
+            secrets.extend(request.object.iter().chain(&request.old_object).cloned());
         }
         let input = self.input(
             hook,
@@ -149,8 +185,9 @@ impl WebhookHandlers {
             request,
         )?;
         let mut verdict = self
-            .call(mode, hook, input, object.size(), redactor)
-            .await?;
+            .call(mode, hook, input, object.size(), secrets)
+            .await
+            .into_inner()?;
         // An API server drops a warning with a control character.
         for warning in &mut verdict.warnings {
             *warning = warning.replace(char::is_control, " ");
@@ -187,14 +224,9 @@ impl WebhookHandlers {
             &json!({"desiredAPIVersion": api_version}),
         )?;
         let verdict = self
-            .call(
-                mode,
-                Hook::Convert,
-                input,
-                object.size(),
-                self.redactor.clone(),
-            )
-            .await?;
+            .call(mode, Hook::Convert, input, object.size(), Vec::new())
+            .await
+            .into_inner()?;
         match (verdict.denied, verdict.object) {
             (Some(message), _) => Err(message),
             (None, Some(Value::Object(converted))) => {
@@ -228,29 +260,28 @@ impl WebhookHandlers {
         Ok(Arc::new(input))
     }
 
+    /// Calls a handler. `secrets` are the Secrets under review.
     async fn call(
         &self,
         mode: &CallMode,
         hook: Hook,
         input: Arc<HandlerInput>,
         object_size: usize,
-        redactor: Arc<Redactor>,
-    ) -> Result<Verdict, String> {
+        secrets: Vec<Document>,
+    ) -> Redacted<Response> {
         let key = &self.configurator.key;
         let handler = hook.handler(&self.declared).unwrap_or_default();
         let mut limits = self.configurator.limits.with_objects([hook.name()]);
         limits.deadline = limits.deadline.min(self.timeout(hook));
         // The output may repeat the object as `base` and as `object`.
         limits.output_size = limits.output_size.saturating_add(2 * object_size as u64);
-        let keyed = match self.needs_random_key {
-            true => Some(
-                self.guest
-                    .with_random_key(seal::random().map_err(|fault| fault.message)?),
-            ),
-            false => None,
+        let keyed = match self.needs_random_key.then(seal::random).transpose() {
+            Ok(key) => key.map(|key| self.guest.with_random_key(key)),
+            Err(fault) => return self.redactor.pass(Err(fault.message)),
         };
-        let log =
-            call_report::log_sink(key, &input.context, redactor.clone(), tracing::Span::none());
+        let lines = Arc::new(Mutex::new(Vec::new()));
+        let held = lines.clone();
+        let log: LogSink = Arc::new(move |line| held.lock().push(line));
         let report = mode
             .call(
                 keyed.as_ref().unwrap_or(&self.guest),
@@ -263,10 +294,16 @@ impl WebhookHandlers {
             .await;
         call_report::log_trap(&log, &report.result);
         let outcome = call_report::outcome_of(&report.result);
-        let verdict = report
+        let mut samples = Vec::new();
+        let mut verdict = report
             .result
             .map_err(|fault| fault.to_string())
-            .and_then(|output| verdict_of(hook, output));
+            .and_then(|mut output| {
+                let requests = &mut output.requests.resource_requests;
+                metric::extract(requests, &mut samples, self.configurator.max_requests);
+                verdict_of(hook, output)
+            })
+            .map_err(|error| format!("the handler {handler:?} failed: {error}"));
         let outcome = if outcome == "ok" && verdict.is_err() {
             "invalid_output"
         } else {
@@ -274,17 +311,54 @@ impl WebhookHandlers {
         };
         self.series
             .call(outcome, report.cost.cpu_time, report.cost.log_dropped);
-        let clean = |text: &str| String::from_iter(redactor.redact(text).chars().take(MAX_MESSAGE));
-        let mut verdict = verdict.map_err(|error| {
-            let message = format!("the handler {handler:?} failed: {}", clean(&error));
-            tracing::warn!(configurator = %key, webhook = hook.name(), "{message}");
-            message
-        })?;
-        verdict.warnings.truncate(MAX_WARNINGS);
-        for text in verdict.warnings.iter_mut().chain(&mut verdict.denied) {
-            *text = clean(text);
+        let lines = std::mem::take(&mut *lines.lock());
+        let shown = texts(&mut verdict).into_iter().map(|text| text.len());
+        let labels = samples.iter().flat_map(|sample| sample.labels.values());
+        let shown: usize = shown
+            .chain(labels.map(String::len))
+            .chain(lines.iter().map(|line| line.to_string().len()))
+            .sum();
+        // Most reviews show no text, and need not learn the values of their Secret.
+        if shown == 0 && samples.is_empty() {
+            return self.redactor.pass(verdict);
         }
-        Ok(verdict)
+        // The embedded API cannot wait for another thread.
+        let size = match mode {
+            CallMode::Parallel => shown + secrets.iter().map(Document::size).sum::<usize>(),
+            CallMode::Inline | CallMode::Charged(_) => 0,
+        };
+        let (configurator, known) = (key.clone(), self.redactor.clone());
+        let metrics = self.metrics.clone();
+        let redacting = self
+            .redactor
+            .run((&self.background, owner_of(&limits)), size, move |_| {
+                let mut redactor = known;
+                let changed = verdict
+                    .iter()
+                    .filter(|_| !secrets.is_empty())
+                    .filter_map(|verdict| verdict.object.clone());
+                for secret in secrets.iter().map(Document::to_value).chain(changed) {
+                    Arc::make_mut(&mut redactor).learn_secret(&secret);
+                }
+                if let Some(reported) = metrics.running_handlers_of(&configurator) {
+                    for sample in samples {
+                        reported.record(redactor.pass(sample));
+                    }
+                }
+                let log = call_report::log_sink(
+                    &configurator,
+                    &input.context,
+                    redactor.clone(),
+                    tracing::Span::none(),
+                );
+                lines.into_iter().for_each(&*log);
+                redactor.pass(verdict).map(shortened)
+            });
+        let redacted = redacting.await;
+        if let Err(redacted) = &*redacted {
+            tracing::warn!(configurator = %key, webhook = hook.name(), "{redacted}");
+        }
+        redacted
     }
 }
 
@@ -302,9 +376,10 @@ fn verdict_of(hook: Hook, mut output: HandlerOutput) -> Result<Verdict, String> 
     let verdict = document
         .map(|document| document.read::<Verdict>())
         .transpose();
-    let verdict = verdict
+    let mut verdict = verdict
         .map_err(|error| format!("invalid `output`: {error}"))?
         .unwrap_or_default();
+    verdict.warnings.truncate(MAX_WARNINGS);
     if hook == Hook::Validate && verdict.object.is_some() {
         return Err(
             "a validating handler cannot change the object; use spec.webhooks.default".to_owned(),

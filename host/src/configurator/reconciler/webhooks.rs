@@ -176,7 +176,9 @@ impl Reconciler {
                 guest: self.host.handlers.guest.clone(),
                 clock: self.host.clock.clone(),
                 series: self.series.clone(),
+                metrics: self.host.metrics.clone(),
                 redactor: Arc::new(redactor),
+                background: self.host.handlers.background.clone(),
                 review_bytes: Arc::new(Semaphore::new(REVIEW_BYTES)),
             })
         });

@@ -1,7 +1,7 @@
 //! Webhooks for a Widget, whose `spec.size` of v1 is `spec.replicas` in v2. `spec.mode` makes the validation misbehave.
 
 use configurator_sdk::configstore::Basic;
-use configurator_sdk::{Handler, HandlerError, Input, Output, Request, webhook};
+use configurator_sdk::{Handler, HandlerError, Input, Output, Request, metrics, webhook};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -43,6 +43,9 @@ fn misbehave_or_validate(input: &Input) -> Result<Output, HandlerError> {
             std::hint::black_box(());
         },
         "write" => Ok(Output::new().request(Request::new("write", Basic::new("key").put("value")))),
+        "count" => Ok(webhook::validate(input, validate)?
+            .request(metrics::counter("reviews", 1.0, &[]))
+            .request(metrics::gauge("no name", f64::NAN, &[]))),
         "leak" => Err(HandlerError::fatal(
             input.parameters::<Value>()?.to_string(),
         )),

@@ -26,6 +26,22 @@ async fn the_embedded_api_calls_the_handlers() -> Result<()> {
     world.stop().await
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_metric_counts_or_is_dropped_and_fails_no_review() -> Result<()> {
+    let world = World::start().await?;
+    let configurator = manifest("configurator.yaml")?;
+    apply(&world.client, &manifest("crd.yaml")?).await?;
+    apply(&world.client, &configurator).await?;
+    let name = objects::text(&configurator, "/metadata/name");
+    world.settled(&[name]).await?;
+    until_attempt(&world.client, "default", json!({"mode": "count"}), "blue").await?;
+    for series in ["counter_reviews_total", "samples_dropped_total"] {
+        let line = world.metric(&format!("configurator_handler_{series}"));
+        contains(&line, "} 1")?;
+    }
+    world.stop().await
+}
+
 fn namespace(name: &str) -> Value {
     json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}})
 }
