@@ -132,7 +132,12 @@ impl Redactor {
     fn add(&mut self, reach: Reach, secret: &str) -> bool {
         // A handler may remove the line break that ends a file.
         if secret.trim().len() < secret.len() {
-            self.insert(sources::reach_of(secret), secret.trim());
+            let reach = if reach == Reach::Data {
+                sources::reach_of(secret)
+            } else {
+                reach
+            };
+            self.insert(reach, secret.trim());
         }
         self.insert(reach, secret)
     }

@@ -41,7 +41,7 @@ impl Redactor {
 
 impl<T> Redacted<T> {
     /// Accepts a value outside a run, where no redactor exists. It must consist of the host's own text, and of text that a run has
-    /// redacted. `xtask/tests/tidy/invariants.rs` lists the callers.
+    /// redacted. `xtask/tests/tidy/redaction.rs` lists the callers.
     pub(crate) const fn outside_run(value: T) -> Self {
         Self(value)
     }

@@ -15,10 +15,14 @@ use super::{Reach, Redactor, for_each_text};
 use crate::objects::text;
 
 /// The words that mark a key or a header as a credential.
-const CREDENTIAL_WORDS: [&str; 7] = [
+const CREDENTIAL_WORDS: [&str; 11] = [
     "authorization",
     "cookie",
-    "password",
+    "passw",
+    "passphrase",
+    "pwd",
+    "apikey",
+    "api_key",
     "secret",
     "token",
     "api-key",
@@ -200,12 +204,16 @@ impl Redactor {
                 // The scheme, such as `Bearer`, is public.
                 Source::Header(value) => {
                     let credential = value.split_once(' ').filter(|(scheme, _)| is_word(scheme));
-                    collect("", credential.map_or(value, |(_, rest)| rest), &mut found);
+                    collect(
+                        "token",
+                        credential.map_or(value, |(_, rest)| rest),
+                        &mut found,
+                    );
                 }
                 Source::Login(body) => {
                     let body: Value = serde_json::from_slice(body).unwrap_or_default();
                     for field in ["/access_token", "/refresh_token", "/id_token"] {
-                        collect("", text(&body, field), &mut found);
+                        collect(field, text(&body, field), &mut found);
                     }
                 }
             }
@@ -217,7 +225,7 @@ impl Redactor {
     /// Learns all values of a Kubernetes Secret, even the public ones.
     pub(crate) fn learn_secret(&mut self, secret: &Value) {
         for (_, value) in values_of(secret) {
-            self.add(Reach::Messages, &value);
+            self.add(Reach::Statuses, &value);
         }
     }
 }
@@ -308,7 +316,10 @@ fn collect(key: &str, value: &str, found: &mut Found) {
         || PUBLIC_WORDS
             .iter()
             .any(|word| word.eq_ignore_ascii_case(last_word));
-    if !is_public || is_credential(key) {
+    // The password `password` would match the names of fields.
+    if is_credential(key) && !is_credential(value) {
+        found.push((Reach::Statuses, value.to_owned()));
+    } else if !is_public || is_credential(key) {
         found.push((reach_of(value), value.to_owned()));
     }
 }

@@ -164,7 +164,7 @@ fn a_visible_secret_stays_unless_it_is_part_of_a_hidden_one() {
 fn each_source_gives_its_values_a_reach_that_a_note_preserves() {
     let document = |value| Document::of(&value).unwrap();
     let values = json!({
-        "password": "postgres", "key": "hunter22", "DB_HOST": "db.example", "owner": "team-a", "url": "https://db.example:5432/",
+        "engine": "postgres", "password": "swordfish", "key": "hunter22", "DB_HOST": "db.example", "owner": "team-a", "url": "https://db.example:5432/",
         "dsn": "pg://a:b@db", "file": r#"{"auth":"inner1","x":"other1"}"#,
     });
     let note = Redactor::default().learn_from(&[
@@ -185,7 +185,7 @@ fn each_source_gives_its_values_a_reach_that_a_note_preserves() {
         ]),
         None
     );
-    expect![[r#"[{"postgres"}, {"////////", "123456", "header1", "hunter22", "inner1", "listed1", "login1", "patch1", "pg://a:b@db", "token1", "{\"auth\":\"inner1\",\"x\":\"other1\"}"}, {}]"#]]
+    expect![[r#"[{"postgres"}, {"////////", "123456", "header1", "hunter22", "inner1", "listed1", "login1", "patch1", "pg://a:b@db", "swordfish", "token1", "{\"auth\":\"inner1\",\"x\":\"other1\"}"}, {}]"#]]
         .assert_eq(&format!("{:?}", later.secrets));
 }
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use configurator_core::document::Document;
 use configurator_core::plan::Failure;
 use configurator_core::run::{Run, RunStart};
+use configurator_guest::owner::owner_of;
 
 use super::driver::RunContext;
 use crate::redaction::{Redactor, Source};
@@ -23,10 +24,15 @@ impl RunContext {
     ) -> Result<(), Failure> {
         let (run, _) = Run::start(start, self.clock.now());
         let responses = self.responses.resume(PausedResponses::default());
-        let mut redactor = Redactor::default();
-        let known = run.secrets().iter().chain(secrets);
-        redactor.learn_from(&Vec::from_iter(known.cloned().map(Source::Known)));
-        let redactor = Arc::new(redactor);
+        let known = run
+            .secrets()
+            .iter()
+            .chain(secrets)
+            .cloned()
+            .map(Source::Known)
+            .collect();
+        let jobs = (&self.background, owner_of(&run.configurator().limits));
+        let (redactor, _) = Arc::new(Redactor::default()).with(jobs, known).await;
         match self.set_run(&run, &responses, permit, &redactor) {
             Some(set_run) => set_run
                 .inspect(why)

@@ -4,7 +4,7 @@ use configurator_core::plan::{Plan, PlannedStep};
 use tokio::sync::oneshot;
 
 use crate::executor::IdempotencyKeys;
-use crate::redaction::Redactor;
+use crate::redaction::{Redacted, Redactor};
 
 /// The number of requests that a state describes.
 const MAX_REQUESTS: usize = 10;
@@ -15,29 +15,37 @@ pub(crate) struct Sending {
     /// The token of the entry.
     pub token: u64,
     /// The result of [`describe`].
-    pub requests: Vec<String>,
+    pub requests: Redacted<Vec<String>>,
     /// The entry sends the requests when the reply arrives. If the channel closes, the entry sends nothing.
     pub grant: oneshot::Sender<()>,
 }
 
 /// Describes each effect by its name, its target and its idempotency key, without its payload.
-pub(super) fn describe(plan: &Plan, keys: &IdempotencyKeys, redactor: &Redactor) -> Vec<String> {
+pub(super) fn describe(
+    plan: &Plan,
+    keys: &IdempotencyKeys,
+    redactor: &Redactor,
+) -> Redacted<Vec<String>> {
     let line = |PlannedStep { request, .. }: &PlannedStep| {
         let key = keys
             .get(&request.name)
             .map(|key| format!(", Idempotency-Key: {key}"));
-        let line = format!(
+        format!(
             "{}: {}{}",
             request.name,
             request.operation,
             key.unwrap_or_default()
-        );
-        String::from_iter(redactor.redact(&line).chars().take(MAX_LENGTH))
+        )
     };
     let mut effects = plan.steps.iter().filter(|step| step.is_effect());
     let mut lines = Vec::from_iter(effects.by_ref().take(MAX_REQUESTS).map(line));
     if let more @ 1.. = effects.count() {
         lines.push(format!("and {more} more"));
     }
-    lines
+    redactor.pass(lines).map(|lines| {
+        lines
+            .iter()
+            .map(|line| line.chars().take(MAX_LENGTH).collect())
+            .collect()
+    })
 }

@@ -9,7 +9,7 @@ use configurator_core::request::Readiness;
 use serde::{Deserialize, Serialize};
 
 use super::live::{Conditions, LiveSet};
-use crate::redaction::Redactor;
+use crate::redaction::{Reach, Redactor};
 
 /// What the last entry of a member expected of it. It affects only the status of the set.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -54,7 +54,7 @@ impl LiveSet {
             let is_public = expression
                 .into_iter()
                 .chain(&entry.failed_when)
-                .all(|source| redactor.display(source).to_string() == *source);
+                .all(|source| redactor.text(Reach::Statuses, source, "") == *source);
             let expects = is_public.then(|| Expectation {
                 ready_when: Some(readiness_of(entry))
                     .filter(|readiness| *readiness != Readiness::Healthy),

@@ -43,12 +43,12 @@ fn code(text: &str) -> impl Iterator<Item = &str> {
 }
 
 /// Returns the result of [`code`] as one text.
-fn joined_code(text: &str) -> String {
+pub fn joined_code(text: &str) -> String {
     Vec::from_iter(code(text)).join("\n")
 }
 
 /// Checks which files in these folders contain code that matches `pattern`.
-fn check(folders: &[&str], pattern: &str, expected: Expect) {
+pub fn check(folders: &[&str], pattern: &str, expected: Expect) {
     let pattern = Regex::new(pattern).unwrap();
     let matches = |(_, text): &(String, String)| pattern.is_match(&joined_code(text));
     let found = folders.iter().flat_map(|folder| sources(folder));

@@ -10,6 +10,7 @@
 
 mod excerpts;
 mod invariants;
+mod redaction;
 mod links;
 
 use std::path::{Path, PathBuf};

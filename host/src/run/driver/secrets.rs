@@ -1,7 +1,5 @@
 //! Teaches the redactor of a run, and redacts the parts of an output that a machine stores.
 
-use std::sync::Arc;
-
 use configurator_core::document::Document;
 use configurator_core::handler::{CallFault, HandlerError, HandlerOutput, Outcome};
 use configurator_core::machine::phase::Machine;
@@ -29,20 +27,12 @@ impl Driver {
         if sources.is_empty() {
             return;
         }
-        let (size, owner) = (
-            sources.iter().map(Source::size).sum(),
+        let jobs = (
+            &self.context.background,
             owner_of(&self.run.configurator().limits),
         );
-        let learning =
-            self.redactor
-                .run((&self.context.background, owner), size, move |redactor| {
-                    let mut redactor = redactor.clone();
-                    let note = redactor.learn_from(&sources);
-                    redactor.prepare(0);
-                    (redactor, note)
-                });
-        let (redactor, note) = learning.await;
-        self.redactor = Arc::new(redactor);
+        let (redactor, note) = Box::pin(self.redactor.with(jobs, sources)).await;
+        self.redactor = redactor;
         self.run.add_known_secrets(note.as_slice());
     }
 
