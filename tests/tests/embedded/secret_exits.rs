@@ -288,7 +288,7 @@ async fn no_field_of_an_output_or_a_response_carries_a_secret_out() -> Result<()
 #[tokio::test]
 async fn an_object_that_leaves_its_batch_shows_no_secret() -> Result<()> {
     let mut spec = chain();
-    spec["batch"] = json!({});
+    spec["chain"]["batch"] = json!({});
     let request = json!({"name": ALL, "of": "0", "extension": {"extension": "echo", "verb": "set", "target": ALL}});
     assert_clean(
         &exits(spec, json!({"requests": [request]}), Vec::new()).await?,
