@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::fs;
+use std::path::Path;
 use std::process::Command;
 
 use anyhow::{Context as _, Result};
@@ -12,7 +13,7 @@ use regex::Regex;
 use serde_json::{Value, json};
 
 /// Renders one template for the release `shop` in the namespace `platform`.
-fn render(template: &str, values: &str) -> Result<Value> {
+pub fn render(template: &str, values: &str) -> Result<Value> {
     let helm = guests::cache()?.join("bin/helm");
     let flags =
         format!("--namespace platform --show-only templates/{template}.yaml --set '{values}'");
@@ -117,18 +118,17 @@ fn queries(alerts: &Value) -> Result<Vec<String>> {
     Ok(queries)
 }
 
-struct Prometheus {
+pub struct Prometheus {
     address: String,
     _process: Running,
 }
 
 impl Prometheus {
     /// Scrapes the host, with the labels that the chart's ServiceMonitor gives it.
-    fn start(incidents: &Incidents, rules: &Value) -> Result<Self> {
+    pub fn start(host: &Running, folder: &Path, rules: &Value) -> Result<Self> {
         let bound = Regex::new(r"127\.0\.0\.1:[1-9]\d*")?;
         let address_in = |log: String| bound.find(&log).map(|found| found.as_str().to_owned());
-        let target = address_in(incidents.host.until_printed("/readyz\n")?);
-        let folder = &incidents.plane.info().dir;
+        let target = address_in(host.until_printed("/readyz\n")?);
         let settings = json!({
             "global": {"scrape_interval": "1s", "evaluation_interval": "1s"},
             "rule_files": ["rules.json"],
@@ -156,7 +156,7 @@ impl Prometheus {
     }
 
     /// Returns whether the result of a query has a number.
-    fn answers(&self, query: &str) -> bool {
+    pub fn answers(&self, query: &str) -> bool {
         let mut curl = Command::new("curl");
         curl.args(["--silent", "--noproxy", "*", "--data-urlencode"])
             .arg(format!("query={query}"));
@@ -169,7 +169,7 @@ impl Prometheus {
         items(&response["data"]["result"]).any(|series| series["value"][1] != "NaN")
     }
 
-    fn until(&self, query: &str) -> Result<()> {
+    pub fn until(&self, query: &str) -> Result<()> {
         until(query, WAIT_TIMEOUT, || {
             anyhow::Ok(self.answers(query).then_some(()))
         })
@@ -181,7 +181,12 @@ async fn prometheus_answers_every_query() -> Result<()> {
     let alerts = render("prometheus-rule", "prometheusRule.enabled=true")?;
     let mut unanswered = queries(&alerts)?;
     let incidents = Incidents::start(ALL).await?;
-    let prometheus = Prometheus::start(&incidents, &alerts["spec"])?;
+    incidents.run(r#"kubectl apply --filename "$INCIDENTS/webhook.yaml""#)?;
+    let prometheus = Prometheus::start(
+        &incidents.host,
+        &incidents.plane.info().dir,
+        &alerts["spec"],
+    )?;
     let answered = until("every query has a result", WAIT_TIMEOUT, || {
         incidents.run(r#". "$INCIDENTS/traffic.bash""#)?;
         if prometheus.answers("up") {

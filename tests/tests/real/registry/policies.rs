@@ -93,6 +93,47 @@ async fn all_policies_of_a_namespace_must_allow_a_module() -> Result<()> {
 }
 
 #[tokio::test]
+async fn a_policy_binds_the_module_that_runs_beside_a_canary_or_a_broken_spec() -> Result<()> {
+    let server = RegistryServer::start().await?;
+    let (signer, public) = key();
+    push(&server, "old:1", variant(1)).await?;
+    let pushed = push(&server, "new:1", variant(2)).await?;
+    client_for(&server, "new:1", Login::anonymous())
+        .sign(&pushed, &signer)
+        .await?;
+    let mut canary = oci(&server, "new:1");
+    canary["rollout"] = json!({"canary": {"percent": 10, "duration": "1h"}});
+    let registries = json!({"registries": [format!("{}/new", server.address)]});
+    for (newest, sign, modules) in [
+        (&canary, r#""canary":"#, json!({"signers": [public]})),
+        (&oci(&server, "new:typo"), "RunningPrevious", registries),
+    ] {
+        let world = world(options(&server), HostSettings::default()).await?;
+        let shows = async |part: &str| {
+            anyhow::Ok(fixture::status(&world).await?.to_string().contains(part))
+        };
+        policy(&world, "a", json!({})).await?;
+        world.apply(&configurator(&oci(&server, "old:1"))).await?;
+        until_running(&world, &variant(1)).await?;
+        world.apply(&configurator(newest)).await?;
+        world.until(sign, || shows(sign)).await?;
+
+        policy(&world, "a", modules).await?;
+        until_module_condition(
+            &world,
+            ("False", "PolicyDenied"),
+            "The newest generation also has the problem",
+        )
+        .await?;
+        assert!(!shows(sign).await?);
+        world.apply(&configurator(&oci(&server, "new:1"))).await?;
+        until_running(&world, &variant(2)).await?;
+        world.stop().await?;
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_registry_is_not_contacted_for_a_configurator_that_is_not_allowed_to_use_it() -> Result<()>
 {
     let paths = Arc::new(Mutex::new(Vec::new()));

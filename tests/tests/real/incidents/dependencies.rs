@@ -1,0 +1,144 @@
+//! Breaks each thing that the host depends on, for a tenant with a valid spec and for one whose newest spec is broken.
+
+mod installation;
+
+use anyhow::{Context as _, Result};
+
+use self::Damage::{
+    Certificate, Configuration, Hosts, Module, PolicyRule, PolicyWebhooks, Role, Rule, StateKey,
+    Token,
+};
+use self::installation::{Installation, TENANTS};
+
+#[derive(Debug, Clone, Copy)]
+enum Damage {
+    /// Removes a resource, an object's name or a verb from the roles with this name.
+    Rule(&'static str, &'static str),
+    /// Deletes the tenants' roles, and leaves the bindings.
+    Role,
+    /// Removes a resource or a verb from the policy.
+    PolicyRule(&'static str),
+    PolicyWebhooks,
+    Token,
+    Module,
+    StateKey,
+    Certificate,
+    Configuration,
+    Hosts,
+}
+
+const HOST: &str = "configurator";
+const ACCOUNT: &str = "configurator-default";
+
+/// The damage, the words of the command and of the console, and the alert with its reason.
+type Row = (Damage, &'static str, &'static str, &'static str);
+
+const NO_HOST: &str = "no host is alive, or none can renew its Lease";
+const FORBIDDEN: &str = "ServiceAccountForbidden";
+
+/// CI runs the first rows.
+#[rustfmt::skip]
+const ROWS: [Row; 19] = [
+    (Rule(ACCOUNT, "widgets"),         "may not list widgets",           "Blocked",           FORBIDDEN),
+    (Rule(ACCOUNT, "serviceaccounts"), "serviceaccounts",                "PermissionsDenied", ""),
+    (PolicyRule("secrets"),            "resources: [secrets]",           "Blocked",           "PolicyDenied"),
+    (Rule(ACCOUNT, "pods"),            "may not list pods",              "Blocked",           FORBIDDEN),
+    (Rule(ACCOUNT, "patch"),           "may not patch widgets",          "Blocked",           FORBIDDEN),
+    (Rule(ACCOUNT, "parameters"),      "may not get secrets parameters", "Blocked",           FORBIDDEN),
+    (Rule(ACCOUNT, "login"),           "may not get secrets login",      "Blocked",           FORBIDDEN),
+    (Role,                             "may not get secrets",            "Blocked",           FORBIDDEN),
+    (Rule(HOST, "impersonate"),        "cannot act as",                  "Blocked",           "CannotImpersonate"),
+    (PolicyRule("widgets"),            "resources: [widgets]",           "Blocked",           "WatchNotAllowed"),
+    (PolicyRule("pods"),               "spec.watch.related[0]",          "Blocked",           "WatchNotAllowed"),
+    (PolicyWebhooks,                   "does not allow webhooks",        "Blocked",           "PolicyDenied"),
+    (Module,                           "scripted.wasm cannot be read",   "DependencyFailing", "ModuleNotFound|SourceUnavailable"),
+    (StateKey,                         "state-key",                      "StateKeyAtRisk",    ""),
+    (Certificate,                      "tls.crt is not valid for",       "WebhookBroken",     "CertificateInvalid"),
+    (Configuration,                    "MutatingWebhookConfiguration",   "WebhookBroken",     "RegistrationFailed"),
+    (Rule(HOST, "leases"),             NO_HOST,                          "HostImpaired",      "LeasesForbidden"),
+    (Token,                            NO_HOST,                          "ApiUnavailable",    "Unauthorized"),
+    (Hosts,                            NO_HOST,                          "Down",              ""),
+];
+const QUICK_ROWS: usize = 3;
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_revoked_grant_stops_its_use_and_is_named() -> Result<()> {
+    check(&ROWS[..QUICK_ROWS]).await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn every_other_damage_loses_nothing_and_is_named() -> Result<()> {
+    check(&ROWS[QUICK_ROWS..]).await
+}
+
+async fn check(rows: &[Row]) -> Result<()> {
+    let mut installation = Installation::start().await?;
+    for (index, row) in rows.iter().enumerate() {
+        let checked = check_row(&mut installation, index, *row).await;
+        checked.with_context(|| format!("{row:?}\n{}", installation.log()))?;
+    }
+    installation.check_secrecy()
+}
+
+async fn check_row(
+    installation: &mut Installation,
+    index: usize,
+    (damage, words, alert, reason): Row,
+) -> Result<()> {
+    let alert = format!(r#"alertname="Configurator{alert}", reason=~"{reason}.*""#);
+    let members = installation.members();
+    installation.break_spec().await?;
+    installation.until_silent(&alert)?;
+    installation.damage(damage).await?;
+    for tenant in TENANTS {
+        installation.until_named(tenant, words, &alert).await?;
+    }
+
+    let name = format!("widget-{index}");
+    let is_cached_read = matches!(damage, Rule(_, "serviceaccounts"));
+    let is_stopped = !is_cached_read
+        && matches!(
+            damage,
+            Rule(ACCOUNT, _) | Rule(_, "impersonate") | Role | PolicyRule(_) | PolicyWebhooks
+        );
+    let is_refused = matches!(damage, Hosts);
+    for tenant in TENANTS {
+        if is_cached_read {
+            installation.until_status(tenant, "Cached=False")?;
+        }
+        let created = installation.create(tenant, &name);
+        assert_eq!(created.is_err(), is_refused, "{damage:?}: {created:?}");
+        if let Ok(color) = created {
+            assert_eq!(
+                color.is_empty(),
+                is_stopped || matches!(damage, Configuration),
+                "{damage:?}: the webhook of {tenant}"
+            );
+        }
+        if is_cached_read {
+            installation.until_status(tenant, &name)?;
+        }
+    }
+    if is_stopped || is_cached_read {
+        assert_eq!(
+            installation.members(),
+            members,
+            "{damage:?}: a handler still runs"
+        );
+    }
+
+    installation.mend(damage).await?;
+    if is_refused {
+        for tenant in TENANTS {
+            installation
+                .create(tenant, &name)
+                .map_err(anyhow::Error::msg)?;
+        }
+    }
+    installation.until_handled(&name)?;
+    assert!(
+        installation.members().is_superset(&members),
+        "{damage:?}: a member was lost or rewritten"
+    );
+    Ok(())
+}
