@@ -10,8 +10,8 @@
 
 mod excerpts;
 mod invariants;
-mod redaction;
 mod links;
+mod redaction;
 
 use std::path::{Path, PathBuf};
 use std::{env, fs};
