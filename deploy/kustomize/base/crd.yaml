@@ -2343,9 +2343,9 @@ spec:
                 - since
                 type: object
               conditions:
-                description: >-
-                  The conditions Ready, Reconciling, Stalled, ModuleLoaded, Bootstrapped,
-                  Degraded and Permitted.
+                description: |-
+                  The conditions Ready, Reconciling, Stalled, ModuleLoaded, Bootstrapped, Degraded and Permitted. Further conditions appear while they
+                  are false.
                 items:
                   description: >-
                     Condition contains details for one aspect of the current state of this API
@@ -2430,6 +2430,10 @@ spec:
                     An object that is delayed because a server temporarily refused a request or did not respond. The host retries it with increasing
                     backoff. These retries do not count as attempts.
                   properties:
+                    cause:
+                      description: The cause, as in `failures`.
+                      nullable: true
+                      type: string
                     kind:
                       description: The kind of fault.
                       type: string
@@ -2479,6 +2483,12 @@ spec:
                       maximum: 4294967295.0
                       minimum: 0.0
                       type: integer
+                    cause:
+                      description: |-
+                        The cause: `Handler`, `Request`, `Permission`, `Quota`, `Store`, `Server`, `UnknownOutcome`, `Step`, `Member` or `Restored`. Later
+                        releases may add causes, and earlier ones report none.
+                      nullable: true
+                      type: string
                     kind:
                       description: The kind of fault.
                       type: string
@@ -2556,6 +2566,28 @@ spec:
                       - faults
                       - runs
                       type: object
+                    conditions:
+                      description: >-
+                        The conditions that are false on this host, among those that appear only while
+                        they are false.
+                      items:
+                        description: A condition that is false on one host.
+                        properties:
+                          message:
+                            description: A human-readable explanation.
+                            type: string
+                          reason:
+                            description: The reason, in CamelCase.
+                            type: string
+                          type:
+                            description: The name of the condition.
+                            type: string
+                        required:
+                        - message
+                        - reason
+                        - type
+                        type: object
+                      type: array
                     counts:
                       description: The object counts of this host.
                       properties:
@@ -2604,6 +2636,10 @@ spec:
                           An object that is delayed because a server temporarily refused a request or did not respond. The host retries it with increasing
                           backoff. These retries do not count as attempts.
                         properties:
+                          cause:
+                            description: The cause, as in `failures`.
+                            nullable: true
+                            type: string
                           kind:
                             description: The kind of fault.
                             type: string
@@ -2653,6 +2689,12 @@ spec:
                             maximum: 4294967295.0
                             minimum: 0.0
                             type: integer
+                          cause:
+                            description: |-
+                              The cause: `Handler`, `Request`, `Permission`, `Quota`, `Store`, `Server`, `UnknownOutcome`, `Step`, `Member` or `Restored`. Later
+                              releases may add causes, and earlier ones report none.
+                            nullable: true
+                            type: string
                           kind:
                             description: The kind of fault.
                             type: string
@@ -2717,6 +2759,12 @@ spec:
                             maximum: 4294967295.0
                             minimum: 0.0
                             type: integer
+                          cause:
+                            description: |-
+                              The cause: `Handler`, `Request`, `Permission`, `Quota`, `Store`, `Server`, `UnknownOutcome`, `Step`, `Member` or `Restored`. Later
+                              releases may add causes, and earlier ones report none.
+                            nullable: true
+                            type: string
                           kind:
                             description: The kind of fault.
                             type: string
@@ -2795,6 +2843,41 @@ spec:
                 x-kubernetes-list-map-keys:
                 - name
                 x-kubernetes-list-type: map
+              missingPermissions:
+                description: >-
+                  The RBAC permissions that the Configurator needs and the cluster refuses. The
+                  host checks at most 256 permissions.
+                items:
+                  description: An RBAC permission that an account lacks.
+                  properties:
+                    group:
+                      description: The API group. Empty for the core group.
+                      type: string
+                    name:
+                      description: The name of the object. Empty for all objects.
+                      type: string
+                    namespace:
+                      description: The namespace. Empty for the whole cluster.
+                      type: string
+                    resource:
+                      description: The plural name of the resource.
+                      type: string
+                    serviceAccount:
+                      description: >-
+                        The ServiceAccount that lacks the permission, as `NAMESPACE/NAME`. Empty if the
+                        host lacks it.
+                      type: string
+                    subresource:
+                      description: The subresource, if any.
+                      type: string
+                    verb:
+                      description: The verb, such as `list`.
+                      type: string
+                  required:
+                  - resource
+                  - verb
+                  type: object
+                type: array
               mode:
                 description: "The mode of the Configurator: a chain or a machine."
                 enum:
@@ -2834,6 +2917,12 @@ spec:
                       maximum: 4294967295.0
                       minimum: 0.0
                       type: integer
+                    cause:
+                      description: |-
+                        The cause: `Handler`, `Request`, `Permission`, `Quota`, `Store`, `Server`, `UnknownOutcome`, `Step`, `Member` or `Restored`. Later
+                        releases may add causes, and earlier ones report none.
+                      nullable: true
+                      type: string
                     kind:
                       description: The kind of fault.
                       type: string
@@ -5243,9 +5332,9 @@ spec:
                 - since
                 type: object
               conditions:
-                description: >-
-                  The conditions Ready, Reconciling, Stalled, ModuleLoaded, Bootstrapped,
-                  Degraded and Permitted.
+                description: |-
+                  The conditions Ready, Reconciling, Stalled, ModuleLoaded, Bootstrapped, Degraded and Permitted. Further conditions appear while they
+                  are false.
                 items:
                   description: >-
                     Condition contains details for one aspect of the current state of this API
@@ -5330,6 +5419,10 @@ spec:
                     An object that is delayed because a server temporarily refused a request or did not respond. The host retries it with increasing
                     backoff. These retries do not count as attempts.
                   properties:
+                    cause:
+                      description: The cause, as in `failures`.
+                      nullable: true
+                      type: string
                     kind:
                       description: The kind of fault.
                       type: string
@@ -5379,6 +5472,12 @@ spec:
                       maximum: 4294967295.0
                       minimum: 0.0
                       type: integer
+                    cause:
+                      description: |-
+                        The cause: `Handler`, `Request`, `Permission`, `Quota`, `Store`, `Server`, `UnknownOutcome`, `Step`, `Member` or `Restored`. Later
+                        releases may add causes, and earlier ones report none.
+                      nullable: true
+                      type: string
                     kind:
                       description: The kind of fault.
                       type: string
@@ -5456,6 +5555,28 @@ spec:
                       - faults
                       - runs
                       type: object
+                    conditions:
+                      description: >-
+                        The conditions that are false on this host, among those that appear only while
+                        they are false.
+                      items:
+                        description: A condition that is false on one host.
+                        properties:
+                          message:
+                            description: A human-readable explanation.
+                            type: string
+                          reason:
+                            description: The reason, in CamelCase.
+                            type: string
+                          type:
+                            description: The name of the condition.
+                            type: string
+                        required:
+                        - message
+                        - reason
+                        - type
+                        type: object
+                      type: array
                     counts:
                       description: The object counts of this host.
                       properties:
@@ -5504,6 +5625,10 @@ spec:
                           An object that is delayed because a server temporarily refused a request or did not respond. The host retries it with increasing
                           backoff. These retries do not count as attempts.
                         properties:
+                          cause:
+                            description: The cause, as in `failures`.
+                            nullable: true
+                            type: string
                           kind:
                             description: The kind of fault.
                             type: string
@@ -5553,6 +5678,12 @@ spec:
                             maximum: 4294967295.0
                             minimum: 0.0
                             type: integer
+                          cause:
+                            description: |-
+                              The cause: `Handler`, `Request`, `Permission`, `Quota`, `Store`, `Server`, `UnknownOutcome`, `Step`, `Member` or `Restored`. Later
+                              releases may add causes, and earlier ones report none.
+                            nullable: true
+                            type: string
                           kind:
                             description: The kind of fault.
                             type: string
@@ -5617,6 +5748,12 @@ spec:
                             maximum: 4294967295.0
                             minimum: 0.0
                             type: integer
+                          cause:
+                            description: |-
+                              The cause: `Handler`, `Request`, `Permission`, `Quota`, `Store`, `Server`, `UnknownOutcome`, `Step`, `Member` or `Restored`. Later
+                              releases may add causes, and earlier ones report none.
+                            nullable: true
+                            type: string
                           kind:
                             description: The kind of fault.
                             type: string
@@ -5695,6 +5832,41 @@ spec:
                 x-kubernetes-list-map-keys:
                 - name
                 x-kubernetes-list-type: map
+              missingPermissions:
+                description: >-
+                  The RBAC permissions that the Configurator needs and the cluster refuses. The
+                  host checks at most 256 permissions.
+                items:
+                  description: An RBAC permission that an account lacks.
+                  properties:
+                    group:
+                      description: The API group. Empty for the core group.
+                      type: string
+                    name:
+                      description: The name of the object. Empty for all objects.
+                      type: string
+                    namespace:
+                      description: The namespace. Empty for the whole cluster.
+                      type: string
+                    resource:
+                      description: The plural name of the resource.
+                      type: string
+                    serviceAccount:
+                      description: >-
+                        The ServiceAccount that lacks the permission, as `NAMESPACE/NAME`. Empty if the
+                        host lacks it.
+                      type: string
+                    subresource:
+                      description: The subresource, if any.
+                      type: string
+                    verb:
+                      description: The verb, such as `list`.
+                      type: string
+                  required:
+                  - resource
+                  - verb
+                  type: object
+                type: array
               mode:
                 description: "The mode of the Configurator: a chain or a machine."
                 enum:
@@ -5734,6 +5906,12 @@ spec:
                       maximum: 4294967295.0
                       minimum: 0.0
                       type: integer
+                    cause:
+                      description: |-
+                        The cause: `Handler`, `Request`, `Permission`, `Quota`, `Store`, `Server`, `UnknownOutcome`, `Step`, `Member` or `Restored`. Later
+                        releases may add causes, and earlier ones report none.
+                      nullable: true
+                      type: string
                     kind:
                       description: The kind of fault.
                       type: string
@@ -7283,6 +7461,30 @@ spec:
               stale value.
             nullable: true
             properties:
+              cause:
+                description: >-
+                  The cause of the first item that the set waits for. Absent while the set is
+                  ready.
+                nullable: true
+                type: string
+              causes:
+                description: >-
+                  The causes of the items of `members`. An item that is missing here has the
+                  cause `Member`.
+                items:
+                  description: The cause for which a member is not ready.
+                  properties:
+                    cause:
+                      description: The cause.
+                      type: string
+                    object:
+                      description: The member, as in `members`.
+                      type: string
+                  required:
+                  - cause
+                  - object
+                  type: object
+                type: array
               conditions:
                 default: []
                 description: "The conditions: `Ready`, and `Held` while `configurator undo` holds the set at an earlier revision."
