@@ -107,6 +107,12 @@ fn definition_schema() -> Schema {
             if name.ends_with(".JSON") || name.contains(".JSONSchemaPropsOr") {
                 *subschema = Value::Bool(true);
             }
+            // The placeholder for a conversion has `url: null`.
+            if name.ends_with(".WebhookClientConfig")
+                && let Some(url) = subschema.pointer_mut("/properties/url/type")
+            {
+                *url = json!(["string", "null"]);
+            }
         }
     }
     schema
