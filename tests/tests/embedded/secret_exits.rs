@@ -155,12 +155,13 @@ async fn exits(mut spec: Value, script: Value, outputs: Vec<HandlerOutput>) -> R
             "body": secret("written", json!({"password": "s3cr3t0write"}))}},
         {"name": "login", "http": {"method": "GET", "url": "https://api.example/", "headers": {"authorization": "Bearer s3cr3t0header"}}},
     ]});
+    let sets = spec.pointer("/chain/batch").is_none().then(|| json!({}));
     json_patch::merge(
         &mut spec,
         &json!({
             "watch": {"apiVersion": "example.org/v1", "kind": "Widget"},
             "module": {"file": "scripted.wasm"},
-            "sets": {},
+            "sets": sets,
             "statusConditions": true,
             "retry": {"maxAttempts": 1},
             "parameters": {"Learn": learn, "Plant": script},
