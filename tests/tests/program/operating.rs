@@ -241,7 +241,7 @@ fn the_kubeconfig_is_found_like_kubectl_finds_it() -> Result<()> {
         KUBECONFIG=shop:kubeconfig --namespace default: "reader\n"
         KUBECONFIG=shop --kubeconfig kubeconfig: "reader\n"
         error: the kubeconfig has no context "other"; `kubectl config get-contexts` lists the contexts
-        error: cannot read missing: failed to read kubeconfig from '"missing"': No such file or directory (os error 2)
+        error: cannot read missing: No such file or directory (os error 2)
     "#]].assert_eq(&lines);
     Ok(())
 }

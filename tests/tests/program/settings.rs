@@ -176,7 +176,7 @@ fn an_error_in_the_settings_is_reported_with_its_location() -> Result<()> {
             "CONFIGURATOR_KUBECONFIG",
             "gone",
             expect![[r#"
-            error: cannot read gone: failed to read kubeconfig from '"gone"': No such file or directory (os error 2)
+            error: cannot read gone: No such file or directory (os error 2)
         "#]],
         ),
     ];

@@ -134,7 +134,6 @@ fn only_the_listed_files_read_without_the_shared_limits_and_decoder() {
         expect![[r#"
             host/background/src/memory.rs
             host/background/src/platform.rs
-            host/background/src/priority.rs
             host/build/src/tool.rs
             host/cli/src/registry.rs
             host/cluster/src/login/exec.rs

@@ -76,7 +76,11 @@ pub async fn warn_if_unattended(client: &Client, key: &ObjectRef) {
 }
 
 pub async fn gather(client: &Client) -> Evidence {
-    hosts::gather(client, std::env::var(NAMESPACE_VARIABLE).ok().as_deref()).await
+    hosts::gather(
+        client,
+        configurator_files::variable(NAMESPACE_VARIABLE).as_deref(),
+    )
+    .await
 }
 
 /// Returns the doubts about a Configurator, which this version need not be able to parse.

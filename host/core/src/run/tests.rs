@@ -262,6 +262,9 @@ impl<'a> Harness<'a> {
         let request = &step.request;
         let request_key = (self.run.phase().to_owned(), request.name.clone());
         let result = match (&step.action, culprit) {
+            (PlannedAction::Keep(result), _) if crate::metric::report_of(request).is_some() => {
+                return result.clone();
+            }
             (PlannedAction::Keep(result), _) => {
                 assert!(request.operation.is_mutating(), "a read was not repeated");
                 assert_eq!(self.done.get(&request_key), Some(&request.operation));

@@ -60,7 +60,7 @@ fn the_readme_installs_with_the_commands_of_the_tutorial() -> Result<()> {
     let page = tutorial::page("docs/tutorials/to-production.md")?;
     let tested = tutorial::blocks(&page, "sh").replace("\"$CHART\"", "deploy/helm/configurator");
     let readme = tutorial::blocks(&tutorial::page("README.md")?, "sh");
-    assert!(readme.contains("helm install"), "{readme}");
+    assert!(readme.contains("helm upgrade --install"), "{readme}");
     for command in readme.lines() {
         assert!(tested.lines().any(|line| line == command), "{command}");
     }
