@@ -104,6 +104,9 @@ fn metrics_count_runs_calls_and_requests() -> Result<()> {
     });
     expect![[r##"
         # EOF
+        # TYPE configurator_api_unavailable gauge
+        configurator_api_unavailable{reason="Unauthorized"} 0
+        configurator_api_unavailable{reason="Unreachable"} 0
         # TYPE configurator_background_waiting gauge
         configurator_background_waiting 0
         # TYPE configurator_build_info gauge
@@ -140,6 +143,8 @@ fn metrics_count_runs_calls_and_requests() -> Result<()> {
         configurator_guest_memory_waiting 0
         # TYPE configurator_lease_rollbacks counter
         configurator_lease_rollbacks_total 0
+        # TYPE configurator_log_lines_omitted counter
+        configurator_log_lines_omitted_total 0
         # TYPE configurator_long_calls_waiting gauge
         configurator_long_calls_waiting 0
         # TYPE configurator_looping_objects gauge
@@ -205,8 +210,12 @@ fn metrics_count_runs_calls_and_requests() -> Result<()> {
         configurator_runs_total{configurator_namespace="",configurator="pod-config",outcome="succeeded"} 2
         # TYPE configurator_shards gauge
         configurator_shards 0
+        # TYPE configurator_shards_configured gauge
+        configurator_shards_configured 0
         # TYPE configurator_shards_lost counter
         configurator_shards_lost_total 0
+        # TYPE configurator_start_blocked gauge
+        configurator_start_blocked 0
         # TYPE configurator_state_key_at_risk gauge
         configurator_state_key_at_risk 0
         # TYPE configurator_watch_restarts counter
