@@ -8,7 +8,7 @@ use http::{HeaderMap, StatusCode, header};
 use kube::runtime::watcher;
 use serde::Deserialize;
 
-use crate::objects;
+use crate::messages;
 
 /// Returns the HTTP status with which a server ended or refused a watch, or `None` if the server did not respond.
 pub fn watch_status(error: &watcher::Error) -> Option<u16> {
@@ -236,7 +236,7 @@ pub fn classify_error(subject: &str, error: &kube::Error) -> Fault {
     };
     Fault::new(
         kind,
-        format!("{subject}: {}", objects::describe_error(error)),
+        format!("{subject}: {}", messages::describe_error(error)),
     )
 }
 

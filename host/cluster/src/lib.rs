@@ -20,6 +20,7 @@ mod error;
 mod executor;
 mod headers;
 mod login;
+mod messages;
 mod proxy;
 mod renewal;
 mod retries;

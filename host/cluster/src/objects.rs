@@ -18,6 +18,9 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
+pub use crate::messages::describe_error;
+use crate::messages::status_message;
+
 /// The maximum time to wait until the API serves a new kind.
 const DISCOVERY_TIMEOUT: Duration = Duration::from_secs(60);
 /// The interval for polling whether the API serves a new kind.
@@ -113,36 +116,6 @@ pub fn is_missing(error: &kube::Error) -> bool {
 pub fn next_page(params: ListParams, page: &ListMeta) -> Option<ListParams> {
     let token = page.continue_.as_deref()?;
     (!token.is_empty()).then(|| params.continue_token(token))
-}
-
-/// Formats an error with its causes. For an API error, returns the server's message.
-#[must_use]
-pub fn describe_error(error: &(dyn std::error::Error + 'static)) -> String {
-    let mut message = error.to_string();
-    let mut next = Some(error);
-    while let Some(cause) = next {
-        if let Some(kube::Error::Api(status)) = cause.downcast_ref::<kube::Error>() {
-            return status_message(status);
-        }
-        let text = cause.to_string();
-        // Some errors repeat the message of their cause.
-        if !message.contains(&text) {
-            message.push_str(": ");
-            message.push_str(&text);
-        }
-        next = cause.source();
-    }
-    message
-}
-
-fn status_message(status: &Status) -> String {
-    match status.code {
-        401 => format!(
-            "{}: the server rejected the request as unauthenticated; check the credentials of this host",
-            status.message
-        ),
-        _ => status.message.clone(),
-    }
 }
 
 /// Returns the API for a resource in `namespace`. Pass an empty namespace for a cluster-scoped resource or for all namespaces.
