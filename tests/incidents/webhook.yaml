@@ -1,4 +1,8 @@
-# A webhook that allows everything, so that the metrics of webhooks have values.
+# A webhook, so that the metrics of webhooks have values. The namespace holds its certificate.
+apiVersion: v1
+kind: Namespace
+metadata: {name: configurator}
+---
 apiVersion: configurator.dev/v1alpha1
 kind: ClusterConfigurator
 metadata: {name: accounts}
