@@ -199,6 +199,7 @@ fn only_the_listed_files_branch_on_the_kind_of_a_fault() {
         &["host"],
         r"[=!]=\s+(Some\()?FaultKind::|FaultKind::\w+[\s,.)}]*(=>|\|\s|if\s|[=!]?=\s)|matches!\([^;{]*FaultKind::",
         expect![[r#"
+            host/console/src/actions.rs
             host/console/src/cause.rs
             host/core/src/authorization.rs
             host/core/src/ceiling.rs
@@ -211,6 +212,7 @@ fn only_the_listed_files_branch_on_the_kind_of_a_fault() {
             host/simulator/src/explore/injection.rs
             host/sinks/src/kubernetes/discovery.rs
             host/sinks/src/kubernetes/verbs.rs
+            host/src/cause.rs
             host/src/configurator/reconciler/release.rs
             host/src/configurator/status/obstacles.rs
             host/src/executor/graph.rs
@@ -220,8 +222,10 @@ fn only_the_listed_files_branch_on_the_kind_of_a_fault() {
             host/src/recording/scenario.rs
             host/src/reseal.rs
             host/src/restore/unclaimed.rs
+            host/src/run/object_status.rs
             host/src/sets/abandonment.rs
             host/src/sets/actions.rs
+            host/src/sets/inspection.rs
             host/src/sets/permissions.rs
             host/src/sets/pre_terminate.rs
             host/src/sets/reconcile.rs
@@ -395,6 +399,7 @@ fn no_sink_decides_to_retry() {
         host/sinks/src/blobs/chunks.rs: append
         host/sinks/src/blobs/requests.rs: list
         host/sinks/src/blobs/requests.rs: list_metadata
+        host/sinks/src/blobs/requests.rs: put
         host/sinks/src/configstore/kubernetes.rs: update
         host/sinks/src/configstore/kubernetes.rs: stamp
         host/sinks/src/http.rs: run

@@ -74,7 +74,8 @@ fn only_a_token_request_shows_its_response_without_get() {
     let response = r#"{"status":{"token":"t"}}"#;
     for (plural, expected) in [("serviceaccounts", response), ("configmaps", "{}")] {
         let mut rules = rule(&["*"], &[KubernetesVerb::Create]);
-        rules.kubernetes[0].resources = vec![format!("{plural}/token")];
+        rules.kubernetes[0].resources = vec![plural.into()];
+        rules.kubernetes[0].subresources = vec!["token".into()];
         let request = Operation::Kubernetes(KubernetesRequest {
             plural: plural.into(),
             subresource: Some("token".into()),
