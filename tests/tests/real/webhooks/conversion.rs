@@ -146,7 +146,7 @@ async fn on_a_cluster_the_placeholder_holds_from_the_install_to_the_uninstall() 
     for verb in [
         "apply --server-side",
         "apply --server-side",
-        "replace",
+        "replace --save-config",
         "apply",
         "apply",
     ] {
@@ -212,7 +212,11 @@ async fn on_a_cluster_an_apply_changes_nothing_if_the_placeholder_names_the_serv
         )
     };
     let before = generation();
-    for verb in ["apply --server-side", "apply", "apply"] {
+    for verb in [
+        "apply --server-side",
+        "apply set-last-applied --create-annotation",
+        "apply",
+    ] {
         cluster.kubectl(&format!("{verb} -f -"), &definition);
         assert_eq!(generation(), before, "{verb}");
     }

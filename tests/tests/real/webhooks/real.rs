@@ -272,20 +272,27 @@ async fn a_failed_registration_shows_in_the_status_and_spares_the_neighbors() ->
     let installation = Installation::new("tenant.yaml", "--webhooks").await?;
     let (cluster, client) = (&installation.cluster, &installation.cluster.client);
     cluster.kubectl("delete mutatingwebhookconfiguration configurator", "");
-    let _host = installation.host(installation.address)?.start()?;
     let tenant = manifest("tenant.yaml")?;
     let mut invalid = tenant.clone();
     invalid["metadata"]["name"] = json!("invalid");
     invalid["spec"]["watch"]["labelSelector"] = json!({"matchLabels": {"a": "-"}});
     let path = cluster.info.dir.join("invalid.yaml");
     std::fs::write(&path, invalid.to_string())?;
-    cluster.kubectl(
-        "apply -f -",
-        &rbac(
-            &[&file("crd.yaml"), &file("tenant.yaml"), &path],
-            "--webhooks",
-        ),
+    let roles = rbac(
+        &[&file("crd.yaml"), &file("tenant.yaml"), &path],
+        "--webhooks",
     );
+    cluster.kubectl("apply -f -", &roles);
+    // The roles of 3c31281c.
+    let mut role: Value =
+        serde_json::from_str(&cluster.kubectl("get clusterrole configurator -o json", ""))?;
+    for rule in role["rules"].as_array_mut().unwrap() {
+        if rule["apiGroups"] == json!(["admissionregistration.k8s.io"]) {
+            rule["verbs"] = json!(["get", "list", "update", "watch"]);
+        }
+    }
+    cluster.kubectl("replace -f -", &role.to_string());
+    let _host = installation.host(installation.address)?.start()?;
     for object in [&policy(true, &["watch", "patch"]), &invalid, &tenant] {
         apply(client, object).await?;
     }
@@ -298,15 +305,11 @@ async fn a_failed_registration_shows_in_the_status_and_spares_the_neighbors() ->
     until_status(
         client,
         &invalid,
-        "cannot use the MutatingWebhookConfiguration",
+        "needs create and patch on mutatingwebhookconfigurations",
     )
     .await?;
 
-    apply(
-        client,
-        &configuration("MutatingWebhookConfiguration", "configurator"),
-    )
-    .await?;
+    cluster.kubectl("apply -f -", &roles);
     until_status(
         client,
         &invalid,
