@@ -4,7 +4,7 @@ use configurator_schema::FieldError;
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
-use crate::custom_resource::{condition, is_condition_true, text};
+use crate::custom_resource::{condition, is_condition_true, is_converted_in_process, text};
 use crate::object::{self, timestamp};
 use crate::resource::Resource;
 use crate::state::Inner;
@@ -183,7 +183,7 @@ pub(crate) fn validate(
         .pointer("/spec/conversion/webhook/clientConfig")
         .is_some()
         && definition.pointer("/spec/conversion/strategy") == Some(&json!("Webhook"))
-        && !crate::webhooks::is_converted_in_process(definition)
+        && !is_converted_in_process(definition)
     {
         errors.push(FieldError::not_supported(
             "spec.conversion.strategy",

@@ -156,14 +156,6 @@ impl SharedWebhooks {
     }
 }
 
-/// Returns whether a definition leaves its conversion to [`Webhooks`], as the output of `configurator conversions placeholder` does.
-pub(crate) fn is_converted_in_process(definition: &Value) -> bool {
-    let versions = definition.pointer("/spec/conversion/webhook/conversionReviewVersions");
-    versions
-        .and_then(Value::as_array)
-        .is_some_and(|versions| versions.iter().any(|version| version == "configurator"))
-}
-
 fn pruned(resource: &Resource, mut object: Value) -> Value {
     if let Some(schema) = resource.schema() {
         schema.prune(&mut object);
