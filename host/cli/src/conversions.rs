@@ -145,8 +145,9 @@ async fn list(client: &Client, output: OutputArgs) -> Result<()> {
     }
     .print(output)?;
     if output.is_table() && !commands.is_empty() {
+        outln!();
         outln!(
-            "\nWithout their Configurators and a host, requests for other versions and deletions of namespaces fail."
+            "Without their Configurators and a host, requests for other versions and deletions of namespaces fail."
         );
         outln!(
             "To end a conversion, store all objects in one version, serve only that version, and then run:"
