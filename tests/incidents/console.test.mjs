@@ -41,6 +41,16 @@ walk("the overview follows the color scheme, and shows markup as text", async (p
   assert.notEqual(await color(), light);
 });
 
+walk("a member opens to its manifest, and no table is cut off", async (page) => {
+  await page.goto("configurators/-/databases/objects/shop/orders");
+  await page.setViewportSize({ width: 320, height: 720 });
+  const table = region(page, "Set").locator("table");
+  assert(await table.evaluate((element) => element.offsetWidth <= element.parentElement.clientWidth));
+  await follow(link(table, "StatefulSet.apps shop/orders-postgres"));
+  await shows(region(page, "Manifest"), "readyReplicas: 1");
+  await audit(page);
+});
+
 walk("runs and plans are accessible", async (page) => {
   await page.goto("configurators/-/websites");
   await follow(link(page, "Runs"));

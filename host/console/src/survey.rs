@@ -11,11 +11,13 @@ use futures::future::join_all;
 use crate::cause::Cause;
 use crate::problems::Problems;
 use crate::reader::Reader;
+use crate::route::Route;
 use crate::watched::{Object, Summary, Watched};
 use crate::widgets::Tone;
 
 #[derive(Default)]
 pub(crate) struct Survey {
+    /// The problems. Only the overview gets those of machines, which can be many.
     pub problems: Problems,
     /// The Configurators with a problem, each with its objects whose machine or set has failed.
     troubled: BTreeMap<ObjectRef, BTreeSet<ObjectRef>>,
@@ -30,33 +32,47 @@ impl Survey {
             listings.push(machines(reader, configurator));
         }
         let listings = join_all(listings).await;
-        let mut stored = Problems::default();
-        for (key, objects) in reader.configurators.keys().zip(listings) {
-            stored.add_machines(key, &objects.unwrap_or_default());
-        }
-        for set in reader.set_pages().await.values() {
-            stored.add_set(set, reader.now);
-        }
         let mut troubled = BTreeMap::<ObjectRef, BTreeSet<ObjectRef>>::new();
-        for (subject, finding) in stored.iter() {
+        let mut count = |key: &ObjectRef, object: Option<&ObjectRef>, cause: Cause| {
+            if cause != Cause::Approval {
+                let failed = object.filter(|_| cause.is_failure()).cloned();
+                troubled.entry(key.clone()).or_default().extend(failed);
+            }
+        };
+        for (key, objects) in reader.configurators.keys().zip(listings) {
+            let objects = objects.unwrap_or_default();
+            for object in &objects {
+                for finding in object
+                    .readable_state()
+                    .into_iter()
+                    .flat_map(|summary| &summary.findings)
+                {
+                    count(key, Some(&object.key), finding.cause);
+                }
+            }
+            if reader.route == Route::Overview {
+                problems.add_machines(key, &objects);
+            }
+        }
+        let mut sets = Problems::default();
+        for set in reader.set_pages().await.values() {
+            sets.add_set(set, reader.now);
+        }
+        for (subject, finding) in sets.iter() {
+            count(
+                &subject.configurator,
+                subject.object.as_ref(),
+                finding.cause,
+            );
             problems.add(
                 &subject.configurator,
                 subject.object.clone(),
                 finding.clone(),
             );
-            if finding.cause.is_failure() {
-                troubled
-                    .entry(subject.configurator.clone())
-                    .or_default()
-                    .extend(subject.object.clone());
-            }
         }
         problems.retain_objects(|object| reader.shows(object));
-        for (subject, _) in problems
-            .iter()
-            .filter(|(_, finding)| finding.cause != Cause::Approval)
-        {
-            troubled.entry(subject.configurator.clone()).or_default();
+        for (subject, finding) in problems.iter() {
+            count(&subject.configurator, None, finding.cause);
         }
         Self { problems, troubled }
     }

@@ -72,6 +72,7 @@ async fn a_user_with_one_namespace_sees_and_does_only_what_rbac_allows() -> Resu
             &[
                 "<dd>shop</dd>",
                 "<dd>reader</dd>",
+                "it is unknown whether a host is alive: you may not list leases",
                 "Missing permission",
                 NIGHTLY,
             ],

@@ -97,7 +97,8 @@ fn warning(reader: &Reader) -> Option<&'static str> {
         true => Some("Not live"),
         false => reader
             .page_doubts()
-            .contains(&Doubt::NoHost)
+            .iter()
+            .any(|doubt| matches!(doubt, Doubt::NoHost | Doubt::OnlyOtherHosts))
             .then_some("No host"),
     }
 }
