@@ -242,6 +242,14 @@ async fn an_upgrade_changes_the_stores_only_while_the_hosts_are_stopped() {
     let servers = "{etcd: {endpoints: ['https://127.0.0.1:1']}, settings: {vault: {addresses: ['https://127.0.0.1:1']}}}";
     // Stores in memory have nothing to move.
     cluster.helm(&install, "{replicas: 1, shards: 0}");
+    // Earlier charts left the strategy to the server's defaults.
+    let manifests = cluster.helm("get manifest configurator --namespace configurator", "");
+    let mut objects: Vec<serde_json::Value> = configurator_yaml::from_multiple(&manifests).unwrap();
+    objects.retain(|object| object["kind"] == "Deployment");
+    let spec = objects[0]["spec"].as_object_mut().unwrap();
+    spec.remove("strategy").unwrap();
+    let apply = "apply --server-side --field-manager helm -f -";
+    cluster.kubectl(apply, &objects[0].to_string());
     for strategy in ["RollingUpdate", "Recreate"] {
         cluster.helm(&install, "{replicas: 1, persistence: {enabled: true}}");
         let command = "get deployment configurator --namespace configurator --output jsonpath={.spec.strategy.type}";
