@@ -145,7 +145,7 @@ async fn list(client: &Client, output: OutputArgs) -> Result<()> {
     }
     .print(output)?;
     if output.is_table() && !commands.is_empty() {
-        outln!();
+        outln!("");
         outln!(
             "Without their Configurators and a host, requests for other versions and deletions of namespaces fail."
         );
