@@ -22,7 +22,9 @@ func (r *RequestResult) checkWithheld(document JSON, reader any) error {
 		target = target.Elem()
 	}
 	if target != nil && target.Kind() == reflect.Struct {
-		expectsContent = slices.ContainsFunc(reflect.VisibleFields(target), holdsContent)
+		// A type for the whole object is the usual way to read its uid.
+		mayWantIdentity := !expectsContent && hasField(target, "metadata")
+		expectsContent = !mayWantIdentity && hasField(target, "value", "spec", "status", "data", "binarydata")
 	}
 	if !expectsContent {
 		return nil
@@ -31,9 +33,11 @@ func (r *RequestResult) checkWithheld(document JSON, reader any) error {
 		r.RequestName, rule))
 }
 
-func holdsContent(field reflect.StructField) bool {
-	name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
-	return slices.Contains([]string{"value", "spec", "status", "data", "binarydata"}, strings.ToLower(cmp.Or(name, field.Name)))
+func hasField(target reflect.Type, names ...string) bool {
+	return slices.ContainsFunc(reflect.VisibleFields(target), func(field reflect.StructField) bool {
+		name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
+		return slices.Contains(names, strings.ToLower(cmp.Or(name, field.Name)))
+	})
 }
 
 // Returns the start of the rule for a document that has only its identity, or else an empty string.

@@ -33,3 +33,17 @@ func TestWithheldContentNamesItsRule(t *testing.T) {
 		}
 	}
 }
+
+func TestATypeForTheWholeObjectReadsItsIdentity(t *testing.T) {
+	fake := configuratortest.FakeCluster{WriteOnly: true}
+	result, err := fake.Cluster().Send("write", kubernetes.Pod.Apply("shop", "web", configurator.JSON("{}")))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := result.Object(&struct{ Metadata, Spec any }{}); err != nil {
+		t.Error(err)
+	}
+	if result.Object(&struct{ Spec any }{}) == nil {
+		t.Error("the withheld spec is readable")
+	}
+}

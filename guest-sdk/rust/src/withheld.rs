@@ -36,7 +36,12 @@ pub(crate) fn check(
         RequestSink::Configstore if fields.is_some() => {
             at("/key").map(|key| format!("configstore: {{prefixes: [{key}]"))
         }
-        RequestSink::Kubernetes if is_secret || fields.is_some() => kubernetes_rule(&document),
+        // A type for the whole object is the usual way to read its uid.
+        RequestSink::Kubernetes
+            if is_secret || fields.is_some_and(|fields| !fields.contains(&"metadata")) =>
+        {
+            kubernetes_rule(&document)
+        }
         _ => None,
     };
     rule.map_or(Ok(()), |rule| {
@@ -115,6 +120,12 @@ mod tests {
             #[serde(rename = "status")]
             _status: Option<Value>,
         }
+        #[derive(Deserialize)]
+        struct Whole {
+            metadata: Value,
+            #[serde(rename = "spec")]
+            _spec: Option<Value>,
+        }
         let cluster = FakeCluster::new().write_only().build();
         let secret = cluster.send("a", Secret::new("db").create())?;
         let key = cluster.send("b", Basic::new("zone").put("1"))?;
@@ -139,6 +150,7 @@ mod tests {
             RequestResult::answered("d", RequestSink::Configstore, [json!({"key": "zone"})]);
         assert_eq!(deleted.object::<Value>()?["key"], "zone");
         assert_eq!(secret.object::<Version>()?.version, 1);
+        assert_eq!(pod.object::<Whole>()?.metadata["uid"], "uid");
         assert_eq!(pod.object::<Value>()?["metadata"]["name"], "web");
         Ok(())
     }
