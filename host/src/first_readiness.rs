@@ -17,6 +17,10 @@ use crate::shards::{LeaseReport, Shards};
 use crate::webhooks::Webhooks;
 
 const INTERVAL: Duration = Duration::from_millis(500);
+/// The name of the entry that finds out whether hosts are alive.
+const ROLL_CALL: &str = "roll.call";
+/// The shortest time between two roll calls.
+const ROLL_CALL_INTERVAL: Duration = Duration::from_secs(10);
 
 /// The checks that a host passes once.
 pub(crate) struct FirstReadiness {
@@ -29,6 +33,15 @@ pub(crate) struct FirstReadiness {
 struct Pending {
     awaited: String,
     statuses: BTreeMap<ObjectRef, watch::Receiver<Vec<HostStatus>>>,
+}
+
+impl Pending {
+    /// Returns whether a status has a roll call that no host has answered.
+    fn has_roll_call(&self) -> bool {
+        self.statuses
+            .values()
+            .any(|hosts| hosts.borrow().iter().any(|host| host.name == ROLL_CALL))
+    }
 }
 
 impl FirstReadiness {
@@ -61,11 +74,12 @@ impl FirstReadiness {
         }
     }
 
-    /// Runs until the host has passed.
-    pub(crate) async fn run(
+    /// Runs until the host has passed. `write_entry` adds an entry to `status.hosts` of a Configurator.
+    pub(crate) async fn run<F: Future>(
         self: Arc<Self>,
         mut report: watch::Receiver<HostReport>,
         metrics: Arc<Metrics>,
+        write_entry: impl Fn(ObjectRef, HostStatus) -> F,
     ) {
         if self.awaited().is_none() || report.wait_for(|report| report.is_listed).await.is_err() {
             return;
@@ -74,7 +88,14 @@ impl FirstReadiness {
             webhooks.registry.started().await;
         }
         let mut since = Instant::now();
+        let mut next_call = since;
         while self.check(&mut since, &metrics).is_some() {
+            if Instant::now() >= next_call
+                && let Some((key, entry)) = self.roll_call()
+            {
+                next_call = Instant::now() + ROLL_CALL_INTERVAL;
+                let _ = tokio::time::timeout(ROLL_CALL_INTERVAL, write_entry(key, entry)).await;
+            }
             tokio::time::sleep(INTERVAL).await;
         }
         *self.pending.lock() = None;
@@ -82,6 +103,29 @@ impl FirstReadiness {
         if let Some(shards) = &self.shards {
             shards.mark_started();
         }
+    }
+
+    /// Returns an entry for a status that names other hosts, if this host cannot read their Leases. A live host removes an entry that has
+    /// no Lease, so one that stays shows that they are gone.
+    fn roll_call(&self) -> Option<(ObjectRef, HostStatus)> {
+        let shards = self.shards.as_ref()?;
+        let leases = shards.lease_report();
+        leases.error.filter(|_| leases.peers.is_none())?;
+        let pending = self.pending.lock();
+        let pending = pending
+            .as_ref()
+            .filter(|pending| !pending.has_roll_call())?;
+        let (key, _) = pending
+            .statuses
+            .iter()
+            .find(|(_, hosts)| hosts.borrow().iter().any(|host| host.shards > 0))?;
+        Some((
+            key.clone(),
+            HostStatus {
+                name: ROLL_CALL.to_owned(),
+                ..HostStatus::default()
+            },
+        ))
     }
 
     /// Decides once. Returns `None` if the host passes.
@@ -145,6 +189,7 @@ impl FirstReadiness {
             run_by: others(&declared.key(), |host| host.is_listed),
             key: declared.key(),
         });
+        let is_answered = !pending.has_roll_call();
         Facts {
             lacks_leases: leases.is_some_and(|leases| !leases.is_renewed || leases.error.is_some()),
             // A host without shards runs alone.
@@ -152,6 +197,7 @@ impl FirstReadiness {
             reported_peers: pending
                 .statuses
                 .keys()
+                .filter(|_| is_answered)
                 .flat_map(|key| others(key, |host| host.shards > 0))
                 .collect(),
             unloaded: unloaded.collect(),

@@ -205,9 +205,17 @@ impl Host {
             ),
         );
         let readiness = context.first_readiness.clone();
+        let client = context.client.clone();
+        let write_entry = move |key, entry: crate::resource::HostStatus| {
+            let client = client.clone();
+            async move {
+                crate::configurator::status::write_host(&client, &key, &entry.name, Some(&entry))
+                    .await
+            }
+        };
         tasks.spawn_until_drained(
             watch,
-            readiness.run(reports.subscribe(), context.metrics.clone()),
+            readiness.run(reports.subscribe(), context.metrics.clone(), write_entry),
         );
         tasks.spawn_until_drained(watch, partitions::run(context.clone()));
         tasks.spawn_until_drained(watch, crate::key_monitor::run(context.clone()));

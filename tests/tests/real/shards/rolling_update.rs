@@ -134,7 +134,7 @@ async fn a_replica_waits_for_the_module_of_a_served_webhook() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn only_the_first_readiness_needs_leases_and_a_token() -> Result<()> {
-    let (cluster, _old, address) = serving().await?;
+    let (cluster, old, address) = serving().await?;
     let grant = async |verbs: &[&str]| {
         let groups = [
             "",
@@ -158,6 +158,10 @@ async fn only_the_first_readiness_needs_leases_and_a_token() -> Result<()> {
     );
     let new = Replica::start(&cluster, &cluster.token("default", "new"), address)?;
     new.provide_module()?;
+    new.until_probes(&["cannot list", HELD]).await?;
+    old.process.signal("STOP")?;
+    new.until_probes(&["cannot list", BOUNDED]).await?;
+    old.process.signal("CONT")?;
     new.until_probes(&["cannot list", HELD]).await?;
     grant(&["get", "list", "watch", "create"]).await?;
     new.until_probes(&["cannot patch", HELD]).await?;
