@@ -396,6 +396,7 @@ fn needed_permissions(subject: &Subject) -> Vec<NeededPermission> {
     };
     permissions.grant_watch(configurator, watched, *writes_statuses);
     let watch_permissions = permissions.to_list();
+    permissions.grant_endpoints(configurator);
     for (index, rule) in configurator.capabilities.kubernetes.iter().enumerate() {
         let path = format!("spec.capabilities.kubernetes[{index}]");
         permissions.grant_capability(&configurator.key.to_string(), &path, rule);
@@ -434,7 +435,6 @@ pub(crate) async fn review_refused(
     let mut references = Permissions::default();
     references.grant_modules(spec);
     references.grant_parameters(&spec.parameters_from);
-    references.grant_endpoints(&configurator);
     let account = configurator.service_account.clone();
     let mut needed = needed_permissions(&Subject {
         configurator: Arc::new(configurator),

@@ -90,14 +90,22 @@ impl Reconciler {
         self.grants = Grants::of(holder, self.host.clock.now());
     }
 
-    /// Returns the refusal to report for a failed load. A revocation comes first, because it is the reason why nothing runs.
-    pub(super) fn with_revocation(
+    /// Decides what keeps its grants after a failed load, and returns the refusal to report. A revocation comes first in it, because it is
+    /// the reason why nothing runs.
+    pub(super) fn follow_refusal(
         &mut self,
         declared: &resource::Configurator,
         refusal: Refusal,
     ) -> Refusal {
         if refusal.is_denial {
-            self.grants = Grants::default();
+            // A typo must not turn validation off, so the webhooks of an earlier generation end only with its own grants.
+            self.webhooks.take_if(|served| {
+                served.declared.metadata.generation == declared.metadata.generation
+                    || declared.spec.webhooks.is_none()
+            });
+            if self.webhooks.is_none() {
+                self.grants = Grants::default();
+            }
         } else if self.grants.holder.is_none()
             && declared.spec.webhooks.is_some()
             && !declared.key().namespace.is_empty()
@@ -172,6 +180,7 @@ impl Reconciler {
         self.grants.revoked.clone_from(&revoked);
         let resource = self.desired.borrow().clone();
         if let Some(refusal) = revoked {
+            self.webhooks = None;
             self.refuse(&resource, refusal).await;
             self.write_status().await;
         }
@@ -182,9 +191,8 @@ impl Reconciler {
         }
     }
 
-    /// Stops everything that runs on behalf of the Configurator. The webhooks go first, because the worker waits for its runs.
+    /// Stops the worker. Withdraws denied webhooks first, because the worker waits for its runs.
     pub(super) async fn stop_running(&mut self) {
-        self.webhooks = None;
         self.publish_webhooks(false);
         self.inputs.follow_parameters(None);
         if let Some(worker) = self.worker.take() {

@@ -163,13 +163,13 @@ impl Reconciler {
                     let wait = jittered(wait, self.host.seed ^ u64::from(self.loads.failures));
                     self.loads.recheck_at = Some(self.host.clock.now().after(wait));
                 }
-                let refusal = self.with_revocation(&resource, refusal);
+                let refusal = self.follow_refusal(&resource, refusal);
                 self.refuse(&resource, refusal).await;
             }
         }
     }
 
-    /// Records a refusal. A denial stops whatever still runs.
+    /// Records a refusal. A denial stops the worker.
     pub(super) async fn refuse(
         &mut self,
         resource: &Arc<resource::Configurator>,

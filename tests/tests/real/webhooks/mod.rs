@@ -276,6 +276,12 @@ async fn check_tenant(client: &Client) -> Result<()> {
     apply(client, &invalid).await?;
     until_status(client, &tenant, "a conversion affects all namespaces").await?;
     contains(&attempt(client, "shop", json!({"size": 1})).await?, "blue")?;
+    // A denied generation stops the runs, but not the webhooks.
+    let mut denied = tenant.clone();
+    denied["spec"]["watch"] = json!({"apiVersion": "v1", "kind": "Secret"});
+    apply(client, &denied).await?;
+    until_status(client, &tenant, "WatchNotAllowed").await?;
+    contains(&attempt(client, "shop", json!({"size": 1})).await?, "blue")?;
     apply(client, &policy(false, &["watch", "patch"])).await?;
     until_attempt(client, "shop", json!({"size": 1}), r#"{"size":1}"#).await
 }
