@@ -2,6 +2,7 @@
 
 mod builder;
 
+use std::collections::BTreeMap;
 use std::future::Future;
 use std::sync::Arc;
 use std::time::Duration;
@@ -94,6 +95,12 @@ impl Host {
     ) -> impl Fn() -> Option<String> + Clone + Send + Sync + use<> {
         let readiness = self.context.first_readiness.clone();
         move || readiness.awaited()
+    }
+
+    /// Returns a source of annotations for the Lease of a host without shards. They name the statuses that the host cannot keep current.
+    pub fn lease_annotations(&self) -> impl Fn() -> BTreeMap<String, String> + Send + Sync + use<> {
+        let metrics = self.metrics();
+        move || metrics.lapse_annotations()
     }
 
     /// Returns the host's webhooks, if it serves any.

@@ -4,6 +4,7 @@ mod budgets;
 mod cache;
 mod definitions;
 mod handlers;
+mod lapses;
 mod machines;
 mod problems;
 mod series;
@@ -32,6 +33,7 @@ pub(crate) use self::cache::CacheMetrics;
 use self::definitions::{Metric, SHORT_BUCKETS};
 use self::handlers::HandlerCollector;
 pub(crate) use self::handlers::HandlerMetrics;
+pub(crate) use self::lapses::Duty;
 pub(crate) use self::problems::HostProblem;
 pub(crate) use self::series::Series;
 use self::series::{Exported, SeriesCollector};
@@ -57,6 +59,7 @@ pub struct Metrics {
     shards: Gauge,
     shards_configured: Gauge,
     problems: Family<[(&'static str, &'static str); 1], Gauge>,
+    lapses: parking_lot::Mutex<lapses::Lapses>,
     shards_lost: Counter,
     lease_rollbacks: Counter,
     partitions: Family<[(&'static str, &'static str); 1], Gauge>,
@@ -106,6 +109,7 @@ impl Metrics {
             shards: Gauge::default(),
             shards_configured: Gauge::default(),
             problems: Family::default(),
+            lapses: parking_lot::Mutex::default(),
             shards_lost: Counter::default(),
             lease_rollbacks: Counter::default(),
             partitions: Family::default(),
@@ -195,7 +199,7 @@ impl Metrics {
         registry.register(
             "host_problem",
             "1 while the host has a problem, by reason: `LeasesForbidden`, `LeasesUnavailable`, `StoreUnavailable`, `ShardCountDiffers`, \
-             `WebhooksNotLoaded`",
+             `WebhooksNotLoaded`, `StatusNotWritten`, `ConfiguratorsNotWatched`",
             metrics.problems.clone(),
         );
         registry.register(

@@ -1,5 +1,6 @@
 //! `configurator doctor`: checks the environment, and explains how to fix each problem.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::process::{Command, ExitCode, Stdio};
 use std::time::Duration;
@@ -15,7 +16,7 @@ use jiff::fmt::rfc2822::DateTimeParser;
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::authorization::v1::ResourceAttributes;
 use kube::Client;
-use kube::api::{ApiResource, ListParams};
+use kube::api::{ApiResource, DynamicObject, ListParams};
 
 use crate::cache::CacheFolderArgs;
 use crate::configurators::doubts::{self, Doubts};
@@ -206,7 +207,12 @@ async fn check_hosts(client: &Client, host_namespace: &str) -> bool {
     let mut without_host = Vec::new();
     for object in &found {
         let (key, doubts) = (key_of(object), doubts::of_untyped(&evidence, object));
-        if doubts.iter().any(is_fatal) {
+        if doubts.iter().any(|doubt| {
+            matches!(
+                doubt,
+                Doubt::NoHost | Doubt::OnlyOtherHosts | Doubt::UnheldShards(..)
+            )
+        }) {
             without_host.push(key.to_string());
         }
         all.add(&key, doubts);
@@ -225,6 +231,7 @@ async fn check_hosts(client: &Client, host_namespace: &str) -> bool {
             false => report_optional("hosts", Err(anyhow!(line))),
         }
     }
+    warn_about_unready(&found);
     match with_timeout(crate::conversions::stranded(client, &without_host)).await {
         Ok(stranded) => {
             for message in stranded {
@@ -235,6 +242,29 @@ async fn check_hosts(client: &Client, host_namespace: &str) -> bool {
         Err(error) => report_optional("conversions", Err(error)),
     }
     is_healthy
+}
+
+/// Prints one warning per reason why Configurators are not ready.
+fn warn_about_unready(configurators: &[DynamicObject]) {
+    let mut by_reason = BTreeMap::<&str, Vec<String>>::new();
+    for object in configurators {
+        for condition in objects::items(&object.data, "/status/conditions") {
+            let [name, status, reason] =
+                ["/type", "/status", "/reason"].map(|field| objects::text(condition, field));
+            if name == "Ready" && status != "True" {
+                by_reason
+                    .entry(reason)
+                    .or_default()
+                    .push(key_of(object).to_string());
+            }
+        }
+    }
+    for (reason, names) in by_reason {
+        let names = doubts::abridged(&names);
+        let warning =
+            anyhow!("{names}: not ready ({reason}); `configurator status NAME` shows why");
+        report_optional("configurators", Err(warning));
+    }
 }
 
 async fn with_timeout<T>(check: impl Future<Output = Result<T>>) -> Result<T> {

@@ -175,8 +175,6 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
         }
     };
     let uses_cluster_store = stores.layout.uses_cluster();
-    let presence = (is_cluster && settings.sharding.shards.is_none())
-        .then(|| Presence::start(&client, settings, uses_cluster_store));
     let host = stores.configure(settings, host);
     let host = match test_support(settings, &client) {
         Some(support) => {
@@ -186,6 +184,8 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
         }
         None => host.build()?,
     };
+    let presence = (is_cluster && settings.sharding.shards.is_none())
+        .then(|| Presence::start(&host, &client, settings, uses_cluster_store));
     let mut report = host.report();
     probes.observe(&host);
     tokio::select! {

@@ -17,6 +17,7 @@ pub(crate) struct Finding {
 pub(crate) enum Cause {
     NoHost,
     Shards,
+    Unreported,
     Store,
     Server,
     Permission,
@@ -138,6 +139,7 @@ impl Cause {
         match self {
             Self::NoHost => "No host is alive",
             Self::Shards => "Shards without a holder",
+            Self::Unreported => "Status unknown",
             Self::Outdated => "Status outdated",
             Self::Store => "Store unavailable",
             Self::Server => "Server unavailable",
@@ -169,6 +171,9 @@ impl Cause {
             }
             Self::Shards => {
                 "The other hosts take over the shards of a dead host by themselves. If this lasts, check that they can write Leases and reach the store."
+            }
+            Self::Unreported => {
+                "The hosts need to list and watch Configurators, and to patch their status. Their logs have the error."
             }
             Self::Outdated => {
                 "A host usually reports a change within seconds. If this lasts, check that the hosts can watch Configurators and write their status."

@@ -63,6 +63,7 @@ impl Problems {
             let cause = match doubt {
                 Doubt::NoHost | Doubt::OnlyOtherHosts => Cause::NoHost,
                 Doubt::UnheldShards(..) => Cause::Shards,
+                Doubt::Unwatched | Doubt::Unwritten => Cause::Unreported,
                 Doubt::Outdated => Cause::Outdated,
                 Doubt::Unreadable(_) | Doubt::NoLease => continue,
             };

@@ -111,6 +111,7 @@ pub(crate) fn health(reader: &Reader, configurator: &Configurator) -> (Tone, &'s
     match reader.doubts(&key).first() {
         Some(Doubt::NoHost | Doubt::OnlyOtherHosts) => (Tone::Bad, "No host"),
         Some(Doubt::UnheldShards(..)) => (Tone::Bad, "Shards without a holder"),
+        Some(Doubt::Unwatched | Doubt::Unwritten) => (Tone::Bad, "Status unknown"),
         Some(Doubt::Outdated) => (Tone::Waiting, "Outdated"),
         _ if configurator.spec.suspend => (Tone::Idle, "Suspended"),
         _ if has("Ready", "False") => (Tone::Bad, "Not ready"),

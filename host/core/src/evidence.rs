@@ -3,7 +3,12 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use crate::request::ObjectRef;
 use crate::ring::MAX_SHARDS;
+
+/// The size limit of the list of Configurators in a Lease, in bytes.
+const MAX_LIST_SIZE: usize = 4096;
+const ALL: &str = "*";
 
 /// The facts about the hosts of a cluster.
 #[derive(Debug, Clone, Default)]
@@ -41,6 +46,26 @@ pub struct SeenLease {
     pub age: Duration,
     /// The time for which a renewal lasts.
     pub duration: Duration,
+    /// The Configurators whose status the holder cannot write, as [`bounded_list`] returns them.
+    pub unwritten: String,
+    /// True if the holder cannot watch the Configurators.
+    pub is_unwatched: bool,
+}
+
+/// Lists Configurators by name. If that is too long, the list covers their whole namespaces, or else all Configurators.
+#[must_use]
+pub fn bounded_list(keys: &BTreeSet<ObjectRef>) -> String {
+    let forms: [fn(&ObjectRef) -> String; 2] = [ObjectRef::to_string, whole_namespace];
+    let mut lists = forms
+        .into_iter()
+        .map(|form| Vec::from_iter(BTreeSet::from_iter(keys.iter().map(form))).join(","));
+    lists
+        .find(|list| list.len() <= MAX_LIST_SIZE)
+        .unwrap_or_else(|| ALL.to_owned())
+}
+
+fn whole_namespace(key: &ObjectRef) -> String {
+    format!("{}/{ALL}", key.namespace)
 }
 
 /// The purpose of a Lease.
@@ -57,6 +82,8 @@ pub enum Role {
 /// The facts about one status.
 #[derive(Debug, Clone, Default)]
 pub struct Report<'a> {
+    /// The Configurator, if it is known.
+    pub key: Option<ObjectRef>,
     /// The hosts with shards that run the Configurator. `None` means that any host may run it.
     pub hosts: Option<Vec<&'a str>>,
     /// The generation of the spec.
@@ -70,6 +97,10 @@ pub struct Report<'a> {
 pub enum Doubt {
     /// No host renews a Lease.
     NoHost,
+    /// A live host cannot watch the Configurators.
+    Unwatched,
+    /// A live host cannot write this status.
+    Unwritten,
     /// Some hosts renew their Leases, but none of them runs the Configurator.
     OnlyOtherHosts,
     /// The first number of shards, out of the second number, have no holder.
@@ -98,7 +129,29 @@ impl Evidence {
         if report.observed_generation.is_some() && report.observed_generation != report.generation {
             doubts.push(Doubt::Outdated);
         }
+        let is_orphaned = doubts.contains(&Doubt::OnlyOtherHosts);
+        let names = Vec::from_iter(
+            report
+                .key
+                .iter()
+                .flat_map(|key| [key.to_string(), whole_namespace(key)]),
+        );
+        for lease in self.leases.iter().filter(|lease| lease.is_live()) {
+            // Either problem keeps a new host from adding its name to the status.
+            let is_theirs = is_orphaned
+                || lease.role == Role::Unsharded
+                || lease.is_held_by(report.hosts.as_deref());
+            let is_listed = lease
+                .unwritten
+                .split(',')
+                .any(|item| names.iter().any(|name| name == item));
+            doubts.extend((is_theirs && lease.is_unwatched).then_some(Doubt::Unwatched));
+            doubts.extend(
+                (is_listed || is_theirs && lease.unwritten == ALL).then_some(Doubt::Unwritten),
+            );
+        }
         doubts.sort();
+        doubts.dedup();
         doubts
     }
 
@@ -110,14 +163,7 @@ impl Evidence {
         if live().any(|lease| lease.role == Role::Unsharded) {
             return None;
         }
-        let is_theirs = |lease: &SeenLease| {
-            hosts.is_none_or(|hosts| {
-                lease
-                    .holder
-                    .as_deref()
-                    .is_some_and(|host| hosts.contains(&host))
-            })
-        };
+        let is_theirs = |lease: &SeenLease| lease.is_held_by(hosts);
         let groups = BTreeSet::from_iter(
             live()
                 .filter(|lease| is_theirs(lease))
@@ -175,6 +221,14 @@ impl Evidence {
 }
 
 impl SeenLease {
+    fn is_held_by(&self, hosts: Option<&[&str]>) -> bool {
+        hosts.is_none_or(|hosts| {
+            self.holder
+                .as_deref()
+                .is_some_and(|host| hosts.contains(&host))
+        })
+    }
+
     fn is_recent(&self) -> bool {
         self.age <= self.duration
     }
@@ -198,6 +252,8 @@ mod tests {
             holder: (!holder.is_empty()).then(|| holder.to_owned()),
             age: Duration::from_secs(age),
             duration: Duration::from_secs(15),
+            unwritten: String::new(),
+            is_unwatched: false,
         });
         Evidence {
             leases: leases.collect(),
@@ -242,8 +298,42 @@ mod tests {
     }
 
     #[test]
+    fn a_live_host_names_the_statuses_that_it_cannot_keep_current() {
+        let key = |namespace: u32, name: u32| ObjectRef {
+            namespace: namespace.to_string(),
+            name: name.to_string(),
+        };
+        let report = Report {
+            key: Some(key(0, 0)),
+            hosts: Some(vec!["a", "b"]),
+            ..Report::default()
+        };
+        let many_in = |namespace| Vec::from_iter((1..2000).map(|name| key(namespace, name)));
+        let spread = Vec::from_iter((1..2000).map(|namespace| key(namespace, 0)));
+        #[rustfmt::skip]
+        let cases = [
+            ("named", "b", 1, vec![key(0, 0), key(0, 1)], false, vec![Unwritten]),
+            ("a neighbor", "b", 1, vec![key(0, 1)], false, vec![]),
+            ("its namespace", "b", 1, many_in(0), false, vec![Unwritten]),
+            ("another namespace", "b", 1, many_in(1), false, vec![]),
+            ("all", "b", 1, spread.clone(), true, vec![Unwatched, Unwritten]),
+            ("other installation", "z", 1, spread, true, vec![]),
+            ("killed", "b", 16, vec![key(0, 0)], true, vec![]),
+        ];
+        for (case, holder, age, keys, is_unwatched, expected) in cases {
+            let mut evidence = evidence(&[(Host(None), holder, age), (Shard(0), "a", 1)]);
+            let lease = evidence.leases.first_mut().unwrap();
+            lease.unwritten = bounded_list(&BTreeSet::from_iter(keys));
+            lease.is_unwatched = is_unwatched;
+            assert!(lease.unwritten.len() <= MAX_LIST_SIZE, "{case}");
+            assert_eq!(evidence.doubts(&report), expected, "{case}");
+        }
+    }
+
+    #[test]
     fn missing_facts_prove_neither_health_nor_failure() {
         let report = Report {
+            key: None,
             hosts: Some(vec!["a"]),
             generation: Some(2),
             observed_generation: Some(1),

@@ -9,7 +9,7 @@ use kube::{Client, Resource};
 use serde::de::DeserializeOwned;
 
 use crate::informers::updates::{Update, Updates};
-use crate::informers::{Events, Watch, try_map};
+use crate::informers::{Events, Watch, reporting_acceptance, try_map};
 use crate::resource::Stored;
 
 /// The kind that an event belongs to.
@@ -38,10 +38,11 @@ pub(crate) type KindEvent<N, L> = (Scope, Update<Stored<N>, L>);
 
 type Collect<K, L> = fn(Events<K>) -> Updates<K, L>;
 
-/// Watches both kinds in the whole cluster. `collect` collects the listings of each kind.
+/// Watches both kinds in the whole cluster. `collect` collects the listings of each kind. `on_accepted` learns that a watch is open.
 pub(crate) fn watch_both<N, C, L>(
     client: &Client,
     seed: u64,
+    on_accepted: impl Fn(Scope) + Clone + Send + Sync + 'static,
     collect: Collect<Stored<N>, L>,
 ) -> BoxStream<'static, KindEvent<N, L>>
 where
@@ -49,10 +50,19 @@ where
     C: Resource<DynamicType = ()> + Clone + Debug + DeserializeOwned + Send + 'static + Into<N>,
     L: 'static,
 {
-    let cluster = Watch::new(Api::<Stored<C>>::all(client.clone())).events(seed);
+    let on_cluster = on_accepted.clone();
+    let cluster = reporting_acceptance(
+        client.clone(),
+        move |client| Watch::new(Api::<Stored<C>>::all(client)).events(seed),
+        move || on_cluster(Scope::Cluster),
+    );
     let cluster =
         cluster.map(|event| try_map(event?, |Stored(object)| Ok(Stored::<N>(object.into()))));
-    let namespaced = Watch::new(Api::<Stored<N>>::all(client.clone())).events(seed);
+    let namespaced = reporting_acceptance(
+        client.clone(),
+        move |client| Watch::new(Api::<Stored<N>>::all(client)).events(seed),
+        move || on_accepted(Scope::Namespace),
+    );
     futures::stream::select(
         collect(cluster.boxed()).map(|update| (Scope::Cluster, update)),
         collect(namespaced).map(|update| (Scope::Namespace, update)),

@@ -13,7 +13,7 @@ use super::status::{self, ObservedState, PublishedStatus, transitions};
 use crate::clock::SharedClock;
 use crate::host_context::HostContext;
 use crate::mailbox::take_output;
-use crate::metrics::Series;
+use crate::metrics::{Duty, Metrics, Series};
 use crate::resource::{Configurator, HostStatus};
 use crate::shards::{ConfiguratorClaim, Shards};
 use crate::tasks::liveness::Heartbeat;
@@ -37,6 +37,7 @@ pub(crate) enum StatusEvent {
 /// Schedules the writes, and runs one at a time in the background.
 pub(crate) struct StatusReporter {
     writer: Writer,
+    metrics: Arc<Metrics>,
     /// Reports a write that hangs to the liveness check.
     heartbeat: Arc<Heartbeat>,
     /// The write in progress, which returns the next state of the writer.
@@ -60,6 +61,8 @@ struct Writer {
     host_entry: Option<Box<HostStatus>>,
     /// The time of the next attempt after a failed write.
     retry_at: Option<Timestamp>,
+    /// True if the server has refused a write of this attempt.
+    is_forbidden: bool,
 }
 
 impl StatusReporter {
@@ -83,11 +86,13 @@ impl StatusReporter {
             written: configurator.status.as_ref().map(PublishedStatus::new),
             host_entry: None,
             retry_at: None,
+            is_forbidden: false,
         };
         let name = format!("the reconciler of {}", writer.key);
         Self {
             heartbeat: Arc::new(tasks.liveness().heartbeat(name)),
             writer,
+            metrics: host.metrics.clone(),
             writing: None,
             due: None,
         }
@@ -148,11 +153,24 @@ impl StatusReporter {
         self.finish_write().await;
         self.writer.remove_host_entry().await;
         self.due = self.writer.retry_at.take();
+        self.writer.is_forbidden = false;
     }
 
     fn on_written(&mut self, writer: Writer) {
         (self.writer.written, self.writer.host_entry) = (writer.written, writer.host_entry);
         self.due = writer.retry_at.or(self.due);
+        let duty = Duty::WriteStatus(writer.key);
+        match writer.retry_at {
+            Some(_) => self.metrics.duty_failed(duty, writer.is_forbidden),
+            None => self.metrics.duty_done(&duty),
+        }
+    }
+}
+
+impl Drop for StatusReporter {
+    fn drop(&mut self) {
+        self.metrics
+            .duty_done(&Duty::WriteStatus(self.writer.key.clone()));
     }
 }
 
@@ -283,6 +301,7 @@ impl Writer {
 
     fn on_write_error(&mut self, error: &kube::Error) {
         tracing::warn!(configurator = %self.key, %error, "the status could not be written");
+        self.is_forbidden |= matches!(error, kube::Error::Api(status) if status.code == 403);
         self.retry_at = Some(self.clock.now().after(RETRY_DELAY));
     }
 }

@@ -19,6 +19,7 @@ use crate::deletion::holders::KINDS_ANNOTATION;
 use crate::deletion::sweep::sweep;
 use crate::host_context::HostContext;
 use crate::informers::updates::{self, Update};
+use crate::metrics::Duty;
 use crate::report::{HostReport, Reporter};
 use crate::resource::flow::{ClusterFlow, Flow};
 use crate::resource::key_of;
@@ -84,12 +85,14 @@ impl Supervisor {
     /// Runs until the host drains.
     pub(crate) async fn run(mut self) {
         let (client, seed) = (&self.host.client, self.host.seed);
+        let metrics = self.host.metrics.clone();
         let mut events = watch_both::<Configurator, ClusterConfigurator, BTreeSet<ObjectRef>>(
             client,
             seed,
+            move |scope| metrics.duty_done(&Duty::Watch(scope)),
             |events| updates::incremental(events, key_of),
         );
-        let mut flows = watch_both::<Flow, ClusterFlow, Vec<Flow>>(client, seed, |events| {
+        let mut flows = watch_both::<Flow, ClusterFlow, Vec<Flow>>(client, seed, drop, |events| {
             updates::atomic(events, |flow| flow.0)
         });
         let drain = self.tasks.drain_token().clone();
@@ -169,6 +172,7 @@ impl Supervisor {
 
     fn on_event(&mut self, (scope, update): KindEvent<Configurator, BTreeSet<ObjectRef>>) {
         if !matches!(update, Update::Failed(_)) && self.errors.remove(&scope).is_some() {
+            self.host.metrics.duty_done(&Duty::Watch(scope));
             self.report_watch_error();
         }
         match update {
@@ -176,6 +180,9 @@ impl Supervisor {
             Update::Deleted(object) => self.stop_reconciler(&key_of(&object)),
             Update::Listed(listed) => self.on_listed(scope, &listed),
             Update::Failed(error) => {
+                self.host
+                    .metrics
+                    .duty_failed(Duty::Watch(scope), error.status == Some(403));
                 let error = error.message;
                 tracing::warn!(
                     error,

@@ -41,6 +41,20 @@ pub(crate) fn relisting_after_denial<K: Send + 'static>(
     observed(client, open, Arc::new(|_: Progress| ()))
 }
 
+/// Works like [`relisting_after_denial`], and calls `on_accepted` whenever the server accepts a watch request.
+pub(crate) fn reporting_acceptance<K: Send + 'static>(
+    client: Client,
+    open: impl Fn(Client) -> Events<K> + Send + 'static,
+    on_accepted: impl Fn() + Send + Sync + 'static,
+) -> Events<K> {
+    let observer = move |progress: Progress| {
+        if let Progress::Accepted(_) = progress {
+            on_accepted();
+        }
+    };
+    observed(client, open, Arc::new(observer))
+}
+
 type Observer = Arc<dyn Fn(Progress) + Send + Sync>;
 
 /// Works like [`relisting_after_denial`], and reports the progress.

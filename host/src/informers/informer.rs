@@ -14,14 +14,14 @@ use tokio::sync::Notify;
 use tokio_util::sync::{CancellationToken, DropGuard};
 
 use super::connection::{Progress, observed};
-use super::{Budget, CachedObject, ObjectEvent, Registration, Store, WatchError};
+use super::{Budget, CachedObject, ObjectEvent, RBAC_DELAY, Registration, Store, WatchError};
 use crate::sinks::kubernetes::with_small_pages;
 use crate::tasks::{TaskKind, Tasks};
 
 /// The number of denials after which an informer retries less often. An account may lack the permission for good, because reads work
 /// without it.
 const QUICK_RETRIES: u32 = 6;
-/// The longest pause after a denial.
+/// The longest pause after a denial. A change of roles ends it.
 const MAX_DENIAL_PAUSE: Duration = Duration::from_secs(300);
 
 /// A watch with a store. It ends with the last reference to it.
@@ -132,6 +132,7 @@ impl Informer {
             }
         });
         let revocations = informer.registration.informers.revocations.clone();
+        let mut roles = revocations.rbac_changes.subscribe(&subject.namespace);
         let open = move |client: Client| subject.watch(&client, &revocations).events(seed);
         let (client, restart) = (client.clone(), informer.restart.clone());
         let watches = futures::stream::repeat_with(move || {
@@ -167,8 +168,16 @@ impl Informer {
                 }
                 if is_denied && let Some(steps) = denials.checked_sub(QUICK_RETRIES) {
                     let pause = doubled(Duration::from_secs(1), steps, MAX_DENIAL_PAUSE);
-                    end.run_until_cancelled(tokio::time::timeout(pause, wake.notified()))
-                        .await;
+                    tokio::select! {
+                        biased;
+                        () = end.cancelled() => {}
+                        () = wake.notified() => {}
+                        () = roles.changed() => {
+                            roles.skip_pending();
+                            tokio::time::sleep(RBAC_DELAY).await;
+                        }
+                        () = tokio::time::sleep(pause) => {}
+                    }
                 }
                 tokio::task::coop::consume_budget().await;
             }

@@ -29,7 +29,7 @@ use kube::core::DynamicResourceScope;
 use kube::{Client, Resource};
 use parking_lot::Mutex;
 
-pub(crate) use self::connection::relisting_after_denial;
+pub(crate) use self::connection::{relisting_after_denial, reporting_acceptance};
 pub(crate) use self::informer::{Change, Informer, Listener, SyncState};
 pub(crate) use self::revocations::{RBAC_DELAY, Revocations};
 use self::shared::SharedWatch;

@@ -8,6 +8,8 @@ pub(crate) enum HostProblem {
     StoreUnavailable,
     ShardCountDiffers,
     WebhooksNotLoaded,
+    StatusNotWritten,
+    ConfiguratorsNotWatched,
 }
 
 impl HostProblem {
@@ -25,6 +27,8 @@ impl HostProblem {
             Self::StoreUnavailable => "StoreUnavailable",
             Self::ShardCountDiffers => "ShardCountDiffers",
             Self::WebhooksNotLoaded => "WebhooksNotLoaded",
+            Self::StatusNotWritten => "StatusNotWritten",
+            Self::ConfiguratorsNotWatched => "ConfiguratorsNotWatched",
         }
     }
 }

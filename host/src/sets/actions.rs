@@ -32,6 +32,7 @@ use super::requests::{MemberRequests, Target};
 use super::snapshot::{ReadSource, generation};
 use super::stores::{Stores, if_found};
 use super::turn::Goal;
+use super::watched_kinds::WatchedKind;
 use crate::clock::SharedClock;
 use crate::executor::Executor;
 use crate::executor::scope_for;
@@ -61,6 +62,8 @@ pub(super) struct MemberActions<'a> {
     pub(super) publisher: &'a crate::events::RunPublisher,
     pub(super) journal: Option<&'a crate::dry_run::Journal>,
     pub(super) cache: Option<&'a MemberCache>,
+    /// If set, the observation of a member fails while no watch or listing can keep it current.
+    pub(super) watcher: Option<&'a super::registry::Sets>,
 }
 
 /// An action, with all the data that it needs from the set.
@@ -326,7 +329,13 @@ impl MemberActions<'_> {
         }
         let requests = MemberRequests { run: self.run };
         match &prepared.step {
-            PreparedStep::Observe => self.observe(member).await,
+            PreparedStep::Observe => match self
+                .watcher
+                .and_then(|sets| sets.refusal(&WatchedKind::of(&kind, key)?))
+            {
+                Some(fault) => Err(fault),
+                None => self.observe(member).await,
+            },
             PreparedStep::Create(entry) => self.create_object(member, entry, async {}).await,
             PreparedStep::Update {
                 entry,

@@ -166,7 +166,7 @@ impl SetRun<'_> {
         let reads = stream::iter(reads).map(|read| async move {
             (
                 read.key.clone(),
-                self.actions().perform(read, async {}).await,
+                self.watching_actions().perform(read, async {}).await,
             )
         });
         let mut reads = reads.buffer_unordered(self.run.configurator().concurrency);

@@ -96,6 +96,15 @@ impl<'a> SetRun<'a> {
             publisher: self.publisher,
             journal: self.journal,
             cache: self.sets.cache.as_ref(),
+            watcher: None,
+        }
+    }
+
+    /// Returns the actions for members whose readiness the status reports.
+    pub(super) fn watching_actions(self) -> MemberActions<'a> {
+        MemberActions {
+            watcher: Some(self.sets),
+            ..self.actions()
         }
     }
 

@@ -408,7 +408,50 @@ impl Sets {
         if state.watched.replace(&slot.watched, &watched) {
             self.kinds_changed.notify_one();
         }
+        if let SetLocation::InRun(inbox) = &slot.set {
+            for kind in watched.difference(&slot.watched) {
+                // The set has missed the refusal.
+                if state.watched.refusal(kind).is_some() {
+                    inbox.put_listing(Arc::new(Listing {
+                        watched: kind.clone(),
+                        objects: HashSet::new(),
+                    }));
+                }
+            }
+        }
         slot.watched = watched;
+    }
+
+    /// Makes the members of a kind unknown, because the host may neither watch nor list them. Returns the owners that need a run.
+    pub(super) fn on_refused(
+        &self,
+        kind: &WatchedKind,
+        fault: Fault,
+        now: Timestamp,
+    ) -> Vec<ObjectRef> {
+        let is_new = self.state().watched.refuse(kind, fault);
+        match is_new {
+            true => self.apply_listing(kind, HashSet::new(), now),
+            false => Vec::new(),
+        }
+    }
+
+    /// Works like [`apply_listing`](Self::apply_listing). After a refusal, every set with members of the kind needs a run.
+    pub(super) fn on_listed(
+        &self,
+        kind: &WatchedKind,
+        mut objects: HashSet<MemberKey>,
+        now: Timestamp,
+    ) -> Vec<ObjectRef> {
+        if self.state().watched.on_listed(kind) {
+            objects.clear();
+        }
+        self.apply_listing(kind, objects, now)
+    }
+
+    /// Returns why the host cannot notice changes of this kind, if it cannot.
+    pub(super) fn refusal(&self, kind: &WatchedKind) -> Option<Fault> {
+        self.state().watched.refusal(kind).cloned()
     }
 
     /// Updates the metrics of a set.

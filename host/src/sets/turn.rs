@@ -89,7 +89,10 @@ impl SetRun<'_> {
         if let (Some(cache), Goal::Desired(..)) = (&self.sets.cache, goal) {
             Box::pin(self.observe_cached(set, cache)).await?;
         }
-        let actions = self.actions();
+        let actions = match goal {
+            Goal::Desired(..) => self.watching_actions(),
+            Goal::Empty(..) => self.actions(),
+        };
         let parallel = self.run.configurator().concurrency;
         let starts = StartPermits::new(parallel);
         let mut window = Window::new(&starts, parallel);

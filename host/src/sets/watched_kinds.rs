@@ -4,6 +4,7 @@
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 
+use configurator_core::fault::Fault;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::request::{ObjectRef, api_version};
 use kube::api::ApiResource;
@@ -76,7 +77,11 @@ impl WatchedKind {
 
 /// The number of sets that need each watch. The cost of a change does not depend on the number of sets.
 #[derive(Default)]
-pub(super) struct WatchedKinds(HashMap<WatchedKind, usize>);
+pub(super) struct WatchedKinds {
+    sets: HashMap<WatchedKind, usize>,
+    /// The kinds that the host may neither watch nor list.
+    refused: HashMap<WatchedKind, Fault>,
+}
 
 impl WatchedKinds {
     /// Replaces the kinds of one set. Returns whether a watch must start or stop.
@@ -87,22 +92,42 @@ impl WatchedKinds {
     ) -> bool {
         let mut has_changed = false;
         for kind in new.difference(old) {
-            let sets = self.0.entry(kind.clone()).or_default();
+            let sets = self.sets.entry(kind.clone()).or_default();
             has_changed |= *sets == 0;
             *sets += 1;
         }
         for kind in old.difference(new) {
-            match self.0.get_mut(kind) {
+            match self.sets.get_mut(kind) {
                 Some(sets) if *sets > 1 => *sets -= 1,
-                _ => has_changed |= self.0.remove(kind).is_some(),
+                _ => {
+                    self.refused.remove(kind);
+                    has_changed |= self.sets.remove(kind).is_some();
+                }
             }
         }
         has_changed
     }
 
+    /// Records that a kind is refused, and returns whether that is new.
+    pub(super) fn refuse(&mut self, kind: &WatchedKind, fault: Fault) -> bool {
+        self.sets.contains_key(kind) && self.refused.insert(kind.clone(), fault).is_none()
+    }
+
+    /// Ends the refusals that this listing disproves, and returns whether there were any.
+    pub(super) fn on_listed(&mut self, listed: &WatchedKind) -> bool {
+        let before = self.refused.len();
+        self.refused
+            .retain(|kind, _| kind != listed && kind.in_all_namespaces() != *listed);
+        self.refused.len() < before
+    }
+
+    pub(super) fn refusal(&self, kind: &WatchedKind) -> Option<&Fault> {
+        self.refused.get(kind)
+    }
+
     /// Returns the kinds that at least one set needs.
     pub(super) fn all(&self) -> HashSet<WatchedKind> {
-        self.0.keys().cloned().collect()
+        self.sets.keys().cloned().collect()
     }
 }
 

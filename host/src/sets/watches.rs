@@ -1,6 +1,6 @@
 //! Watches the members of one Configurator's sets. Each kind and namespace with members gets one watch. A kind with members in many
 //! namespaces gets a single cluster-wide watch. Watches start and end with the sets. The host periodically lists the kinds that it cannot
-//! watch.
+//! watch. Members that it may not list either are not ready.
 //!
 //! A *set* consists of the objects, keys and secrets (its *members*) that should exist for one watched object (its *owner*).
 
@@ -10,7 +10,9 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
+use configurator_core::backoff::doubled;
 use configurator_core::desired::marks::{self, CONFIGURATOR};
+use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::graph::member::MemberKey;
 use configurator_core::request::{ObjectRef, api_version};
 use configurator_core::time::Timestamp;
@@ -33,6 +35,9 @@ use crate::watched::LazyObject;
 const CLUSTER_WIDE_THRESHOLD: usize = 8;
 /// The number of listings after a refused watch before the host tries to watch the kind again.
 const LISTINGS_BEFORE_RETRY: u32 = 10;
+/// The first pause after a refused listing. A refusal that ends within it affects no set.
+const REFUSAL_PAUSE: Duration = Duration::from_secs(3);
+const MAX_REFUSAL_PAUSE: Duration = Duration::from_secs(10);
 /// The maximum number of events that a worker applies before it polls its other sources.
 const MAX_BATCH: usize = 32;
 
@@ -72,6 +77,8 @@ struct KindWatch {
     /// The delivered objects, if the sets have a cache.
     store: Option<Arc<Mutex<KindStore>>>,
     source: EventSource,
+    /// The number of refused listings since the last complete one.
+    refusals: u32,
     events: Fuse<Updates<LazyObject, HashSet<MemberKey>>>,
 }
 
@@ -167,6 +174,23 @@ impl MemberWatches {
     }
 
     fn start(&mut self, watched: WatchedKind, source: EventSource) {
+        let events = self.open(&watched, source).fuse();
+        self.watches.insert(
+            watched,
+            KindWatch {
+                store: None,
+                source,
+                refusals: 0,
+                events,
+            },
+        );
+    }
+
+    fn open(
+        &self,
+        watched: &WatchedKind,
+        source: EventSource,
+    ) -> Updates<LazyObject, HashSet<MemberKey>> {
         let resource = watched.resource();
         let own = &self.options.configurator;
         let selector = match Vec::from_iter(self.earlier.iter().cloned())
@@ -186,15 +210,7 @@ impl MemberWatches {
             EventSource::Refused => listings(watch, &self.options, LISTINGS_BEFORE_RETRY),
         };
         let kind = watched.clone();
-        let events = updates::incremental(events, move |object| key_of(&kind, object)).fuse();
-        self.watches.insert(
-            watched,
-            KindWatch {
-                store: None,
-                source,
-                events,
-            },
-        );
+        updates::incremental(events, move |object| key_of(&kind, object))
     }
 
     /// Returns the next event.
@@ -269,7 +285,15 @@ impl MemberWatches {
             );
         }
         match event {
-            Update::Listed(listed) => sets.apply_listing(watched, listed, now),
+            Update::Listed(listed) => {
+                if let Some(watch) = self.watches.get_mut(watched)
+                    && std::mem::take(&mut watch.refusals) > 0
+                    && watch.source == EventSource::Refused
+                {
+                    self.start(watched.clone(), EventSource::Watch);
+                }
+                sets.on_listed(watched, listed, now)
+            }
             Update::Applied(object) => observe(watched, object, sets, now).into_iter().collect(),
             Update::Deleted(object) => {
                 let key = key_of(watched, &object);
@@ -286,7 +310,21 @@ impl MemberWatches {
                 self.on_error(watched.clone(), &error);
                 match error.status {
                     // The API no longer serves the kind, so its members may have been deleted without an event.
-                    Some(404) => sets.apply_listing(watched, HashSet::new(), now),
+                    Some(404) => sets.on_listed(watched, HashSet::new(), now),
+                    Some(403)
+                        if self
+                            .watches
+                            .get(watched)
+                            .is_some_and(|watch| watch.refusals > 1) =>
+                    {
+                        let message =
+                            format!("the host may neither watch nor list members: {error}");
+                        sets.on_refused(
+                            watched,
+                            Fault::new(FaultKind::ResourcePermission, message),
+                            now,
+                        )
+                    }
                     _ => Vec::new(),
                 }
             }
@@ -294,13 +332,13 @@ impl MemberWatches {
     }
 
     /// Handles a watch error. A refused cluster-wide watch falls back to one watch per namespace. Any other refused watch falls back to
-    /// periodic listings.
+    /// periodic listings. The host soon repeats a refused listing.
     fn on_error(&mut self, watched: WatchedKind, error: &WatchError) {
         let is_refusal = matches!(error.status, Some(403 | 405));
         let source = self.watches.get(&watched).map(|watch| watch.source);
         let message = error.message.as_str();
-        if is_refusal && source == Some(EventSource::Watch) {
-            let is_wide = !self.desired.contains(&watched);
+        let is_wide = !self.desired.contains(&watched);
+        if is_refusal && (is_wide || source == Some(EventSource::Watch)) {
             tracing::info!(
                 plural = watched.plural,
                 group = watched.group,
@@ -316,6 +354,26 @@ impl MemberWatches {
                 self.start(watched, EventSource::Refused);
             }
             return;
+        }
+        if error.status == Some(403)
+            && let Some(mut watch) = self.watches.remove(&watched)
+        {
+            let pause = doubled(REFUSAL_PAUSE, watch.refusals, MAX_REFUSAL_PAUSE);
+            let (clock, events) = (
+                self.options.clock.clone(),
+                self.open(&watched, watch.source),
+            );
+            let delayed = async move {
+                clock.sleep(pause).await;
+                events
+            };
+            let has_warned = watch.refusals > 0;
+            watch.events = stream::once(delayed).flatten().boxed().fuse();
+            watch.refusals = watch.refusals.saturating_add(1);
+            self.watches.insert(watched.clone(), watch);
+            if has_warned {
+                return;
+            }
         }
         tracing::warn!(
             plural = watched.plural,

@@ -633,13 +633,18 @@ impl Election {
         if let (None, Some(spec)) = (version, spec.as_object_mut()) {
             spec.insert("acquireTime".into(), now);
         }
+        let mut annotations = leases::annotations(self.shards.identity(), self.shards.profile());
+        if let (LeaseId::Host(_), Some(annotations)) = (lease, annotations.as_object_mut()) {
+            let lapses = self.metrics.lapse_annotations().into_iter();
+            annotations.extend(lapses.map(|(name, value)| (name, Value::String(value))));
+        }
         json!({
             "apiVersion": "coordination.k8s.io/v1",
             "kind": "Lease",
             "metadata": {
                 "name": self.name_of(lease),
                 "resourceVersion": version,
-                "annotations": leases::annotations(self.shards.identity(), self.shards.profile()),
+                "annotations": annotations,
                 "labels": {GROUP_LABEL: sharding.name, "app.kubernetes.io/managed-by": field_manager::HOST},
             },
             "spec": spec,

@@ -172,6 +172,7 @@ impl Worker {
                 self.listing.states.on_success(scope);
                 event
             }
+            Err(error) if self.listing.states.excuse(scope, &error) => return,
             Err(error) => {
                 tracing::warn!(
                     configurator = %self.parts.configurator.key,

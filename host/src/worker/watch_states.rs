@@ -18,6 +18,8 @@ const RELIST_DELAY: Duration = Duration::from_secs(10);
 pub(super) struct WatchStates {
     unlisted: BTreeSet<String>,
     failures: BTreeMap<String, Failure>,
+    /// The watches that have expired, and have not listed since.
+    expired: BTreeSet<String>,
     /// The uids of existing objects that a listing omitted.
     omitted: BTreeSet<String>,
     relist_at: Option<Timestamp>,
@@ -50,6 +52,12 @@ impl WatchStates {
 
     pub(super) fn on_listed(&mut self, namespace: &str) {
         self.unlisted.remove(namespace);
+        self.expired.remove(namespace);
+    }
+
+    /// Returns whether an error only asks for a new listing. If that listing expires too, the watch is failing.
+    pub(super) fn excuse(&mut self, namespace: &str, error: &WatchError) -> bool {
+        error.status == Some(410) && self.expired.insert(namespace.to_owned())
     }
 
     pub(super) fn on_success(&mut self, namespace: &str) {
@@ -108,5 +116,26 @@ impl WatchStates {
     pub(super) fn expire(&mut self, now: Timestamp) {
         self.failures
             .retain(|_, failure| failure.expires_at.is_none_or(|at| at > now));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn one_expiry_per_listing_is_no_failure() {
+        let mut states = WatchStates::default();
+        for _ in 0..2 {
+            let errors = [500, 410, 410].map(|code| WatchError {
+                status: Some(code),
+                message: String::new(),
+            });
+            assert_eq!(
+                errors.map(|error| states.excuse("", &error)),
+                [false, true, false]
+            );
+            states.on_listed("");
+        }
     }
 }

@@ -49,12 +49,7 @@ impl Doubts {
 
     pub fn lines(&self) -> impl Iterator<Item = (&Doubt, String)> {
         self.0.iter().map(|(doubt, names)| {
-            let names = match names.split_at_checked(MAX_NAMES) {
-                Some((first, rest @ [_, ..])) => {
-                    format!("{} and {} more", first.join(", "), rest.len())
-                }
-                _ => names.join(", "),
-            };
+            let names = abridged(names);
             (doubt, format!("{names}: {}", message(doubt)))
         })
     }
@@ -63,6 +58,16 @@ impl Doubts {
         for (_, line) in self.lines() {
             errln!("{WAITING}warning:{WAITING:#} {}", Escaped(line));
         }
+    }
+}
+
+/// Joins the first names, and counts the others.
+pub fn abridged(names: &[String]) -> String {
+    match names.split_at_checked(MAX_NAMES) {
+        Some((first, rest @ [_, ..])) => {
+            format!("{} and {} more", first.join(", "), rest.len())
+        }
+        _ => names.join(", "),
     }
 }
 

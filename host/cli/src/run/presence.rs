@@ -1,7 +1,10 @@
 //! The Lease that tells the commands and the console that a host without shards is alive. It does not lock out other hosts.
 
+use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
+use configurator_host::host::Host;
 use configurator_host::shards::leases::{GROUP_LABEL, UNSHARDED_LABEL};
 use k8s_openapi::api::coordination::v1::Lease;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::MicroTime;
@@ -24,6 +27,7 @@ pub(super) struct Presence {
 
 #[derive(Clone)]
 struct Writer {
+    annotations: Arc<dyn Fn() -> BTreeMap<String, String> + Send + Sync>,
     client: Client,
     namespace: String,
     seconds: u64,
@@ -31,8 +35,14 @@ struct Writer {
 }
 
 impl Presence {
-    pub(super) fn start(client: &Client, settings: &Settings, uses_cluster_store: bool) -> Self {
+    pub(super) fn start(
+        host: &Host,
+        client: &Client,
+        settings: &Settings,
+        uses_cluster_store: bool,
+    ) -> Self {
         let writer = Writer {
+            annotations: Arc::new(host.lease_annotations()),
             client: client.clone(),
             namespace: cluster_store::namespace(settings, client),
             seconds: settings
@@ -86,10 +96,11 @@ impl Writer {
             true => json!({UNSHARDED_LABEL: "", GROUP_LABEL: ""}),
             false => json!({UNSHARDED_LABEL: ""}),
         };
+        let annotations = (self.annotations)();
         let lease = Patch::Apply(json!({
             "apiVersion": "coordination.k8s.io/v1",
             "kind": "Lease",
-            "metadata": {"name": name, "labels": labels},
+            "metadata": {"name": name, "labels": labels, "annotations": annotations},
             "spec": {"holderIdentity": holder.unwrap_or_default(), "leaseDurationSeconds": self.seconds, "renewTime": MicroTime(jiff::Timestamp::now())},
         }));
         let params = PatchParams::apply("configurator").force();

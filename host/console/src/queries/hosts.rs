@@ -4,9 +4,12 @@ use std::time::Duration;
 
 use axum::http::{StatusCode, header};
 use configurator_core::evidence::{Doubt, Evidence, Report, Role, SeenLease, Server};
+use configurator_core::request::ObjectRef;
 use configurator_host::objects::describe_error;
 use configurator_host::resource::Configurator;
-use configurator_host::shards::leases::{GROUP_LABEL, UNSHARDED_LABEL, profile_of, shard_of};
+use configurator_host::shards::leases::{
+    GROUP_LABEL, UNSHARDED_LABEL, UNWATCHED, UNWRITTEN, profile_of, shard_of,
+};
 use jiff::Timestamp;
 use jiff::fmt::rfc2822::DateTimeParser;
 use k8s_openapi::api::coordination::v1::Lease;
@@ -128,6 +131,15 @@ fn seen(lease: &Lease, now: Timestamp) -> SeenLease {
     SeenLease {
         group: (lease.namespace().unwrap_or_default(), group),
         role,
+        unwritten: lease
+            .annotations()
+            .get(UNWRITTEN)
+            .cloned()
+            .unwrap_or_default(),
+        is_unwatched: lease
+            .annotations()
+            .get(UNWATCHED)
+            .is_some_and(|value| value == "true"),
         holder: spec.holder_identity.filter(|holder| !holder.is_empty()),
         // A time in the distant future is no evidence either.
         age: renewed.map_or(Duration::MAX, |time| {
@@ -153,6 +165,10 @@ pub fn report<'a>(
     let is_named = (observed_generation.is_some() || !hosts.is_empty())
         && metadata.deletion_timestamp.is_none();
     Report {
+        key: metadata.name.clone().map(|name| ObjectRef {
+            namespace: metadata.namespace.clone().unwrap_or_default(),
+            name,
+        }),
         hosts: is_named.then_some(hosts),
         generation: metadata.generation,
         observed_generation,
@@ -162,14 +178,17 @@ pub fn report<'a>(
 /// Returns the reasons to distrust what the hosts of a Configurator have written. `None` stands for one that the user cannot see.
 #[must_use]
 pub fn doubts(evidence: &Evidence, configurator: Option<&Configurator>) -> Vec<Doubt> {
-    let report = configurator.and_then(|configurator| {
-        let status = configurator.status.as_ref()?;
-        let hosts = status.hosts.iter().map(|host| host.name.as_str());
-        Some(report(
+    let report = configurator.map(|configurator| {
+        let status = configurator.status.as_ref();
+        let hosts = status
+            .into_iter()
+            .flat_map(|status| &status.hosts)
+            .map(|host| host.name.as_str());
+        report(
             &configurator.metadata,
-            status.observed_generation,
+            status.and_then(|status| status.observed_generation),
             hosts.collect(),
-        ))
+        )
     });
     evidence.doubts(&report.unwrap_or_default())
 }
@@ -179,6 +198,8 @@ pub fn doubts(evidence: &Evidence, configurator: Option<&Configurator>) -> Vec<D
 pub const fn reason(doubt: &Doubt) -> &'static str {
     match doubt {
         Doubt::NoHost | Doubt::OnlyOtherHosts => "NoHost",
+        Doubt::Unwatched => "ConfiguratorsNotWatched",
+        Doubt::Unwritten => "StatusNotWritten",
         Doubt::UnheldShards(..) => "ShardsWithoutHolder",
         Doubt::Outdated => "StatusOutdated",
         Doubt::Unreadable(_) | Doubt::NoLease => "HostsUnknown",
@@ -190,6 +211,8 @@ pub const fn reason(doubt: &Doubt) -> &'static str {
 pub fn message(doubt: &Doubt) -> String {
     match doubt {
         Doubt::NoHost => "no host is alive, or none can renew its Lease; check the hosts' Pods, logs and permissions".to_owned(),
+        Doubt::Unwatched => "a host cannot watch the Configurators, so it misses their changes; check the hosts' logs and permissions".to_owned(),
+        Doubt::Unwritten => "a host cannot write the status, so it may be wrong; check the hosts' logs, and apply the output of `configurator rbac`".to_owned(),
         Doubt::OnlyOtherHosts => "no host runs this Configurator, although other hosts are alive; check the Pods and the scope of its hosts".to_owned(),
         Doubt::UnheldShards(unheld, total) => format!("{unheld} of {total} shards have no holder, so their objects wait; check the hosts' logs"),
         Doubt::Outdated => "the status is older than the spec, and does not reflect the latest change yet".to_owned(),

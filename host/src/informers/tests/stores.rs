@@ -229,3 +229,20 @@ async fn a_share_of_the_budget_leaves_as_much_free_as_it_uses() {
         running.push(observed);
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_change_of_roles_ends_the_pause_after_a_denial() {
+    let (fixture, budget) = (Fixture::new().await, Budget::new(1 << 20));
+    fixture.cut(Some(Fault::Status(403)));
+    let observed = Observed::new(&fixture, subject(None), &budget);
+    sleep(Duration::from_secs(1000)).await;
+    // Wait for the start of a pause.
+    let opened = fixture.opened.load(Ordering::Relaxed);
+    while fixture.opened.load(Ordering::Relaxed) == opened {
+        sleep(Duration::from_secs(1)).await;
+    }
+    fixture.cut(None);
+    fixture.watches.revocations.rbac_changes.notify("default");
+    sleep(Duration::from_secs(30)).await;
+    assert_eq!(observed.informer.state(), SyncState::Synced);
+}

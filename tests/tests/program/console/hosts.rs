@@ -110,11 +110,15 @@ async fn a_stopped_host_without_shards_is_reported() -> Result<()> {
 
 /// Responds like an API server in the year 2001. The first segment of the URL selects the Leases.
 fn respond(url: &str) -> Option<Vec<u8>> {
+    let annotations = json!({
+        "configurator.dev/unwritten": if url.contains("/unwritten/") { "app" } else { "shop/app" },
+        "configurator.dev/unwatched": url.contains("/unwatched/").to_string(),
+    });
     // The host's clock is wrong too.
     let lease = |name: &str, time: &str| {
         let written = json!({"time": format!("2001-01-01T{time}Z"), "fieldsV1": {"f:spec": {"f:renewTime": {}}}});
         json!({
-            "metadata": {"name": name, "labels": {"configurator.dev/ring": "g"}, "managedFields": [written]},
+            "metadata": {"name": name, "labels": {"configurator.dev/ring": "g"}, "annotations": annotations, "managedFields": [written]},
             "spec": {"holderIdentity": "a", "leaseDurationSeconds": 15, "renewTime": "1999-01-01T00:00:00.000000Z"},
         })
     };
@@ -158,6 +162,12 @@ fn health_needs_readable_leases_and_only_the_clock_of_the_server() -> Result<()>
         ("admin", "True Running", ""),
         ("local", "True Running", ""),
         ("expired", "Unknown ShardsWithoutHolder", "1 of 1 shards"),
+        ("unwritten", "Unknown StatusNotWritten", "cannot write"),
+        (
+            "unwatched",
+            "Unknown ConfiguratorsNotWatched",
+            "cannot watch",
+        ),
         ("tenant", "Unknown HostsUnknown", "you may not list leases"),
     ] {
         sandbox.write_kubeconfig(&format!("{}/{case}", server.trim_end_matches('/')))?;

@@ -28,6 +28,7 @@ enum Damage {
 }
 
 const HOST: &str = "configurator";
+const STATUS: &str = "configurators/status";
 const ACCOUNT: &str = "configurator-default";
 
 /// The damage, the words of the command and of the console, and the alert with its reason.
@@ -38,7 +39,7 @@ const FORBIDDEN: &str = "ServiceAccountForbidden";
 
 /// CI runs the first rows.
 #[rustfmt::skip]
-const ROWS: [Row; 19] = [
+const ROWS: [Row; 21] = [
     (Rule(ACCOUNT, "widgets"),         "may not list widgets",           "Blocked",           FORBIDDEN),
     (Rule(ACCOUNT, "serviceaccounts"), "serviceaccounts",                "PermissionsDenied", ""),
     (PolicyRule("secrets"),            "resources: [secrets]",           "Blocked",           "PolicyDenied"),
@@ -46,6 +47,7 @@ const ROWS: [Row; 19] = [
     (Rule(ACCOUNT, "patch"),           "may not patch widgets",          "Blocked",           FORBIDDEN),
     (Rule(ACCOUNT, "parameters"),      "may not get secrets parameters", "Blocked",           FORBIDDEN),
     (Rule(ACCOUNT, "login"),           "may not get secrets login",      "Blocked",           FORBIDDEN),
+    (Rule(ACCOUNT, "configmaps"),      "neither watch nor list members", "PermissionsDenied", ""),
     (Role,                             "may not get secrets",            "Blocked",           FORBIDDEN),
     (Rule(HOST, "impersonate"),        "cannot act as",                  "Blocked",           "CannotImpersonate"),
     (PolicyRule("widgets"),            "resources: [widgets]",           "Blocked",           "WatchNotAllowed"),
@@ -55,6 +57,7 @@ const ROWS: [Row; 19] = [
     (StateKey,                         "state-key",                      "StateKeyAtRisk",    ""),
     (Certificate,                      "tls.crt is not valid for",       "WebhookBroken",     "CertificateInvalid"),
     (Configuration,                    "MutatingWebhookConfiguration",   "WebhookBroken",     "RegistrationFailed"),
+    (Rule(HOST, STATUS),               "a host cannot write the status", "HostImpaired",      "StatusNotWritten"),
     (Rule(HOST, "leases"),             NO_HOST,                          "HostImpaired",      "LeasesForbidden"),
     (Token,                            NO_HOST,                          "ApiUnavailable",    "Unauthorized"),
     (Hosts,                            NO_HOST,                          "Down",              ""),
@@ -91,7 +94,28 @@ async fn check_row(
     installation.until_silent(&alert)?;
     installation.damage(damage).await?;
     for tenant in TENANTS {
+        if let Rule(_, STATUS) = damage {
+            // A further object changes the status.
+            installation
+                .create(tenant, "uncounted")
+                .map_err(anyhow::Error::msg)?;
+        }
         installation.until_named(tenant, words, &alert).await?;
+    }
+    if let Rule(_, STATUS) = damage {
+        let doctor = installation.doctor();
+        let unready = "broken/widgets: not ready (RunningPrevious)";
+        assert!(
+            doctor.contains(words) && doctor.contains(unready),
+            "{doctor}"
+        );
+    }
+    if let Rule(_, "configmaps") = damage {
+        installation.until_sets_are_ready(false)?;
+        installation.mend(damage).await?;
+        installation.until_sets_are_ready(true)?;
+        assert_eq!(installation.members(), members);
+        return Ok(());
     }
 
     let name = format!("widget-{index}");

@@ -232,6 +232,19 @@ impl Installation {
         })
     }
 
+    /// Waits until all sets are ready, or until none is.
+    pub fn until_sets_are_ready(&self, expected: bool) -> Result<()> {
+        let read = || self.kubectl("get objectsets -A -o jsonpath={.items[*].status.state}");
+        until("the state of the sets", WAIT_TIMEOUT, || {
+            let is_reached = read()
+                .trim()
+                .split(' ')
+                .all(|state| (state == "Ready") == expected);
+            anyhow::Ok(is_reached.then_some(()))
+        })
+        .with_context(read)
+    }
+
     fn until_working(&self) -> Result<()> {
         for tenant in TENANTS {
             self.until_status(tenant, "Ready=True:Running")?;
@@ -278,6 +291,16 @@ impl Installation {
             r#"ALERTS{{{alert}, configurator_namespace=~"{tenant}|"}}"#
         ))?;
         self.check_secrecy()
+    }
+
+    /// Returns the output of `doctor`.
+    pub fn doctor(&self) -> String {
+        let doctor = Program::new("doctor").arg("--kubeconfig");
+        let output = doctor
+            .arg(&self.cluster.info.kubernetes.kubeconfig)
+            .output()
+            .unwrap();
+        String::from_utf8_lossy(&output.stdout).into_owned()
     }
 
     pub fn check_secrecy(&self) -> Result<()> {
