@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use futures::{StreamExt as _, stream};
-use http::{Request, Response};
+use http::{Method, Request, Response};
 use http_body_util::{BodyStream, StreamBody};
 use kube::Client;
 use kube::client::Body;
@@ -104,6 +104,10 @@ impl Connection {
     }
 
     async fn send(&self, request: Request<Body>) -> kube::Result<Response<Body>> {
+        // The access reviews of a revocable watch use this client too.
+        if request.method() != Method::GET {
+            return self.client.send(request).await;
+        }
         let is_watch = parameter(&request, "watch=").is_some();
         let is_resumed = is_watch && parameter(&request, "sendInitialEvents=").is_none();
         let version = parameter(&request, "resourceVersion=").filter(|_| is_resumed);

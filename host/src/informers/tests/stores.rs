@@ -242,7 +242,10 @@ async fn a_change_of_roles_ends_the_pause_after_a_denial() {
         sleep(Duration::from_secs(1)).await;
     }
     fixture.cut(None);
-    fixture.watches.revocations.rbac_changes.notify("default");
-    sleep(Duration::from_secs(30)).await;
-    assert_eq!(observed.informer.state(), SyncState::Synced);
+    // The second change finds the watch open, and must leave it synced.
+    for _ in 0..2 {
+        fixture.watches.revocations.rbac_changes.notify("default");
+        sleep(Duration::from_secs(30)).await;
+        assert_eq!(observed.informer.state(), SyncState::Synced);
+    }
 }
