@@ -38,7 +38,10 @@ pub fn reduce(object: &Document, api_version: &str, kind: &str) -> Option<Docume
 pub fn client(client: Client) -> Client {
     let namespace = client.default_namespace().to_owned();
     let send = tower::service_fn(move |mut request: Request<Body>| {
-        prefer(&mut request);
+        // The verdict of an access review is in its status.
+        if request.method() != http::Method::POST {
+            prefer(&mut request);
+        }
         let client = client.clone();
         async move { client.send(request).await }
     });
