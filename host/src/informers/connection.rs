@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use futures::{StreamExt as _, stream};
-use http::{Request, Response};
+use http::{Method, Request, Response};
 use http_body_util::{BodyStream, StreamBody};
 use kube::Client;
 use kube::client::Body;
@@ -39,6 +39,20 @@ pub(crate) fn relisting_after_denial<K: Send + 'static>(
     open: impl Fn(Client) -> Events<K> + Send + 'static,
 ) -> Events<K> {
     observed(client, open, Arc::new(|_: Progress| ()))
+}
+
+/// Works like [`relisting_after_denial`], and calls `on_accepted` whenever the server accepts a watch request.
+pub(crate) fn reporting_acceptance<K: Send + 'static>(
+    client: Client,
+    open: impl Fn(Client) -> Events<K> + Send + 'static,
+    on_accepted: impl Fn() + Send + Sync + 'static,
+) -> Events<K> {
+    let observer = move |progress: Progress| {
+        if let Progress::Accepted(_) = progress {
+            on_accepted();
+        }
+    };
+    observed(client, open, Arc::new(observer))
 }
 
 type Observer = Arc<dyn Fn(Progress) + Send + Sync>;
@@ -90,6 +104,10 @@ impl Connection {
     }
 
     async fn send(&self, request: Request<Body>) -> kube::Result<Response<Body>> {
+        // The access reviews of a revocable watch use this client too.
+        if request.method() != Method::GET {
+            return self.client.send(request).await;
+        }
         let is_watch = parameter(&request, "watch=").is_some();
         let is_resumed = is_watch && parameter(&request, "sendInitialEvents=").is_none();
         let version = parameter(&request, "resourceVersion=").filter(|_| is_resumed);
