@@ -2,50 +2,94 @@
 //!
 //! `original` is the list in the request, `base` is the same list as the handler's type represents it, and `changed` is the result.
 
+pub(super) mod item;
+pub(super) mod moves;
+
 use std::collections::{HashMap, HashSet};
 use std::hash::Hash;
 
 use serde_json::Value;
 
-use crate::objects::hash;
+use self::item::{Item, has_unseen, key};
 
-/// The fields that identify an item.
-const KEYS: [&str; 3] = ["name", "key", "id"];
 /// The number of unmatched items up to which each is compared with all others. It keeps the work linear.
 const MAX_COMPARED: usize = 64;
+
+/// Returns the index in `original` of each item of `base`, because a type may sort a list. Returns `None` if that is uncertain.
+pub(super) fn origins(original: &[Value], base: &[Value]) -> Option<Vec<usize>> {
+    if original.len() != base.len() {
+        return None;
+    }
+    let mut lists = Lists {
+        before: original.iter().zip(original).map(Item::new).collect(),
+        after: base.iter().zip(base).map(Item::new).collect(),
+    };
+    if lists
+        .before
+        .iter()
+        .zip(&lists.after)
+        .all(|(whole, seen)| seen.fields.is_subset(&whole.fields))
+    {
+        return Some((0..base.len()).collect());
+    }
+    lists.pair_keys();
+    lists.pair_unique(
+        |whole, seen| seen.fields.is_subset(&whole.fields),
+        |_, _| true,
+    );
+    // The type has filled in or normalized values of the remaining items.
+    lists.pair_in_place(|_, _| true, |_| true);
+    lists.pair_unique(|_, _| true, |_, _| true);
+    lists.after.iter().map(|item| item.partner).collect()
+}
 
 /// Returns the index in `base` of each item of `changed`, or `None` for a new item. Fails with the index of an item that has unseen fields,
 /// if the handler may have changed it as well as replaced it.
 pub(super) fn sources(
-    original: &[Value],
+    original: &[&Value],
     base: &[Value],
     changed: &[Value],
 ) -> Result<Vec<Option<usize>>, usize> {
     let mut lists = Lists {
-        before: base.iter().zip(original).map(Item::new).collect(),
+        before: base
+            .iter()
+            .zip(original.iter().copied())
+            .map(Item::new)
+            .collect(),
         after: changed.iter().zip(changed).map(Item::new).collect(),
     };
-    let mut counts = HashMap::<u64, usize>::new();
-    for field in lists.before.iter().flat_map(|item| &item.fields) {
-        *counts.entry(*field).or_default() += 1;
-    }
+    let marks = unique(lists.before.iter().flat_map(|item| &item.marks));
+    let words = unique(lists.before.iter().flat_map(|item| &item.words));
     lists.pair_groups(
         |item| Some(item.visible),
         |before, after| before.len() == after,
     );
-    lists.pair_groups(
-        |item| key(item.visible),
-        |before, after| before.len() == 1 && after == 1,
+    lists.pair_keys();
+    lists.pair_unique(
+        |old, new| !old.fields.is_empty() && old.fields.is_subset(&new.fields),
+        |_, _| true,
     );
-    lists.pair_unique(|old, new| !old.fields.is_empty() && old.fields.is_subset(&new.fields));
-    lists.pair_unique(|old, new| {
-        old.may_become(new)
-            && old
-                .fields
-                .intersection(&new.fields)
-                .any(|field| counts.get(field) == Some(&1))
-    });
-    lists.pair_in_place(Item::may_become);
+    lists.pair_unique(
+        |old, new| {
+            old.may_become(new)
+                && old
+                    .marks
+                    .intersection(&new.marks)
+                    .any(|mark| marks.contains(mark))
+        },
+        |_, _| true,
+    );
+    lists.pair_unique(
+        |old, new| {
+            old.may_become(new)
+                && old
+                    .words
+                    .intersection(&new.words)
+                    .any(|word| words.contains(word))
+        },
+        |old, new| old.words.is_subset(&new.words),
+    );
+    lists.pair_in_place(Item::may_become, |old| has_unseen(old.whole, old.visible));
     // It does not matter which of several identical items the handler has removed or copied.
     lists.pair_groups(
         |item| Some(item.visible),
@@ -55,43 +99,8 @@ pub(super) fn sources(
         return Err(index);
     }
     // This keeps the zero values of the handler's type out of the object.
-    lists.pair_in_place(|old, _| !has_unseen(old.whole, old.visible));
+    lists.pair_in_place(|old, _| !has_unseen(old.whole, old.visible), |_| false);
     Ok(lists.after.iter().map(|item| item.partner).collect())
-}
-
-struct Item<'a> {
-    visible: &'a Value,
-    whole: &'a Value,
-    /// The hashes of the visible fields that are set, each with its path.
-    fields: HashSet<u64>,
-    /// The index in the other list.
-    partner: Option<usize>,
-}
-
-impl<'a> Item<'a> {
-    fn new((visible, whole): (&'a Value, &'a Value)) -> Self {
-        let mut fields = HashSet::new();
-        collect_fields(visible, 0, &mut fields);
-        Self {
-            visible,
-            whole,
-            fields,
-            partner: None,
-        }
-    }
-
-    /// Returns whether `new` looks like an edit of this item rather than like its replacement.
-    fn may_become(&self, new: &Self) -> bool {
-        let kept = self.fields.intersection(&new.fields).count();
-        let overwritten = self.fields.len() - kept;
-        match (key(self.visible), key(new.visible)) {
-            (Some(old), Some(new)) if old == new => true,
-            (Some(("name", _)), Some(("name", _))) => overwritten == 1 && kept > 0,
-            // A handler that cannot see the key cannot create an item.
-            (None, None) => overwritten <= kept.max(1) || key(self.whole).is_some(),
-            _ => overwritten == 0,
-        }
-    }
 }
 
 struct Lists<'a> {
@@ -134,8 +143,19 @@ impl<'a> Lists<'a> {
         }
     }
 
-    /// Pairs the items that fit each other and no third one.
-    fn pair_unique(&mut self, fits: impl Fn(&Item<'a>, &Item<'a>) -> bool) {
+    fn pair_keys(&mut self) {
+        self.pair_groups(
+            |item| key(item.visible),
+            |before, after| before.len() == 1 && after == 1,
+        );
+    }
+
+    /// Pairs the items that fit each other and no third one, if `accepts` agrees.
+    fn pair_unique(
+        &mut self,
+        fits: impl Fn(&Item<'a>, &Item<'a>) -> bool,
+        accepts: impl Fn(&Item<'a>, &Item<'a>) -> bool,
+    ) {
         let [before, after] =
             [&self.before, &self.after].map(|list| Vec::from_iter(unpaired(list)));
         if before.len().max(after.len()) > MAX_COMPARED {
@@ -144,13 +164,18 @@ impl<'a> Lists<'a> {
         let pairs = Vec::from_iter(before.iter().filter_map(|(from, old)| {
             let (to, new) = only(after.iter().filter(|(_, new)| fits(old, new)))?;
             only(before.iter().filter(|(_, old)| fits(old, new)))?;
-            Some((*from, *to))
+            accepts(old, new).then_some((*from, *to))
         }));
         self.pair(pairs);
     }
 
-    /// Pairs the items between the same neighbors by position, if their number is the same or the handler has appended others.
-    fn pair_in_place(&mut self, fits: impl Fn(&Item<'a>, &Item<'a>) -> bool) {
+    /// Pairs the items between the same neighbors by position, if their number is the same or the handler has appended others. If one of
+    /// them `needs_certainty`, no other pairing may be as plausible.
+    fn pair_in_place(
+        &mut self,
+        fits: impl Fn(&Item<'a>, &Item<'a>) -> bool,
+        needs_certainty: impl Fn(&Item<'a>) -> bool,
+    ) {
         if !self.is_in_order() {
             return;
         }
@@ -160,6 +185,7 @@ impl<'a> Lists<'a> {
             let is_appended = before.len() < after.len() && to + after.len() == self.after.len();
             if (before.len() == after.len() || is_appended)
                 && before.iter().zip(after).all(|(old, new)| fits(old, new))
+                && !(before.iter().any(&needs_certainty) && has_rival(before, after))
             {
                 pairs.extend((from..from + before.len()).zip(to..));
             }
@@ -202,6 +228,44 @@ impl<'a> Lists<'a> {
     }
 }
 
+/// Returns whether two items fit better in each other's place, or an overwritten item may as well be one of those that seem appended.
+fn has_rival<'a>(before: &[Item<'a>], after: &[Item<'a>]) -> bool {
+    let shared = |old: &Item<'a>, new: &Item<'a>| old.words.intersection(&new.words).count();
+    let pairs = Vec::from_iter(
+        before
+            .iter()
+            .zip(after)
+            .map(|(old, new)| (old, new, shared(old, new))),
+    );
+    pairs.iter().enumerate().any(|(index, &(old, new, score))| {
+        let mut later = pairs.iter().skip(index + 1).take(MAX_COMPARED);
+        let is_swapped = later.any(|&(other_old, other_new, other_score)| {
+            shared(old, other_new) + shared(other_old, new) > score + other_score
+        });
+        let mut appended = after.iter().skip(before.len()).take(MAX_COMPARED);
+        let is_shifted = !old.fields.is_subset(&new.fields)
+            && appended.any(|other| {
+                old.may_become(other)
+                    && (shared(old, other) >= score
+                        || old
+                            .words
+                            .intersection(&other.words)
+                            .any(|word| !new.words.contains(word)))
+            });
+        is_swapped || is_shifted
+    })
+}
+
+/// Returns the hashes that occur once.
+fn unique<'a>(hashes: impl Iterator<Item = &'a u64>) -> HashSet<u64> {
+    let mut counts = HashMap::<u64, usize>::new();
+    for hash in hashes {
+        *counts.entry(*hash).or_default() += 1;
+    }
+    counts.retain(|_, count| *count == 1);
+    counts.into_keys().collect()
+}
+
 fn unpaired<'l, 'a>(list: &'l [Item<'a>]) -> impl Iterator<Item = (usize, &'l Item<'a>)> {
     list.iter()
         .enumerate()
@@ -215,51 +279,6 @@ fn gaps<'l, 'a>(list: &'l [Item<'a>]) -> impl Iterator<Item = &'l [Item<'a>]> {
 
 fn only<T>(mut all: impl Iterator<Item = T>) -> Option<T> {
     all.next().filter(|_| all.next().is_none())
-}
-
-fn key(item: &Value) -> Option<(&'static str, &Value)> {
-    KEYS.into_iter()
-        .find_map(|name| Some((name, item.get(name).filter(|value| !is_zero(value))?)))
-}
-
-/// Returns whether a type may have written this value for an absent field.
-fn is_zero(value: &Value) -> bool {
-    value.is_null()
-        || value.as_bool() == Some(false)
-        || value.as_i64() == Some(0)
-        || value.as_str() == Some("")
-}
-
-fn collect_fields(value: &Value, path: u64, fields: &mut HashSet<u64>) {
-    match value {
-        Value::Object(object) => {
-            for (name, value) in object {
-                collect_fields(value, hash((path, name)), fields);
-            }
-        }
-        Value::Array(items) => {
-            for item in items {
-                collect_fields(item, path, fields);
-            }
-        }
-        _ => fields.extend((!is_zero(value)).then(|| hash((path, value)))),
-    }
-}
-
-fn has_unseen(whole: &Value, visible: &Value) -> bool {
-    let is_unseen = |whole: &Value, visible: Option<&Value>| {
-        visible.map_or(!whole.is_null(), |visible| has_unseen(whole, visible))
-    };
-    match whole {
-        Value::Object(fields) => fields
-            .iter()
-            .any(|(name, value)| is_unseen(value, visible.get(name))),
-        Value::Array(items) => items
-            .iter()
-            .enumerate()
-            .any(|(index, item)| is_unseen(item, visible.get(index))),
-        _ => false,
-    }
 }
 
 #[cfg(test)]

@@ -5,6 +5,8 @@ use std::collections::HashSet;
 use serde_json::{Map, Value};
 
 use super::list_items;
+use super::list_items::item::{has_unseen, key};
+use super::list_items::moves::Moves;
 use crate::objects::text;
 
 /// The fields that a defaulting handler must not change.
@@ -26,7 +28,7 @@ pub(super) fn defaulted(
     changed: Value,
 ) -> Result<Value, String> {
     let object = match base {
-        Some(base) => merge(original, base, &changed).map_err(|path| {
+        Some(base) => merge_object(original, base, &changed).map_err(|path| {
             format!("the value at {path} has fields that the defaulting handler's type lacks, and its change could lose them or move them to another item; add them to the type, or keep a field that identifies the item")
         })?,
         None => changed,
@@ -43,7 +45,18 @@ pub(super) fn defaulted(
 }
 
 /// Fails with the path of a value whose unseen fields have no certain place.
-fn merge(original: &Value, base: &Value, changed: &Value) -> Result<Value, String> {
+fn merge_object(original: &Value, base: &Value, changed: &Value) -> Result<Value, String> {
+    let mut moves = Moves::default();
+    let merged = merge(original, base, changed, &mut moves)?;
+    moves.first(original).map_or(Ok(merged), Err)
+}
+
+fn merge<'a>(
+    original: &'a Value,
+    base: &'a Value,
+    changed: &'a Value,
+    moves: &mut Moves<'a>,
+) -> Result<Value, String> {
     match (original, base, changed) {
         _ if base == changed => Ok(original.clone()),
         // A type may omit a struct in which it sees no field.
@@ -51,6 +64,11 @@ fn merge(original: &Value, base: &Value, changed: &Value) -> Result<Value, Strin
         | (Value::Object(_), Value::Null, Value::Object(changed)) => {
             let mut merged = original.as_object().cloned().unwrap_or_default();
             merged.retain(|name, _| changed.contains_key(name) || base.get(name).is_none());
+            for (name, visible) in base.as_object().into_iter().flatten() {
+                if !changed.contains_key(name) {
+                    moves.remove(original.get(name).unwrap_or(&Value::Null), visible);
+                }
+            }
             for (name, value) in changed
                 .iter()
                 .filter(|(name, value)| base.get(*name) != Some(*value))
@@ -58,39 +76,77 @@ fn merge(original: &Value, base: &Value, changed: &Value) -> Result<Value, Strin
                 let [original, base] =
                     [original.get(name), base.get(name)].map(|field| field.unwrap_or(&Value::Null));
                 let value =
-                    merge(original, base, value).map_err(|path| format!("/{name}{path}"))?;
+                    merge(original, base, value, moves).map_err(|path| format!("/{name}{path}"))?;
                 merged.insert(name.clone(), value);
             }
             Ok(Value::Object(merged))
         }
         (Value::Array(original), Value::Array(base), Value::Array(changed)) => {
-            merge_list(original, base, changed)
+            merge_list(original, base, changed, moves)
         }
-        _ => Ok(changed.clone()),
+        _ => {
+            moves.remove(original, base);
+            moves.add(changed);
+            Ok(changed.clone())
+        }
     }
 }
 
-fn merge_list(original: &[Value], base: &[Value], changed: &[Value]) -> Result<Value, String> {
+fn merge_list<'a>(
+    original: &'a [Value],
+    base: &'a [Value],
+    changed: &'a [Value],
+    moves: &mut Moves<'a>,
+) -> Result<Value, String> {
     let seen: HashSet<_> = base.iter().collect();
-    if original.iter().all(|item| seen.contains(item)) {
-        return Ok(changed.into());
-    }
-    if original.len() != base.len() {
-        // The type skips items, so only an append is certain.
+    let keys: HashSet<_> = base.iter().filter_map(key).collect();
+    let is_new =
+        |item: &'a Value| !seen.contains(item) && key(item).is_none_or(|key| !keys.contains(&key));
+    let sees_all = original.iter().all(|item| seen.contains(item));
+    let origins = if sees_all {
+        None
+    } else {
+        list_items::origins(original, base)
+    };
+    let Some(origins) = origins else {
+        for item in changed {
+            if is_new(item) {
+                moves.add(item);
+            }
+        }
+        let hides_nothing = original.len() == base.len()
+            && !original
+                .iter()
+                .zip(base)
+                .any(|(whole, visible)| has_unseen(whole, visible));
+        if sees_all || hides_nothing {
+            return Ok(changed.into());
+        }
+        // The type skips or reorders items, so only an append is certain.
         let appended = changed.strip_prefix(base).ok_or_else(String::new)?;
         return Ok([original, appended].concat().into());
-    }
-    let sources =
-        list_items::sources(original, base, changed).map_err(|index| format!("/{index}"))?;
-    let items = changed.iter().zip(sources).map(|(item, source)| {
-        match source.and_then(|index| Some((index, original.get(index)?, base.get(index)?))) {
-            Some((index, original, base)) => {
-                merge(original, base, item).map_err(|path| format!("/{index}{path}"))
-            }
-            None => Ok(item.clone()),
+    };
+    let original = Vec::from_iter(origins.iter().filter_map(|index| original.get(*index)));
+    let path_of = |index: usize| format!("/{}", origins.get(index).copied().unwrap_or(index));
+    let sources = list_items::sources(&original, base, changed).map_err(path_of)?;
+    let mut remaining = Vec::from_iter(original.into_iter().zip(base).map(Some));
+    let mut items = Vec::new();
+    for (item, source) in changed.iter().zip(sources) {
+        let source = source.and_then(|index| Some((index, remaining.get_mut(index)?.take()?)));
+        // An item without unseen fields is also paired with its replacement.
+        if source.is_none_or(|(_, (whole, visible))| !has_unseen(whole, visible) && is_new(item)) {
+            moves.add(item);
         }
-    });
-    items.collect()
+        items.push(match source {
+            Some((index, (whole, visible))) => merge(whole, visible, item, moves)
+                .map_err(|path| format!("{}{path}", path_of(index)))?,
+            None => item.clone(),
+        });
+    }
+    for (whole, visible) in remaining.into_iter().flatten() {
+        moves.remove_item(whole, visible);
+    }
+    Ok(items.into())
 }
 
 /// Completes a converted object. Of the metadata, a conversion can change only the labels and annotations.

@@ -33,7 +33,13 @@ fn unseen_fields_stay_with_their_items() {
         "[{port: 53, x: 1}] => [{name: metrics, port: 90}, {name: main, port: 53, x: 1}]",
         "[{name: '', port: 53, x: 1}] => [{name: main, port: 53, x: 1}, {name: metrics, port: 90}]",
         "[{port: 53, x: 1}, {port: 53, x: 2}] => [{name: a, port: 53, x: 1}, {name: b, port: 53, x: 2}, {port: 90}]",
-        "[{port: 53, x: 1}] => [{port: 54, x: 1}, {port: 90}]",
+        "[{port: 53, x: 1}] => [{port: 53, x: 1}, {port: 90}]",
+        "[{port: 53, x: 1}, {port: 80, x: 2}] => [{port: 54, x: 1}, {port: 81, x: 2}]",
+        "[{image: web, x: 1}] => [{image: proxy}, {image: m/web, x: 1}]",
+        "[{image: web/1, x: 1}] => [{image: web/2, x: 1}, {image: proxy}]",
+        "[{host: B, x: 2}, {host: A, x: 1}] => [{host: a, x: 1}, {host: b, x: 2}]",
+        "[{name: a, pull: Always, x: 1}] => [{name: team-a, pull: Always, x: 1}]",
+        "{a: [{name: m, x: 1}, {name: o}], b: []} => {a: [], b: [{name: o}]}",
         "[{image: a, x: 1}, {image: b, x: 2}] => [{image: m/a, x: 1}, {image: m/b, x: 2}]",
         "[{x: 1}, {pull: Always, x: 2}] => [{pull: Always, x: 1}, {pull: Always, x: 2}]",
         "[{x: 1}, {x: 2}] => [{seconds: 5, x: 1}, {x: 2}]",
@@ -56,6 +62,20 @@ fn unseen_fields_stay_with_their_items() {
 #[test]
 fn a_change_fails_if_unseen_fields_could_be_lost_or_moved() {
     for (case, path) in [
+        ("[{port: 53, x: 1}] => [{port: 54}, {port: 90}]", "/0"),
+        (
+            "[{image: b/1, x: 2}, {image: a/1, x: 1}] => [{image: a/2}, {image: b/2}]",
+            "/0",
+        ),
+        (
+            "[{name: debug, pull: Always, x: 1}] => [{name: proxy, pull: Always}]",
+            "/0",
+        ),
+        (
+            "{a: [{name: m, x: 1}], b: []} => {a: [], b: [{name: m}]}",
+            "/a/0",
+        ),
+        ("{a: [{port: 1, x: 1}]} => {b: [{port: 1, new: 1}]}", "/a/0"),
         ("[{name: a, port: 1, x: 1}] => [{name: b, port: 2}]", "/0"),
         ("[{port: 53, x: 1}] => [{name: metrics, port: 90}]", "/0"),
         (
@@ -72,6 +92,21 @@ fn a_change_fails_if_unseen_fields_could_be_lost_or_moved() {
         let [original, intended] = parse(case);
         let error = merged(&original, &intended).expect_err(case);
         assert!(error.contains(&format!(" {path} ")), "{case}: {error}");
+    }
+}
+
+#[test]
+fn a_type_may_sort_a_list() {
+    for field in ["name", "host"] {
+        let original = json!([{field: "b", "x": 2}, {field: "a", "x": 1}]);
+        let base = json!([{field: "a"}, {field: "b"}]);
+        let intended = json!([{field: "a", "new": 1, "x": 1}, {field: "b", "x": 2}]);
+        assert_eq!(
+            defaulted(&original, Some(&base), visible(&intended)),
+            Ok(intended)
+        );
+        let normalized = json!([{field: "A"}, {field: "B"}]);
+        assert!(defaulted(&original, Some(&normalized), json!([{field: "A"}])).is_err());
     }
 }
 
@@ -112,7 +147,7 @@ fn edits(depth: u32) -> BoxedStrategy<(Value, Value, bool)> {
                     1 => item["name"] = json!(format!("item-{id}")),
                     2 => item["weight"] = json!(2),
                     3 => continue,
-                    4 => item = json!({"name": format!("new-{id}"), "port": id, "weight": 1}),
+                    4 => item = json!({"name": format!("new-{id}"), "port": id + 100, "weight": 1}),
                     _ => {}
                 }
                 intended.push((is_sorted.then_some(rank), item));
