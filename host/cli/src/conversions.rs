@@ -117,7 +117,7 @@ async fn gather(client: &Client) -> Result<(Vec<Value>, Vec<Value>)> {
 pub async fn stranded(client: &Client, without_host: &[String]) -> Result<Vec<String>> {
     let (definitions, configurators) = gather(client).await?;
     let messages = definitions.iter().filter_map(|definition| {
-        let missing = match configurators.iter().find(|found| converts(found, definition)) {
+        let missing = match converter(definition, &configurators) {
             None => "ClusterConfigurator",
             Some(found) if without_host.iter().any(|name| name == text(found, "/metadata/name")) => "host",
             Some(_) => return None,
@@ -160,10 +160,11 @@ async fn list(client: &Client, output: OutputArgs) -> Result<()> {
 }
 
 fn row(definition: &Value, configurators: &[Value]) -> Row<4> {
-    let declared = configurators
-        .iter()
-        .find(|configurator| converts(configurator, definition));
-    let (state, configurator) = match (declared, stanza::converter(definition)) {
+    let (state, configurator) = match (
+        converter(definition, configurators),
+        stanza::converter(definition),
+    ) {
+        (Some(found), Some(called)) if !converts(found, definition) => ("Previous", called),
         (Some(_), Some(called)) => ("Declared", called),
         (Some(declared), None) => ("Waiting", text(declared, "/metadata/name").to_owned()),
         (None, called) => ("Stranded", called.unwrap_or_default()),
@@ -206,6 +207,22 @@ async fn find(
         found.extend(page.iter().map(|object| json!(object)).filter(&is_wanted));
     }
     Ok(found)
+}
+
+/// Returns the ClusterConfigurator that declares a CRD's conversion, or else the one that the CRD calls, if an earlier generation of it runs.
+fn converter<'a>(definition: &Value, configurators: &'a [Value]) -> Option<&'a Value> {
+    let declared = configurators
+        .iter()
+        .find(|found| converts(found, definition));
+    declared.or_else(|| {
+        let called = stanza::converter(definition)?;
+        configurators.iter().find(|found| {
+            text(found, "/metadata/name") == called
+                && items(found, "/status/conditions")
+                    .iter()
+                    .any(|condition| text(condition, "/reason") == "RunningPrevious")
+        })
+    })
 }
 
 fn converts(configurator: &Value, definition: &Value) -> bool {

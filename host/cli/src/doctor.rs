@@ -176,7 +176,8 @@ async fn check_cluster(client: &Client, host_namespace: &str) -> bool {
     is_healthy
 }
 
-/// Fails if a Configurator or a conversion lacks a host. Only warns about missing evidence, and about a status that a host may be about to write.
+/// Fails if a Configurator or a conversion lacks a host, or if webhooks are broken. Only warns about missing evidence, and
+/// about a status that a host may be about to write.
 async fn check_hosts(client: &Client, host_namespace: &str) -> bool {
     let mut found = Vec::new();
     let kinds = [
@@ -223,6 +224,18 @@ async fn check_hosts(client: &Client, host_namespace: &str) -> bool {
         match is_fatal(doubt) {
             true => is_healthy = report("hosts", Err(anyhow!(line))),
             false => report_optional("hosts", Err(anyhow!(line))),
+        }
+    }
+    for object in &found {
+        for condition in objects::items(&object.data, "/status/conditions") {
+            let [name, status, reason, message] = ["/type", "/status", "/reason", "/message"]
+                .map(|field| objects::text(condition, field));
+            if name == "WebhooksReady" && status == "False" {
+                is_healthy = report(
+                    "webhooks",
+                    Err(anyhow!("{}: {reason}: {message}", key_of(object))),
+                );
+            }
         }
     }
     match with_timeout(crate::conversions::stranded(client, &without_host)).await {

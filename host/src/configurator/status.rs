@@ -74,6 +74,8 @@ pub struct ObservedState {
     pub has_volatile_keys: bool,
     /// The reason and the message, while the cluster may not call the webhooks.
     pub unregistered: Option<(&'static str, String)>,
+    /// The reason and the message, while a refusal leaves all declared webhooks without handlers.
+    pub unserved: Option<(&'static str, String)>,
     /// The reason and the message, while a replacement of the converted CRD would lose fields or go unnoticed.
     pub unguarded_conversion: Option<(&'static str, String)>,
     /// True if the Configurator is being deleted.

@@ -125,5 +125,5 @@ define! {
     WebhookCertificateExpiry: Gauge "webhook_certificate_expiry_timestamp_seconds" []
         "Unix time at which the certificate for webhooks, or its CA, expires.";
     WebhookBroken: Gauge "webhook_broken" ["reason"]
-        "1 while the cluster may be unable to call the webhooks, by reason: `CertificateInvalid`, `RegistrationFailed`.";
+        "1 while the cluster may be unable to call the webhooks, by reason: `CertificateInvalid`, `RegistrationFailed`, `WritesFail`, `WritesUnchecked`.";
 }

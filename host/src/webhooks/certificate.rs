@@ -41,14 +41,12 @@ struct Loaded {
 impl Certificate {
     /// Uses the certificate in a Secret for new connections, and returns its flaw. A flawed certificate never replaces a valid one. It
     /// does serve as the first one, so that the host registers its webhooks and writes do not pass unchecked.
-    pub(super) fn load(
-        &self,
-        data: &Data,
-        server_name: &str,
-        now: Timestamp,
-    ) -> Result<Option<Flaw>, BoxError> {
-        let config = Arc::new(server_config(data, "tls")?);
-        let chain = chain(data)?;
+    pub(super) fn load(&self, data: &Data, server_name: &str, now: Timestamp) -> Option<Flaw> {
+        let config = server_config(data, "tls").map_err(|error| error.to_string());
+        let (config, chain) = match (config, chain(data)) {
+            (Ok(config), Ok(chain)) => (Arc::new(config), chain),
+            (Err(error), _) | (_, Err(error)) => return Some(Flaw::Unusable(error)),
+        };
         let flaw = chain.check(server_name, now).err();
         self.0.send_modify(|loaded| {
             if flaw.is_none() || loaded.as_ref().is_none_or(|earlier| !earlier.is_valid) {
@@ -60,7 +58,7 @@ impl Certificate {
                 });
             }
         });
-        Ok(flaw)
+        flaw
     }
 
     /// Checks the presented certificate again, because it may have expired.
@@ -149,7 +147,8 @@ fn server_config(data: &Data, stem: &str) -> Result<ServerConfig, BoxError> {
     Ok(builder
         .with_safe_default_protocol_versions()?
         .with_no_client_auth()
-        .with_single_cert(chain, key)?)
+        .with_single_cert(chain, key)
+        .map_err(|error| format!("{stem}.key does not fit {stem}.crt ({error})"))?)
 }
 
 /// Returns the new data of the host's own Secret, or `None` if no rotation is due.
@@ -256,13 +255,20 @@ mod tests {
         let load = |data: &Data| {
             Certificate::default().load(data, "a", Timestamp::from_millis(0).after(DAY * 20_001))
         };
-        assert!(load(&renamed).is_err());
-        assert_eq!(load(&on_day(&renamed, "a", 1).unwrap()).unwrap(), None);
+        assert!(matches!(load(&renamed), Some(Flaw::Unusable(_))));
+        renamed.insert("tls.key".to_owned(), first["tls.key"].clone());
+        assert!(
+            load(&renamed)
+                .unwrap()
+                .to_string()
+                .starts_with("tls.key does not fit")
+        );
+        assert_eq!(load(&on_day(&renamed, "a", 1).unwrap()), None);
 
         let mut untrusted = first;
         untrusted.insert("ca.crt".to_owned(), renamed["next.crt"].clone());
-        assert_eq!(load(&untrusted).unwrap(), Some(Flaw::Untrusted));
-        assert_eq!(load(&on_day(&untrusted, "a", 1).unwrap()).unwrap(), None);
+        assert_eq!(load(&untrusted), Some(Flaw::Untrusted));
+        assert_eq!(load(&on_day(&untrusted, "a", 1).unwrap()), None);
     }
 
     #[test]
@@ -273,10 +279,7 @@ mod tests {
         let certificate = Certificate::default();
         for (name, is_usable) in [("other", false), ("a", true), ("other", true)] {
             let data = rotated(&Data::new(), name, now).unwrap().unwrap();
-            assert_eq!(
-                certificate.load(&data, "a", now).unwrap().is_none(),
-                name == "a"
-            );
+            assert_eq!(certificate.load(&data, "a", now).is_none(), name == "a");
             assert_eq!(certificate.usable().now_or_never().is_some(), is_usable);
         }
         let expiry = now.after(VALIDITY);

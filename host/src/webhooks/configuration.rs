@@ -4,6 +4,7 @@ use configurator_core::request::ObjectRef;
 use serde_json::{Value, json};
 
 use super::handlers::Hook;
+use super::registration::Kept;
 use super::registry::Entries;
 use super::route::Route;
 use super::{WebhookOptions, matching};
@@ -28,21 +29,28 @@ pub(super) fn client_config(options: &WebhookOptions, bundle: &str, route: &Rout
 }
 
 /// Returns the `webhooks` of a configuration. A Configurator whose module is not loaded keeps its `current` webhook, so that a restart does
-/// not turn validation off.
+/// not turn validation off. From then on, the copy in `kept` applies.
 pub(super) fn admission(
     options: &WebhookOptions,
     bundle: &str,
     hook: Hook,
     entries: &Entries,
     current: &[Value],
+    kept: &mut Kept,
 ) -> Vec<Value> {
     let mut excluded = options.exclude_namespaces.clone();
     excluded.push(options.namespace.clone());
     let webhooks = entries.iter().filter_map(|(key, entry)| {
-        let spec = hook.admission(entry.effective())?;
+        let spec = hook.admission(entry.effective()).filter(|_| entry.has(hook))?;
+        let route = Route::new(hook, &entry.declared);
         let name = webhook_name(key);
         let mut webhook = match &entry.handlers {
-            None => current.iter().find(|webhook| objects::text(webhook, "/name") == name)?.clone(),
+            None => {
+                let found = || current.iter().find(|webhook| objects::text(webhook, "/name") == name);
+                let webhook = kept.get(&route).cloned().or_else(|| found().cloned())?;
+                kept.insert(route.clone(), webhook.clone());
+                webhook
+            }
             Some(handlers) => json!({
                 "name": name,
                 "admissionReviewVersions": ["v1"],
@@ -63,7 +71,7 @@ pub(super) fn admission(
             }),
         };
         let fields = webhook.as_object_mut()?;
-        fields.insert("clientConfig".to_owned(), client_config(options, bundle, &Route::new(hook, &entry.declared)));
+        fields.insert("clientConfig".to_owned(), client_config(options, bundle, &route));
         if hook == Hook::Default {
             fields.insert("reinvocationPolicy".to_owned(), json!("Never"));
         }

@@ -7,11 +7,11 @@ use std::task::Poll;
 use configurator_core::time::Timestamp;
 use futures::StreamExt as _;
 use kube::ResourceExt as _;
-use kube::api::{Api, DynamicObject, Patch, PatchParams};
+use kube::api::{Api, DynamicObject, GroupVersionKind, Patch, PatchParams};
 use kube::runtime::watcher::Event;
 use serde_json::{Value, json};
 
-use super::handlers::{Hook, WebhookHandlers};
+use super::handlers::Hook;
 use super::registrar::{RESYNC_INTERVAL, RETRY_DELAY, Registrar};
 use super::registration::Registration;
 use super::registry::Entries;
@@ -20,6 +20,7 @@ use super::{WebhookOptions, configuration, stanza};
 use crate::events::{HostEvent, Publisher, Subject};
 use crate::informers::{Events, Watch};
 use crate::objects::{self, text};
+use crate::resource;
 
 /// The number of writes in quick succession after which the host slows down. Each one closes all watches of the kind.
 const MAX_REWRITES: u32 = 10;
@@ -33,8 +34,72 @@ pub(super) struct Conversions {
     seed: u64,
 }
 
+/// A generation that declares a conversion.
+struct Converter {
+    declared: Arc<resource::Configurator>,
+    kind: GroupVersionKind,
+    /// `None` until the module has loaded.
+    plural: Option<String>,
+}
+
+impl Converter {
+    /// Returns the converter of each kind.
+    fn all(registrar: &Registrar, entries: &Entries) -> Vec<Self> {
+        let mut all = Vec::<Self>::new();
+        for (key, entry) in entries.iter().filter(|(key, _)| key.namespace.is_empty()) {
+            let loaded = entry.handlers.as_ref().filter(|_| entry.has(Hook::Convert));
+            let declared = loaded.map_or(&entry.declared, |handlers| &handlers.declared);
+            if Hook::Convert.handler(declared).is_some()
+                && let Some(kind) = declared.spec.watch.group_version_kind()
+                && registrar
+                    .registry
+                    .converter(&kind.group, &kind.kind)
+                    .is_none_or(|oldest| oldest.declared.key() == *key)
+                && !all.iter().any(|other| other.converts(&kind))
+            {
+                all.push(Self {
+                    declared: declared.clone(),
+                    kind,
+                    plural: loaded.map(|handlers| handlers.watched.plural.clone()),
+                });
+            }
+        }
+        all
+    }
+
+    async fn definition_name(
+        &self,
+        registrar: &Registrar,
+        known: Option<String>,
+    ) -> Result<String, String> {
+        let plural = match (&self.plural, known) {
+            (Some(plural), _) => plural.clone(),
+            (None, Some(name)) => return Ok(name),
+            (None, None) => {
+                let found = kube::discovery::pinned_kind(&registrar.client, &self.kind).await;
+                let (served, _) = found.map_err(|error| {
+                    format!(
+                        "cannot look up the converted kind {}; the host retries: {}",
+                        self.kind.kind,
+                        objects::describe_error(&error)
+                    )
+                })?;
+                served.plural
+            }
+        };
+        Ok(format!("{plural}.{}", self.kind.group))
+    }
+
+    fn converts(&self, kind: &GroupVersionKind) -> bool {
+        self.kind.group == kind.group && self.kind.kind == kind.kind
+    }
+}
+
 struct Followed {
-    handlers: Arc<WebhookHandlers>,
+    declared: Arc<resource::Configurator>,
+    kind: GroupVersionKind,
+    /// True once the definition has called the hosts.
+    was_registered: bool,
     /// `None` after a denial, until the next resync.
     events: Option<Events<DynamicObject>>,
     opened_at: Timestamp,
@@ -89,23 +154,41 @@ impl Conversions {
         is_writer: bool,
         pass: &mut Registration,
     ) {
-        self.follow(registrar, entries);
+        let converters = Converter::all(registrar, entries);
+        for converter in &converters {
+            let known = self
+                .followed
+                .iter()
+                .find(|(_, followed)| converter.converts(&followed.kind))
+                .map(|(name, _)| name.clone());
+            match converter.definition_name(registrar, known).await {
+                Ok(name) => self.follow(registrar, &name, converter),
+                Err(error) => pass.unloaded_errors.push(error),
+            }
+        }
         let api = registrar.api(Hook::Convert);
         let mut ended = Vec::new();
         for (name, followed) in &mut self.followed {
-            let handlers = followed.handlers.clone();
-            let (key, watch) = (&handlers.configurator.key, &handlers.configurator.watch);
+            let declared = followed.declared.clone();
+            let key = &declared.key();
             let publish = |reason: &str, message: String| {
                 tracing::warn!(configurator = %key, "{message}");
-                let subject =
-                    Subject::configurator(key, &handlers.declared.uid().unwrap_or_default());
+                let subject = Subject::configurator(key, &declared.uid().unwrap_or_default());
                 self.publisher
                     .publish(HostEvent::warning(subject, reason, message));
             };
-            let Some(converter) = registrar.registry.converter(&watch.group, &watch.kind) else {
+            let Some(converter) = converters
+                .iter()
+                .find(|converter| converter.converts(&followed.kind))
+            else {
                 // The permission to read it may have gone with the Configurator.
                 let found = objects::get_json::<Value>(&api, name).await;
                 if is_writer
+                    && followed.was_registered
+                    && registrar
+                        .registry
+                        .converter(&followed.kind.group, &followed.kind.kind)
+                        .is_none()
                     && !found
                         .is_ok_and(|found| found.as_ref().and_then(stanza::converter).is_none())
                 {
@@ -114,26 +197,39 @@ impl Conversions {
                 ended.push(name.clone());
                 continue;
             };
-            // A successor registers itself when it has loaded.
-            if converter.declared.uid() != handlers.declared.uid() {
-                continue;
-            }
+            let is_loaded = converter.plural.is_some();
             let webhook = configuration::webhook_name(key);
-            let route = Route::new(Hook::Convert, &handlers.declared);
+            let route = Route::new(Hook::Convert, &declared);
             let client = configuration::client_config(&registrar.options, bundle, &route);
-            let found = match followed.repair(registrar, name, &client, is_writer).await {
-                Ok(found) => found,
+            let found = match followed
+                .repair(registrar, name, &client, is_writer, is_loaded)
+                .await
+            {
+                Ok(Some(found)) => found,
+                Ok(None) => continue,
+                Err(error) if !is_loaded => {
+                    pass.unloaded_errors.push(error);
+                    continue;
+                }
                 Err(error) => {
                     pass.refused.insert(webhook, error);
                     continue;
                 }
             };
-            if !is_writer && stanza::converter(&found).is_some() && !stanza::calls(&found, &client)
+            followed.was_registered = true;
+            pass.blocking
+                .entry(Hook::Convert)
+                .or_default()
+                .insert(webhook.clone());
+            if is_loaded
+                && !is_writer
+                && stanza::converter(&found).is_some()
+                && !stanza::calls(&found, &client)
             {
                 pass.pending.insert(webhook.clone());
             }
             let is_guarded = stanza::is_guarded(&found);
-            if is_guarded && stanza::converter(&found).is_none() {
+            if is_loaded && is_guarded && stanza::converter(&found).is_none() {
                 publish("ConversionReset", reset(name, &registrar.options));
             }
             let warning = warning(
@@ -155,56 +251,55 @@ impl Conversions {
         self.followed.retain(|name, _| !ended.contains(name));
     }
 
-    /// Opens the missing watches.
-    fn follow(&mut self, registrar: &Registrar, entries: &Entries) {
+    /// Opens the watch of a definition, unless it is open.
+    fn follow(&mut self, registrar: &Registrar, name: &str, converter: &Converter) {
         let now = registrar.clock.now();
-        let converting = entries.values().filter(|entry| entry.has(Hook::Convert));
-        for handlers in converting.filter_map(|entry| entry.handlers.as_ref()) {
-            let watch = &handlers.configurator.watch;
-            let oldest = registrar.registry.converter(&watch.group, &watch.kind);
-            if oldest.is_none_or(|oldest| oldest.declared.key() != handlers.configurator.key) {
-                continue;
-            }
-            let name = format!("{}.{}", handlers.watched.plural, watch.group);
-            let open = || {
-                Watch::new(registrar.api(Hook::Convert))
-                    .fields(&objects::name_selector(&name))
-                    .events(self.seed)
-            };
-            let followed = self
-                .followed
-                .entry(name.clone())
-                .or_insert_with(|| Followed {
-                    handlers: handlers.clone(),
-                    events: Some(open()),
-                    opened_at: now,
-                    is_watch_denied: false,
-                    rewrites: 0,
-                    written_at: now,
-                    reported: None,
-                });
-            followed.handlers = handlers.clone();
-            if followed.events.is_none() && now.since(followed.opened_at) >= RESYNC_INTERVAL {
-                followed.events = Some(open());
-                followed.opened_at = now;
-            }
+        let open = || {
+            Watch::new(registrar.api(Hook::Convert))
+                .fields(&objects::name_selector(name))
+                .events(self.seed)
+        };
+        let followed = self
+            .followed
+            .entry(name.to_owned())
+            .or_insert_with(|| Followed {
+                declared: converter.declared.clone(),
+                kind: converter.kind.clone(),
+                was_registered: false,
+                events: Some(open()),
+                opened_at: now,
+                is_watch_denied: false,
+                rewrites: 0,
+                written_at: now,
+                reported: None,
+            });
+        followed.declared = converter.declared.clone();
+        followed.kind = converter.kind.clone();
+        if followed.events.is_none() && now.since(followed.opened_at) >= RESYNC_INTERVAL {
+            followed.events = Some(open());
+            followed.opened_at = now;
         }
     }
 }
 
 impl Followed {
-    /// Makes the definition call the hosts, and returns it as it was before.
+    /// Makes the definition call the hosts, and returns it as it was before. Returns `None` if it calls another program, which keeps
+    /// converting until the module has loaded.
     async fn repair(
         &mut self,
         registrar: &Registrar,
         name: &str,
         client: &Value,
         is_writer: bool,
-    ) -> Result<Value, String> {
+        is_loaded: bool,
+    ) -> Result<Option<Value>, String> {
         let api = registrar.api(Hook::Convert);
         let found = read(&api, name).await?;
+        if !is_loaded && !self.was_registered && stanza::calls_another_program(&found) {
+            return Ok(None);
+        }
         if stanza::next_change(&found, client).is_none() {
-            return Ok(found);
+            return Ok(Some(found));
         }
         // Any replica repairs a definition that calls no host, because no replica may be the writer. Otherwise, it only looks for an error.
         if !is_writer && stanza::converter(&found).is_some() {
@@ -216,7 +311,9 @@ impl Followed {
                     &Patch::Merge(conversion),
                 )
                 .await;
-            return tried.map(|_| found).map_err(|error| describe(name, &error));
+            return tried
+                .map(|_| Some(found))
+                .map_err(|error| describe(name, &error));
         }
         let now = registrar.clock.now();
         let pause = now.since(self.written_at);
@@ -234,7 +331,7 @@ impl Followed {
             0
         };
         self.written_at = now;
-        Ok(found)
+        Ok(Some(found))
     }
 }
 

@@ -39,7 +39,7 @@ const MAX_MESSAGE: usize = 4096;
 const MAX_WARNINGS: usize = 32;
 
 /// The type of a webhook.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Hook {
     Default,
     Validate,

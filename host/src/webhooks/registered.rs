@@ -13,7 +13,8 @@ use super::registrar::kind_of;
 use crate::objects::{self, items, text};
 
 impl Webhooks {
-    /// Returns the group and the plural of each resource that has an admission webhook of this Configurator.
+    /// Returns the group and the plural of each resource that has an admission webhook of this Configurator, or whose webhook the
+    /// host would restore.
     pub(crate) async fn registered_resources(
         &self,
         client: &Client,
@@ -29,8 +30,10 @@ impl Webhooks {
             let configuration: Value = objects::get_json(&api, &registrar.options.name)
                 .await?
                 .unwrap_or_default();
+            let registration = registrar.registration.borrow();
             let own = items(&configuration, "/webhooks")
                 .iter()
+                .chain(registration.kept.values())
                 .filter(|webhook| text(webhook, "/name") == name);
             let rules = own.flat_map(|webhook| items(webhook, "/rules"));
             resources.extend(rules.map(|rule| {

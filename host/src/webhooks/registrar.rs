@@ -45,7 +45,7 @@ pub(super) struct Registrar {
     pub(super) registry: Registry,
     pub(super) certificate: Certificate,
     pub(super) registration: watch::Sender<Registration>,
-    client: Client,
+    pub(super) client: Client,
     pub(super) clock: SharedClock,
 }
 
@@ -148,7 +148,7 @@ impl Registrar {
         conversions: &mut Conversions,
     ) -> Registration {
         let entries = self.registry.0.borrow().entries.clone();
-        let mut pass = Registration::new(&entries);
+        let mut pass = Registration::new(&entries, &self.registration.borrow());
         self.check_certificate(&mut pass).await;
         let Some(bundle) = self.certificate.bundle().now_or_never() else {
             return pass;
@@ -198,7 +198,7 @@ impl Registrar {
             self.secret_name(),
         );
         if self.options.certificate_secret.is_some() {
-            return load(&api.get(&name).await?.data.unwrap_or_default());
+            return Ok(load(&api.get(&name).await?.data.unwrap_or_default()));
         }
         let mut secret = api.get_opt(&name).await?.unwrap_or_default();
         let data = secret.data.take().unwrap_or_default();
@@ -207,7 +207,7 @@ impl Registrar {
         let Some(rotated) =
             certificate::rotated(&data, &self.options.server_name(), self.clock.now())?
         else {
-            return loaded;
+            return Ok(loaded);
         };
         secret.data = Some(rotated);
         let written = match secret.metadata.name.replace(name.clone()) {
@@ -219,7 +219,7 @@ impl Registrar {
             Err(error) if Race::of(&error, "secrets").is_some() => api.get(&name).await?,
             written => written?,
         };
-        load(&secret.data.unwrap_or_default())
+        Ok(load(&secret.data.unwrap_or_default()))
     }
 
     async fn sync_admission(
@@ -249,7 +249,19 @@ impl Registrar {
             last_seen.deleted_at.get_or_insert(now);
         }
         let current = objects::items(&object.data, "/webhooks");
-        let webhooks = configuration::admission(&self.options, bundle, hook, entries, current);
+        pass.observe(hook, current);
+        // The writer may have loaded the module, or seen a denial.
+        if exists && !is_writer {
+            pass.kept.retain(|route, _| route.hook != hook);
+        }
+        let webhooks = configuration::admission(
+            &self.options,
+            bundle,
+            hook,
+            entries,
+            current,
+            &mut pass.kept,
+        );
         if !webhooks.is_empty()
             && last_seen
                 .deleted_at

@@ -9,12 +9,17 @@ use kube::api::{Api, DynamicObject, ObjectMeta, Patch, PatchParams, PostParams};
 use serde_json::{Value, json};
 
 use super::configuration::webhook_name;
+use super::handlers::Hook;
 use super::registry::Entries;
+use super::route::Route;
 use crate::objects::{self, items};
 use crate::resource;
 
 /// The annotation without which AKS adds selectors to each webhook, which the hosts would remove again.
 const AKS_OPT_OUT: &str = "admissions.enforcer/disabled";
+
+/// The admission webhooks of the Configurators without a loaded module, as the host found them.
+pub(super) type Kept = BTreeMap<Route, Value>;
 
 /// The outcome of one pass of the registrar.
 #[derive(Default, PartialEq, Eq)]
@@ -32,10 +37,23 @@ pub(crate) struct Registration {
     pub(crate) certificate_expiry: Option<Timestamp>,
     /// The reasons and messages of the warnings about conversions, by the name of the webhook.
     pub(super) unguarded: BTreeMap<String, (&'static str, String)>,
+    /// The errors of conversions without a loaded module. They do not affect the generation that runs.
+    pub(super) unloaded_errors: Vec<String>,
+    pub(super) kept: Kept,
+    /// The names of the registered webhooks whose failure refuses a write. A type is absent if the pass could not read it.
+    pub(super) blocking: BTreeMap<Hook, BTreeSet<String>>,
 }
 
 impl Registration {
-    pub(super) fn new(entries: &Entries) -> Self {
+    pub(super) fn new(entries: &Entries, last: &Self) -> Self {
+        let mut kept = last.kept.clone();
+        kept.retain(|route, _| {
+            entries.get(&route.key).is_some_and(|entry| {
+                entry.handlers.is_none()
+                    && entry.has(route.hook)
+                    && Route::new(route.hook, &entry.declared) == *route
+            })
+        });
         let loaded = entries.values().filter_map(|entry| entry.handlers.as_ref());
         let generations = loaded.map(|handlers| {
             (
@@ -45,6 +63,7 @@ impl Registration {
         });
         Self {
             generations: generations.collect(),
+            kept,
             ..Self::default()
         }
     }
@@ -82,6 +101,46 @@ impl Registration {
             })
     }
 
+    /// Returns the reason and the message for a Configurator of whose webhooks the host serves none.
+    pub(crate) fn unserved(
+        &self,
+        declared: &resource::Configurator,
+    ) -> Option<(&'static str, String)> {
+        let name = webhook_name(&declared.key());
+        let (mut reason, mut effects) = ("WritesFail", Vec::new());
+        for hook in Hook::ALL
+            .into_iter()
+            .filter(|hook| hook.handler(declared).is_some())
+        {
+            let blocks = self.blocking.get(&hook).map(|names| names.contains(&name));
+            let effect = match (hook, blocks) {
+                (Hook::Convert, Some(true)) => "requests for other versions fail",
+                (Hook::Convert, _) => "writes can lose fields unless the CRD names a webhook",
+                (_, Some(true)) => "writes fail",
+                (_, Some(false)) => "writes pass unchecked",
+                (_, None) => "writes pass unchecked unless another host has registered it",
+            };
+            effects.push(format!("without {}, {effect}", hook.name()));
+            if blocks != Some(true) {
+                reason = "WritesUnchecked";
+            }
+        }
+        let message = format!(
+            "the host serves none of spec.webhooks: {}",
+            effects.join("; ")
+        );
+        (!effects.is_empty()).then_some((reason, message))
+    }
+
+    /// Notes the webhooks that a configuration has.
+    pub(super) fn observe(&mut self, hook: Hook, current: &[Value]) {
+        let blocking = current
+            .iter()
+            .filter(|webhook| objects::text(webhook, "/failurePolicy") == "Fail");
+        let names = blocking.map(|webhook| objects::text(webhook, "/name").to_owned());
+        self.blocking.insert(hook, names.collect());
+    }
+
     pub(crate) fn unguarded_conversion(
         &self,
         declared: &resource::Configurator,
@@ -94,6 +153,7 @@ impl Registration {
             .iter()
             .chain(&self.invalid_certificate)
             .chain(self.refused.values())
+            .chain(&self.unloaded_errors)
     }
 
     /// Notes the `wanted` webhooks that a configuration lacks. Ignores the selectors, because some clusters rewrite them.

@@ -22,6 +22,8 @@ pub(crate) struct Entry {
     /// The newest generation. The handlers may belong to an earlier one.
     pub(crate) declared: Arc<resource::Configurator>,
     pub(crate) is_loading: bool,
+    /// True if a denial has left only the conversion, without which writes would lose fields.
+    pub(crate) is_denied: bool,
     pub(crate) handlers: Option<Arc<WebhookHandlers>>,
     pub(crate) series: Series,
 }
@@ -35,7 +37,11 @@ impl Entry {
     }
 
     pub(super) fn has(&self, hook: Hook) -> bool {
-        hook.handler(self.effective()).is_some()
+        self.allows(hook) && hook.handler(self.effective()).is_some()
+    }
+
+    fn allows(&self, hook: Hook) -> bool {
+        !self.is_denied || hook == Hook::Convert
     }
 
     fn is_same(&self, other: &Self) -> bool {
@@ -43,6 +49,7 @@ impl Entry {
             (
                 Arc::as_ptr(&entry.declared),
                 entry.is_loading,
+                entry.is_denied,
                 entry.handlers.as_ref().map(Arc::as_ptr),
             )
         };
@@ -120,7 +127,7 @@ impl Registry {
         });
     }
 
-    /// Returns the oldest ClusterConfigurator that converts a kind.
+    /// Returns the oldest ClusterConfigurator that converts a kind. A denied one comes last.
     pub(crate) fn converter(&self, group: &str, kind: &str) -> Option<Entry> {
         let state = self.0.borrow();
         let cluster_wide = state
@@ -134,7 +141,12 @@ impl Registry {
                 && watched.is_some_and(|watched| watched.group == group && watched.kind == kind)
         });
         converters
-            .min_by_key(|entry| entry.declared.metadata.creation_timestamp.clone())
+            .min_by_key(|entry| {
+                (
+                    entry.is_denied,
+                    entry.declared.metadata.creation_timestamp.clone(),
+                )
+            })
             .cloned()
     }
 
@@ -144,7 +156,7 @@ impl Registry {
         let unloaded = state
             .entries
             .values()
-            .filter(|entry| entry.handlers.is_none());
+            .filter(|entry| entry.handlers.is_none() && !entry.is_denied);
         unloaded.map(|entry| entry.declared.clone()).collect()
     }
 
@@ -182,7 +194,9 @@ impl Registry {
                 Some(Ok(entry.handlers.clone()))
             }
             Some(entry) if entry.is_loading => None,
-            Some(entry) if hook.handler(&entry.declared).is_some() => Some(Err(not_running(key))),
+            Some(entry) if entry.allows(hook) && hook.handler(&entry.declared).is_some() => {
+                Some(Err(not_running(key)))
+            }
             _ => state.removed.contains(route).then_some(Ok(None)),
         })
         .await

@@ -10,7 +10,7 @@ use super::handlers::Hook;
 use crate::resource;
 
 /// One webhook of one Configurator.
-#[derive(PartialEq, Eq)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Route {
     pub(super) hook: Hook,
     pub(super) key: ObjectRef,

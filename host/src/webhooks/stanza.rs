@@ -83,6 +83,12 @@ pub(super) fn calls(definition: &Value, client: &Value) -> bool {
     definition.pointer(CLIENT) == Some(client)
 }
 
+pub(super) fn calls_another_program(definition: &Value) -> bool {
+    definition.pointer(CLIENT).is_some()
+        && !has_placeholder(definition)
+        && converter(definition).is_none()
+}
+
 /// Recognizes a host's entry of `managedFields` by its fields, because its name depends on the program.
 fn is_host(manager: &Value) -> bool {
     let conversion = manager.pointer("/fieldsV1/f:spec/f:conversion");

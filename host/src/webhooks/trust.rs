@@ -17,6 +17,8 @@ pub(super) enum Flaw {
     NotYetValid(Timestamp),
     #[error("tls.crt is not a server certificate that ca.crt has signed")]
     Untrusted,
+    #[error("{0}")]
+    Unusable(String),
 }
 
 /// The certificates that the host presents, and those that it publishes as the `caBundle`.

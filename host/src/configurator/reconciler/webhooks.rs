@@ -7,7 +7,7 @@ use configurator_core::configurator::Configurator;
 use configurator_core::handler::Accepts;
 use configurator_core::request::KubernetesVerb;
 use configurator_guest::module::Module;
-use tokio::sync::Semaphore;
+use tokio::sync::{Semaphore, watch};
 
 use super::Reconciler;
 use super::account::check_permissions;
@@ -21,6 +21,7 @@ use crate::resource;
 use crate::tenancy::policies::NamespacePolicy;
 use crate::webhooks::Webhooks;
 use crate::webhooks::handlers::{Hook, REVIEW_BYTES, WebhookHandlers};
+use crate::webhooks::registration::Registration;
 use crate::webhooks::registry::Entry;
 
 /// Checks that the host may serve the webhooks, and registers a conversion.
@@ -52,10 +53,12 @@ pub(super) async fn prepare(
         )
     };
     match webhooks.registry.converter(&watch.group, &watch.kind) {
-        Some(other) if other.declared.key() != configurator.key => Err(refusal(format!(
-            "the ClusterConfigurator {} already converts this kind; remove one of the conversions",
-            other.declared.key()
-        ))),
+        Some(other) if other.declared.key() != configurator.key && !other.is_denied => {
+            Err(refusal(format!(
+                "the ClusterConfigurator {} already converts this kind; remove one of the conversions",
+                other.declared.key()
+            )))
+        }
         Some(own) if own.handlers.is_some() => Ok(()),
         _ => webhooks
             .register_conversion(&format!("{}.{}", watched.plural, watch.group), declared)
@@ -196,13 +199,14 @@ impl Reconciler {
         self.publish_webhooks(false);
     }
 
-    /// Copies the state of the served webhooks into the status and the metrics.
+    /// Copies the state of the webhooks into the status and the metrics.
     pub(super) fn observe_webhooks(&mut self) {
+        self.observed.unserved = None;
         let (Some(registration), Some(handlers)) = (&self.inputs.registration, &self.webhooks)
         else {
             self.observed.unregistered = None;
             self.observed.unguarded_conversion = None;
-            return self.series.webhook_health(None, &[]);
+            return self.observe_unserved_webhooks();
         };
         let (registration, declared) = (registration.borrow(), &handlers.declared);
         self.observed.unregistered = registration.obstacle(declared);
@@ -212,6 +216,35 @@ impl Reconciler {
             .map(|(reason, error)| (reason, error.is_some()));
         self.series
             .webhook_health(registration.certificate_expiry, &reasons);
+    }
+
+    /// Reports what happens to writes if a refusal has left the declared webhooks without handlers.
+    fn observe_unserved_webhooks(&mut self) {
+        let declared = self.desired.borrow().clone();
+        if self.webhooks.is_some()
+            || self.observed.refusal.is_none()
+            || self.observed.is_deleting
+            || declared.spec.webhooks.is_none()
+        {
+            return self.series.webhook_health(None, &[]);
+        }
+        self.inputs.registration = self.host.webhooks.as_ref().and_then(Webhooks::registration);
+        let unknown = Registration::default();
+        let known = self
+            .inputs
+            .registration
+            .as_ref()
+            .map(watch::Receiver::borrow);
+        let registration = known.as_deref().unwrap_or(&unknown);
+        self.observed.unserved = registration.unserved(&declared);
+        self.observed.unguarded_conversion = registration.unguarded_conversion(&declared);
+        let reason = self
+            .observed
+            .unserved
+            .as_ref()
+            .map(|(reason, _)| (*reason, true));
+        self.series
+            .webhook_health(registration.certificate_expiry, reason.as_slice());
     }
 
     /// Loads the conversion of a Configurator that was already being deleted when the host started. Removing its finalizers may need it.
@@ -266,13 +299,17 @@ impl Reconciler {
         };
         let declared = self.desired.borrow().clone();
         // The policies may be unknown until the first load has ended.
-        let is_pending = declared.spec.webhooks.is_some()
-            && declared.metadata.deletion_timestamp.is_none()
-            && (self.observed.refusal.is_none() || !self.is_denied_webhooks());
+        let is_unloaded = declared.spec.webhooks.is_some() && self.webhooks.is_none();
+        let is_denied = is_unloaded && self.observed.refusal.is_some() && self.is_denied_webhooks();
         let key = declared.key();
+        let converts = key.namespace.is_empty() && Hook::Convert.handler(&declared).is_some();
+        let is_pending = is_unloaded
+            && declared.metadata.deletion_timestamp.is_none()
+            && (!is_denied || converts);
         let entry = (is_pending || self.webhooks.is_some()).then(|| Entry {
             declared,
-            is_loading,
+            is_loading: is_loading && !is_denied,
+            is_denied,
             handlers: self.webhooks.clone(),
             series: self.series.clone(),
         });

@@ -106,7 +106,8 @@ pub(super) fn of_host(state: &ObservedState) -> Vec<HostCondition> {
             state
                 .unregistered
                 .clone()
-                .filter(|(reason, _)| *reason != "Registering"),
+                .filter(|(reason, _)| *reason != "Registering")
+                .or_else(|| state.unserved.clone()),
         ),
         (CONVERSION_GUARDED, state.unguarded_conversion.clone()),
         (STATE_KEY_INTACT, state.key_risk.clone()),

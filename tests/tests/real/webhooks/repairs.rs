@@ -3,6 +3,7 @@
 use std::net::SocketAddr;
 
 use anyhow::Result;
+use configurator_tests::program::Program;
 use configurator_tests::webhooks::{self, free_address, manifest};
 use configurator_tests::world::apply;
 use serde_json::json;
@@ -69,6 +70,70 @@ async fn a_deleted_or_edited_configuration_is_restored() -> Result<()> {
             &other,
         );
         contains(&written.unwrap_err(), "forbidden")?;
+    }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_host_without_the_module_guards_the_webhooks() -> Result<()> {
+    const OBJECT: &str = "validatingwebhookconfiguration/configurator";
+    let installation = Installation::new("configurator.yaml", "--webhooks").await?;
+    let (cluster, client) = (&installation.cluster, &installation.cluster.client);
+    let printed = |command: &str, arguments: &str| -> Result<String> {
+        let output = Program::new(command)
+            .args(arguments)
+            .arg(&cluster.info.kubernetes.kubeconfig)
+            .output()?;
+        Ok(String::from_utf8(output.stdout)?)
+    };
+    let widget = webhooks::widget("v2", "kube-system", "a", json!({"replicas": 3})).to_string();
+    let convert = || {
+        let admin = &cluster.info.kubernetes.kubeconfig;
+        format!(
+            "{:?}",
+            cluster.kubectl_as(admin, "create --dry-run=server -f -", &widget)
+        )
+    };
+    let valid = manifest("configurator.yaml")?;
+    let mut broken = valid.clone();
+    broken["spec"]["module"]["file"] = json!("missing.wasm");
+    let host = installation.host(installation.address)?.start()?;
+    apply(client, &broken).await?;
+    until_status(client, &broken, "WritesUnchecked").await?;
+    until_contains("is not running", async || Ok(convert())).await?;
+
+    apply(client, &valid).await?;
+    until_status(client, &valid, READY).await?;
+    let mut unconverted = broken.clone();
+    unconverted["spec"]["webhooks"] = json!({"validate": {"handler": "validate"}});
+    apply(client, &unconverted).await?;
+    until_status(client, &unconverted, "RunningPrevious").await?;
+    contains(&printed("conversions", "list --kubeconfig")?, "Previous")?;
+
+    drop(host);
+    apply(client, &broken).await?;
+    cluster.kubectl(
+        r#"patch secret configurator-webhooks -n configurator -p {"data":null}"#,
+        "",
+    );
+    let probes = free_address()?;
+    let _host = installation
+        .host(installation.address)?
+        .env("CONFIGURATOR_METRICS_LISTEN", probes.to_string())
+        .start()?;
+    until_status(client, &broken, "WritesFail").await?;
+    until_metric(probes, &["webhook_broken{", "WritesFail", "} 1"]).await?;
+    contains(&printed("doctor", "--kubeconfig")?, "widgets: WritesFail")?;
+    until_contains("is not running", async || Ok(convert())).await?;
+    for damage in [
+        format!(
+            r#"patch {OBJECT} --type json -p [{{"op":"add","path":"/webhooks/0/failurePolicy","value":"Ignore"}}]"#
+        ),
+        format!("delete {OBJECT}"),
+    ] {
+        cluster.kubectl(&damage, "");
+        let read = format!("get {OBJECT} --ignore-not-found -o jsonpath={{..failurePolicy}}");
+        until_contains("Fail", async || Ok(cluster.kubectl(&read, ""))).await?;
     }
     Ok(())
 }
