@@ -177,7 +177,8 @@ async fn check_cluster(client: &Client, host_namespace: &str) -> bool {
     is_healthy
 }
 
-/// Fails if a Configurator or a conversion lacks a host. Only warns about missing evidence, and about a status that a host may be about to write.
+/// Fails if a Configurator or a conversion lacks a host, or if webhooks are broken. Only warns about missing evidence, and
+/// about a status that a host may be about to write.
 async fn check_hosts(client: &Client, host_namespace: &str) -> bool {
     let mut found = Vec::new();
     let kinds = [
@@ -232,6 +233,18 @@ async fn check_hosts(client: &Client, host_namespace: &str) -> bool {
         }
     }
     warn_about_unready(&found);
+    for object in &found {
+        for condition in objects::items(&object.data, "/status/conditions") {
+            let [name, status, reason, message] = ["/type", "/status", "/reason", "/message"]
+                .map(|field| objects::text(condition, field));
+            if name == "WebhooksReady" && status == "False" {
+                is_healthy = report(
+                    "webhooks",
+                    Err(anyhow!("{}: {reason}: {message}", key_of(object))),
+                );
+            }
+        }
+    }
     match with_timeout(crate::conversions::stranded(client, &without_host)).await {
         Ok(stranded) => {
             for message in stranded {
