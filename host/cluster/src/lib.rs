@@ -25,6 +25,7 @@ mod proxy;
 mod renewal;
 mod retries;
 mod route;
+mod secret_errors;
 mod source;
 mod streamed_lists;
 #[cfg(test)]
@@ -103,13 +104,15 @@ impl From<Client> for Cluster {
         let send = tower::service_fn(move |request: Request<Body>| {
             let client = sender.clone();
             async move {
+                let is_about_secrets = secret_errors::is_about_secrets(request.uri().path());
                 let response = async move { client.send(request).await };
                 // An embedded API handles the request inside this future. Spawning a task lets the requests of one run use all threads.
                 let response = match Handle::current().runtime_flavor() {
                     RuntimeFlavor::CurrentThread => response.await?,
                     _ => AbortOnDropHandle::new(tokio::spawn(response.in_current_span())).await??,
                 };
-                Ok::<_, BoxError>(response.map(Body::boxed_unsync))
+                let response: Response<ResponseBody> = response.map(Body::boxed_unsync);
+                secret_errors::clean(response, is_about_secrets).await
             }
         });
         Self {

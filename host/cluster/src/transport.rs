@@ -9,6 +9,7 @@ use tower::BoxError;
 use crate::connections::ResponseBody;
 use crate::objects::describe_error;
 use crate::renewal::{Cause, Session, Sessions};
+use crate::secret_errors;
 
 pub(crate) async fn send(
     sessions: Sessions,
@@ -43,6 +44,7 @@ async fn send_once(
             .headers_mut()
             .insert(header::AUTHORIZATION, value.clone());
     }
+    let is_about_secrets = secret_errors::is_about_secrets(request.uri().path());
     let response = session.connections.send(request).await;
     if let Err(error) = &response {
         let cause = match session.route.identity.is_some() && may_refuse_certificate(error) {
@@ -51,7 +53,7 @@ async fn send_once(
         };
         drop(sessions.demand(session, cause));
     }
-    response
+    secret_errors::clean(response?, is_about_secrets).await
 }
 
 /// Returns whether the error can mean that a gateway has refused the client's certificate. With TLS 1.3, the refusal follows the client's
