@@ -55,10 +55,30 @@ func (r *RequestResult) missingRule(document JSON) string {
 		isStored := text("metadata", "uid") != "" && text("metadata", "resourceVersion") != ""
 		if version != "" && kind != "" && name != "" && (kind == "Secret" || isStored) {
 			group := version[:max(0, strings.Index(version, "/"))]
-			return fmt.Sprintf("kubernetes: {apiGroups: [%q], resources: [<plural of %s>], names: [%s]", group, kind, name)
+			scope := ""
+			if namespace := text("metadata", "namespace"); namespace != "" {
+				scope = "namespaces: [" + namespace + "], "
+			}
+			return fmt.Sprintf("kubernetes: {apiGroups: [%q], resources: [%s], %snames: [%s]", group, pluralOf(group, kind), scope, name)
 		}
 	}
 	return ""
+}
+
+// Returns the plural of a built-in kind. A CRD may choose any plural.
+func pluralOf(group, kind string) string {
+	word := strings.ToLower(kind)
+	switch {
+	case strings.Contains(group, ".") && !strings.HasSuffix(group, ".k8s.io"):
+		return "<plural of " + kind + ">"
+	case word == "endpoints":
+		return word
+	case strings.HasSuffix(word, "s"):
+		return word + "es"
+	case strings.HasSuffix(word, "y") && !strings.HasSuffix(word, "ay"):
+		return word[:len(word)-1] + "ies"
+	}
+	return word + "s"
 }
 
 func hasOnly(object Value, names ...string) bool {

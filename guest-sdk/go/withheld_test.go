@@ -13,9 +13,9 @@ import (
 
 func TestWithheldContentNamesItsRule(t *testing.T) {
 	for rule, write := range map[string]configurator.Operation{
-		"secretstore: {names: [db], verbs: [get]}":          secretstore.Secret("db").Create(),
-		"configstore: {prefixes: [zone], verbs: [get]}":     configstore.Basic("zone").Put("1"),
-		"[<plural of Secret>], names: [web], verbs: [get]}": kubernetes.Secret.Apply("shop", "web", configurator.JSON("{}")),
+		"secretstore: {names: [db], verbs: [get]}":                   secretstore.Secret("db").Create(),
+		"configstore: {prefixes: [zone], verbs: [get]}":              configstore.Basic("zone").Put("1"),
+		"[secrets], namespaces: [shop], names: [web], verbs: [get]}": kubernetes.Secret.Apply("shop", "web", configurator.JSON("{}")),
 	} {
 		fake := configuratortest.FakeCluster{WriteOnly: true}
 		result, err := fake.Cluster().Send("write", write)

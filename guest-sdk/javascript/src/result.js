@@ -1,6 +1,6 @@
-import { Json, text } from './document.js';
+import { text } from './document.js';
 import { HandlerError } from './error.js';
-import { guardWithheld } from './withheld.js';
+import { guardedJson } from './withheld.js';
 
 /** The response of an HTTP endpoint. */
 export class HttpResponse {
@@ -98,14 +98,14 @@ export class Result {
 
   /** Returns all documents of the response: one for each item of a list. Throws like `succeeded`. */
   get objects() {
-    this.#objects ??= this.objectsJson.map((one) => guardWithheld(this, one.value));
+    this.#objects ??= this.objectsJson.map((one) => one.value);
     return this.#objects;
   }
 
   /** Returns all documents of the response as text. Throws like `succeeded`. */
   get objectsJson() {
     this.succeeded();
-    return this.#result.queryObjects.map((one) => new Json(one));
+    return this.#result.queryObjects.map((one) => guardedJson(this, one));
   }
 
   /** Returns the first document, or `undefined` if the object does not exist. Throws like `succeeded` for any other failure. */

@@ -2,16 +2,29 @@
 
 /** @import { Untyped } from './cluster.js' */
 
+import { Json } from './document.js';
 import { HandlerError } from './error.js';
 
 const IDENTITY = ['name', 'namespace', 'uid', 'resourceVersion'];
+
+/**
+ * Returns a document of a result, whose parsed forms throw at each read of withheld content.
+ * @param {{ name: string, sink: string }} result
+ * @param {string} text
+ */
+export function guardedJson(result, text) {
+  return Object.defineProperties(new Json(text), {
+    value: { get: () => guardWithheld(result, new Json(text).value) },
+    exact: { get: () => guardWithheld(result, new Json(text).exact) },
+  });
+}
 
 /**
  * Makes each read of withheld content throw. Returns the document, whose keys and JSON stay the same.
  * @param {{ name: string, sink: string }} result
  * @param {Untyped} document
  */
-export function guardWithheld({ name, sink }, document) {
+function guardWithheld({ name, sink }, document) {
   const rule = !name.startsWith('read#') && missingRule(sink, document ?? {});
   if (!rule) {
     return document;
@@ -49,7 +62,23 @@ function missingRule(sink, document) {
     Object.keys(document).length === 3 &&
     Object.keys(metadata).every((field) => IDENTITY.includes(field)) &&
     (kind === 'Secret' || (metadata.uid && metadata.resourceVersion));
-  return isIdentity
-    ? `kubernetes: {apiGroups: ["${apiVersion.replace(/\/?[^/]*$/, '')}"], resources: [<plural of ${kind}>], names: [${metadata.name}]`
-    : undefined;
+  if (!isIdentity) {
+    return undefined;
+  }
+  const group = apiVersion.replace(/\/?[^/]*$/, '');
+  const scope = metadata.namespace ? `namespaces: [${metadata.namespace}], ` : '';
+  return `kubernetes: {apiGroups: ["${group}"], resources: [${plural(group, kind)}], ${scope}names: [${metadata.name}]`;
+}
+
+/**
+ * Returns the plural of a built-in kind. A CRD may choose any plural.
+ * @param {string} group
+ * @param {string} kind
+ */
+function plural(group, kind) {
+  if (group.includes('.') && !group.endsWith('.k8s.io')) {
+    return `<plural of ${kind}>`;
+  }
+  const word = kind.toLowerCase();
+  return word === 'endpoints' ? word : `${word.replace(/s$/, 'se').replace(/([^a])y$/, '$1ie')}s`;
 }

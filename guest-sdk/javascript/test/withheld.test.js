@@ -13,7 +13,8 @@ test('withheld content names its rule, and the identity stays readable', () => {
   assert.deepEqual(secret, { name: 'db', version: 1 });
   assert.throws(() => cluster.send('b', new Basic('zone').put('1')).found.value, /configstore: \{prefixes: \[zone\]/);
   const web = cluster.send('c', DEPLOYMENT.apply('shop', 'web', {})).object;
-  assert.throws(() => web.status?.replicas, /apiGroups: \["apps"\], resources: \[<plural of Deployment>\], names: \[web\]/);
+  assert.throws(() => web.status?.replicas, /apiGroups: \["apps"\], resources: \[deployments\], namespaces: \[shop\], names: \[web\]/);
+  assert.throws(() => cluster.send('d', DEPLOYMENT.apply('shop', 'web', {})).objectJson.exact.spec, /withheld/);
   web.spec = {};
   assert.deepEqual([web.metadata.name, web.spec], ['web', {}]);
 });

@@ -43,5 +43,17 @@ def _missing_rule(sink: RequestSink, document: dict[str, Any]) -> str | None:
         required = {"name"} if kind == "Secret" else {"name", "uid", "resourceVersion"}
         if required <= metadata.keys() <= _IDENTITY:
             group = document["apiVersion"].rpartition("/")[0]
-            return f'kubernetes: {{apiGroups: ["{group}"], resources: [<plural of {kind}>], names: [{metadata["name"]}]'
+            scope = f"namespaces: [{metadata['namespace']}], " if metadata.get("namespace") else ""
+            plural = _plural(group, kind)
+            return f'kubernetes: {{apiGroups: ["{group}"], resources: [{plural}], {scope}names: [{metadata["name"]}]'
     return None
+
+
+def _plural(group: str, kind: str) -> str:
+    """Returns the plural of a built-in kind. A CRD may choose any plural."""
+    if "." in group and not group.endswith(".k8s.io"):
+        return f"<plural of {kind}>"
+    word = kind.lower()
+    if word.endswith("s"):
+        return word if word == "endpoints" else word + "es"
+    return word[:-1] + "ies" if word.endswith("y") and not word.endswith("ay") else word + "s"

@@ -12,7 +12,7 @@ class WithheldTest(unittest.TestCase):
         for write, field, rule in [
             (Secret("db").create(), "value", "secretstore: {names: [db], verbs: [get]}"),
             (Basic("zone").put("1"), "value", "configstore: {prefixes: [zone], verbs: [get]}"),
-            (POD.apply("shop", "web", {}), "status", "[<plural of Pod>], names: [web], verbs: [get]}"),
+            (POD.apply("shop", "web", {}), "status", "[pods], namespaces: [shop], names: [web], verbs: [get]}"),
         ]:
             found = FakeCluster(write_only=True).send("write", write).object
             for read in (found.get, found.__getitem__):

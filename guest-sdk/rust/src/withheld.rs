@@ -62,7 +62,29 @@ fn kubernetes_rule(object: &Value) -> Option<String> {
         && metadata.keys().all(|key| IDENTITY.contains(&key.as_str()))
         && (kind == "Secret"
             || metadata.contains_key("uid") && metadata.contains_key("resourceVersion"));
-    is_identity.then(|| format!("kubernetes: {{apiGroups: [\"{group}\"], resources: [<plural of {kind}>], names: [{name}]"))
+    let plural = plural(group, kind);
+    let scope = at("/metadata/namespace")
+        .map(|namespace| format!("namespaces: [{namespace}], "))
+        .unwrap_or_default();
+    is_identity.then(|| {
+        format!(
+            "kubernetes: {{apiGroups: [\"{group}\"], resources: [{plural}], {scope}names: [{name}]"
+        )
+    })
+}
+
+/// Returns the plural of a built-in kind. A CRD may choose any plural.
+fn plural(group: &str, kind: &str) -> String {
+    if group.contains('.') && !group.ends_with(".k8s.io") {
+        return format!("<plural of {kind}>");
+    }
+    let word = kind.to_ascii_lowercase();
+    match word.strip_suffix('y') {
+        Some(stem) if !stem.ends_with('a') => format!("{stem}ies"),
+        _ if word == "endpoints" => word.clone(),
+        _ if word.ends_with('s') => format!("{word}es"),
+        _ => format!("{word}s"),
+    }
 }
 
 /// Returns the fields of `T`, if it is a struct.
@@ -141,7 +163,7 @@ mod tests {
             ),
             (
                 pod.object::<Content>().unwrap_err(),
-                "[<plural of Pod>], names: [web], verbs: [get]}",
+                "[pods], namespaces: [shop], names: [web], verbs: [get]}",
             ),
         ] {
             assert!(error.fatal && error.message.ends_with(rule), "{error}");
