@@ -5,6 +5,7 @@ mod finder;
 mod gate;
 mod jobs;
 mod matcher;
+mod presumption;
 mod sources;
 
 use std::collections::BTreeSet;
@@ -18,7 +19,7 @@ use configurator_core::result::RequestResult;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-pub(crate) use self::encodings::{base64_encodings, encodings};
+pub(crate) use self::encodings::{base64_encodings, encodings, is_padding, trimmed};
 pub(crate) use self::finder::Finder;
 pub(crate) use self::gate::{Redact, Redacted};
 use self::matcher::{CUT, Matcher};
@@ -33,13 +34,16 @@ const SHORT_TEXT: usize = 1 << 10;
 /// The length in bytes at which the redactor cuts a message. The stack trace and the log of a trap fit.
 const MAX_MESSAGE: usize = 32 << 10;
 
-/// The places from which the host removes a secret. Each includes the earlier ones.
+/// The places from which the host removes a secret. Each includes the earlier ones. A secret that does not reach names is an
+/// ordinary word, and matches only as a whole word.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Reach {
     /// Text for people: logs, spans, errors, and the messages of Events.
     Messages,
     /// Text that programs also read: statuses, metrics, reasons and codes.
     Statuses,
+    /// The names of fields, metrics and labels.
+    Names,
     /// Data that handlers read back. Only the secret store and secret parameters reach this far.
     Data,
 }
@@ -49,11 +53,11 @@ pub(crate) enum Reach {
 #[derive(Clone, Default)]
 pub struct Redactor {
     /// The secrets of each reach.
-    secrets: [BTreeSet<Arc<str>>; 3],
+    secrets: [BTreeSet<Arc<str>>; 4],
     /// The bytes of all secrets.
     size: usize,
     /// The matchers of each reach, for short and for long texts. The redactor builds each on first use.
-    matchers: [[OnceLock<Arc<Matcher>>; 2]; 3],
+    matchers: [[OnceLock<Arc<Matcher>>; 2]; 4],
 }
 
 impl Redactor {
@@ -96,7 +100,7 @@ impl Redactor {
         if self.is_empty() {
             return self.clone_from(other);
         }
-        for (reach, secrets) in [Reach::Messages, Reach::Statuses, Reach::Data]
+        for (reach, secrets) in [Reach::Messages, Reach::Statuses, Reach::Names, Reach::Data]
             .into_iter()
             .zip(&other.secrets)
         {
@@ -108,17 +112,23 @@ impl Redactor {
 
     /// Returns the secrets in a text, in the encodings that the text uses.
     pub(crate) fn needles_in(&self, text: &str) -> BTreeSet<String> {
-        let finder = &self.matcher(Reach::Statuses, text.len()).finder;
-        let found = finder.occurring(text).into_iter();
-        found
-            .filter_map(|index| finder.needles().get(index).cloned())
-            .collect()
+        let matcher = self.matcher(Reach::Statuses, text.len());
+        let mut needles = BTreeSet::new();
+        for finder in [&matcher.finder, &matcher.words] {
+            let found = finder.occurring(text).into_iter();
+            needles.extend(found.filter_map(|index| finder.needles().get(index).cloned()));
+        }
+        needles
     }
 
     /// Learns the result of [`needles_in`](Self::needles_in).
     pub(crate) fn learn_needles<'a>(&mut self, needles: impl Iterator<Item = &'a String>) {
         for needle in needles {
-            self.add(Reach::Statuses, needle);
+            // A known word keeps its reach.
+            let [_, words, ..] = &self.secrets;
+            if !words.contains(needle.as_str()) {
+                self.add(Reach::Names, needle);
+            }
         }
     }
 
@@ -130,14 +140,13 @@ impl Redactor {
 
     /// Adds a secret, and returns whether it is new.
     fn add(&mut self, reach: Reach, secret: &str) -> bool {
-        // A handler may remove the line break that ends a file.
-        if secret.trim().len() < secret.len() {
-            let reach = if reach == Reach::Data {
-                sources::reach_of(secret)
-            } else {
-                reach
+        let core = trimmed(secret);
+        if core.len() < secret.len() {
+            match reach {
+                Reach::Messages | Reach::Statuses => return self.insert(reach, core),
+                Reach::Data if presumption::is_word(core) => self.insert(Reach::Messages, core),
+                Reach::Names | Reach::Data => self.insert(Reach::Names, core),
             };
-            self.insert(reach, secret.trim());
         }
         self.insert(reach, secret)
     }
@@ -220,16 +229,19 @@ impl Redactor {
         if self.size >= jobs::LARGE {
             self.matcher(Reach::Messages, length);
             self.matcher(Reach::Statuses, length);
+            self.matcher(Reach::Names, length);
         }
     }
 
     /// Returns the matcher for the secrets that reach a place, in a text of this length.
     fn matcher(&self, place: Reach, length: usize) -> &Matcher {
-        let ([words, presumed, _], [messages, statuses, data]) = (&self.secrets, &self.matchers);
+        let ([common, words, presumed, _], [messages, statuses, names, data]) =
+            (&self.secrets, &self.matchers);
         // Places with the same secrets share their matchers.
         let [short, long] = match place {
-            Reach::Messages if !words.is_empty() => messages,
-            Reach::Messages | Reach::Statuses if !presumed.is_empty() => statuses,
+            Reach::Messages if !common.is_empty() => messages,
+            Reach::Messages | Reach::Statuses if !words.is_empty() => statuses,
+            Reach::Messages | Reach::Statuses | Reach::Names if !presumed.is_empty() => names,
             _ => data,
         };
         let (matcher, limit) = if length < SHORT_TEXT {
@@ -238,10 +250,14 @@ impl Redactor {
             (long, usize::MAX)
         };
         matcher.get_or_init(|| {
-            let secrets = self.secrets.iter().skip(place as usize).flatten();
-            Arc::new(Matcher::new(secrets.map(|secret| {
-                secret.split_at(secret.ceil_char_boundary(limit)).0
-            })))
+            let (first, first_exact) = (place as usize, Reach::Names as usize);
+            let words = self.secrets.iter().take(first_exact).skip(first).flatten();
+            let words = words.map(ToString::to_string).collect();
+            let secrets = self.secrets.iter().skip(first.max(first_exact)).flatten();
+            Arc::new(Matcher::new(
+                words,
+                secrets.map(|secret| secret.split_at(secret.ceil_char_boundary(limit)).0),
+            ))
         })
     }
 }

@@ -53,7 +53,7 @@ impl HandlerMetrics {
             }
         };
         if table.reasons.insert(reason.to_owned()) {
-            tracing::warn!(configurator = %self.configurator, "the host drops samples of metrics: {reason}");
+            tracing::warn!(configurator = %self.configurator, metric = ?sample.name, "the host drops samples of metrics: {reason}");
         }
         table.dropped += 1;
     }
@@ -61,12 +61,15 @@ impl HandlerMetrics {
 
 impl Redact for Sample {
     fn redact(&mut self, redactor: &Redactor) {
-        let has_secret = |name: &String| redactor.text(Reach::Statuses, name, "") != *name;
+        let has_secret = |name: &String| redactor.text(Reach::Names, name, "") != *name;
         if has_secret(&self.name) || self.labels.keys().any(has_secret) {
-            self.name.clear();
             self.labels.clear();
             self.violation =
                 Some("the name of a metric or a label contains a secret; rename it".to_owned());
+        }
+        // The log names a dropped sample.
+        if self.violation.is_some() {
+            self.name.redact(redactor);
         }
         for value in self.labels.values_mut() {
             redactor.message(Reach::Statuses, value, "");

@@ -11,7 +11,7 @@ use serde_json::{Map, Number, Value};
 use sha2::Sha256;
 
 use super::parts::Part;
-use crate::redaction::{Finder, MIN_LENGTH, base64_encodings, encodings};
+use crate::redaction::{Finder, MIN_LENGTH, base64_encodings, encodings, is_padding, trimmed};
 
 /// The annotation in which `kubectl apply` stores a copy of the object.
 const LAST_APPLIED: &str =
@@ -115,7 +115,9 @@ impl Placeholders {
                 if text.len() >= MIN_LENGTH {
                     self.add_replacements(encodings(text), encodings(&self.placeholder_for(text)));
                 }
-                if let Some(inner) = parse_embedded_json(text) {
+                if trimmed(text).len() < text.len() {
+                    self.collect(&trimmed(text).into());
+                } else if let Some(inner) = parse_embedded_json(text) {
                     self.collect(&inner);
                 }
             }
@@ -145,6 +147,14 @@ impl Placeholders {
         if let Some(mut inner) = parse_embedded_json(secret) {
             self.replace_all(&mut inner);
             return inner.to_string();
+        }
+        // A handler that trims the placeholder gets the placeholder of the trimmed secret.
+        let core = trimmed(secret);
+        if core.len() < secret.len() {
+            let (before, rest) =
+                secret.split_at(secret.len() - secret.trim_start_matches(is_padding).len());
+            let (_, after) = rest.split_at(core.len());
+            return format!("{before}{}{after}", self.placeholder_for(core));
         }
         let punctuation = secret.bytes().filter(u8::is_ascii_punctuation).count();
         let is_mostly_punctuation = punctuation > secret.len() / 2;
@@ -489,6 +499,21 @@ mod tests {
         }
         assert_eq!(Placeholders::new([7; 32]).placeholder_for(secret), other);
         assert_ne!(Placeholders::new([8; 32]).placeholder_for(secret), other);
+    }
+
+    #[test]
+    fn a_trimmed_or_twice_escaped_secret_gets_the_same_placeholder() {
+        let replacer = replacer_for(r#""\ufeffhunter&22\r\n""#);
+        let other = replacer.replace_text("hunter&22");
+        assert!(!other.contains("hunter"));
+        assert_eq!(
+            replacer.replace_text("\u{feff}hunter&22\r\n"),
+            format!("\u{feff}{other}\r\n")
+        );
+        assert_eq!(
+            replacer.replace_text(r"hunter\\u002622"),
+            other.replace('&', r"\\u0026")
+        );
     }
 
     #[test]

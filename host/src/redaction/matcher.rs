@@ -8,7 +8,7 @@ use std::sync::OnceLock;
 use configurator_background::pause::pause_if_due;
 use serde_json::Value;
 
-use super::{Finder, REDACTED, encodings};
+use super::{Finder, REDACTED, base64_encodings, encodings};
 
 /// The mark that the host leaves where it cuts off the end of a text.
 pub(super) const CUT: char = '…';
@@ -20,14 +20,20 @@ const HEAD: usize = 8;
 /// The encodings of some secrets.
 pub(super) struct Matcher {
     pub(super) finder: Finder,
+    /// The secrets that match only as whole words, and never in the name of a field.
+    pub(super) words: Finder,
     longest: usize,
     /// The length of the longest needle with each head.
     heads: OnceLock<HashMap<[u8; HEAD], usize>>,
 }
 
 impl Matcher {
-    pub(super) fn new<'a>(secrets: impl Iterator<Item = &'a str>) -> Self {
+    pub(super) fn new<'a>(words: BTreeSet<String>, secrets: impl Iterator<Item = &'a str>) -> Self {
         let mut needles = BTreeSet::new();
+        for word in &words {
+            pause_if_due();
+            needles.extend(base64_encodings(word.as_bytes()));
+        }
         for secret in secrets {
             pause_if_due();
             needles.extend(encodings(secret));
@@ -35,6 +41,7 @@ impl Matcher {
         Self {
             longest: needles.iter().map(String::len).max().unwrap_or_default(),
             finder: Finder::new(needles),
+            words: Finder::new(words),
             heads: OnceLock::new(),
         }
     }
@@ -45,6 +52,7 @@ impl Matcher {
             matcher: self,
             visible,
             spared: OnceCell::new(),
+            spared_words: OnceCell::new(),
         }
     }
 
@@ -60,7 +68,7 @@ impl Matcher {
         }
         let heads = self.heads.get_or_init(|| {
             let mut heads = HashMap::new();
-            for needle in self.finder.needles() {
+            for needle in self.finder.needles().iter().chain(self.words.needles()) {
                 if let Some(head) = needle.as_bytes().first_chunk() {
                     let longest = heads.entry(*head).or_default();
                     *longest = needle.len().max(*longest);
@@ -93,12 +101,27 @@ pub(super) struct Filter<'a> {
     matcher: &'a Matcher,
     visible: &'a str,
     spared: OnceCell<BTreeSet<usize>>,
+    spared_words: OnceCell<BTreeSet<usize>>,
 }
 
 impl Filter<'_> {
     /// Redacts secrets, and what a cut has left of them.
     pub(super) fn message(&self, text: &str) -> String {
-        let mut all = [self.find(text), self.matcher.fragments(text)].concat();
+        self.replace(text, self.matcher.fragments(text))
+    }
+
+    /// Redacts whole secrets and these ranges.
+    fn replace(&self, text: &str, mut all: Vec<Range<usize>>) -> String {
+        all.extend(self.find(text));
+        let words = &self.matcher.words;
+        words.find(text.as_bytes(), |word, range| {
+            let spared = self
+                .spared_words
+                .get_or_init(|| words.occurring(self.visible));
+            if is_whole_word(text.as_bytes(), &range) && !spared.contains(&word) {
+                all.push(range);
+            }
+        });
         all.sort_by_key(|range| range.end);
         let mut ranges = Vec::new();
         all.into_iter().for_each(|range| join(&mut ranges, range));
@@ -107,7 +130,7 @@ impl Filter<'_> {
 
     /// Redacts whole secrets.
     pub(super) fn text(&self, text: &str) -> String {
-        replaced(text, self.find(text))
+        self.replace(text, Vec::new())
     }
 
     /// Redacts strings, field names and numbers. If a secret spans several of them, redacts the whole value.
@@ -133,7 +156,7 @@ impl Filter<'_> {
             Value::Array(items) => items.into_iter().map(|item| self.nested(item)).collect(),
             Value::Object(fields) => fields
                 .into_iter()
-                .map(|(name, field)| (self.text(&name), self.nested(field)))
+                .map(|(name, field)| (replaced(&name, self.find(&name)), self.nested(field)))
                 .collect(),
         }
     }
@@ -156,6 +179,17 @@ impl Filter<'_> {
         });
         ranges
     }
+}
+
+/// Returns whether a range is no part of a longer word, or of a name such as `postgres-0`.
+fn is_whole_word(text: &[u8], range: &Range<usize>) -> bool {
+    let joins = |byte: &u8| byte.is_ascii_alphanumeric() || b"-_".contains(byte);
+    let (before, _) = text.split_at(range.start);
+    let follows_escape = matches!(
+        before,
+        [.., b'\\', _] | [.., b'%', _, _] | [.., b'\\', b'x', _, _] | [.., b'\\', b'u', _, _, _, _]
+    );
+    !text.get(range.end).is_some_and(joins) && (follows_escape || !before.last().is_some_and(joins))
 }
 
 /// Appends a range, and joins it with the last ranges if they overlap.

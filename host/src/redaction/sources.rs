@@ -11,44 +11,10 @@ use configurator_core::request::{Operation, Request, SinkName};
 use configurator_core::result::{RequestResult, ResultEntry};
 use serde_json::{Value, json};
 
-use super::{Reach, Redactor, for_each_text};
+use super::presumption::{is_credential, reach_of};
+use super::{Reach, Redactor, for_each_text, trimmed};
 use crate::objects::text;
 
-/// The words that mark a key or a header as a credential.
-const CREDENTIAL_WORDS: [&str; 11] = [
-    "authorization",
-    "cookie",
-    "passw",
-    "passphrase",
-    "pwd",
-    "apikey",
-    "api_key",
-    "secret",
-    "token",
-    "api-key",
-    "private_key",
-];
-/// The last words of the keys under which Secrets hold public values by convention.
-const PUBLIC_WORDS: [&str; 16] = [
-    "bucket",
-    "crt",
-    "database",
-    "db",
-    "dbname",
-    "host",
-    "hostname",
-    "name",
-    "namespace",
-    "provider",
-    "pub",
-    "region",
-    "type",
-    "user",
-    "username",
-    "version",
-];
-/// The length up to which a value of only letters counts as an ordinary word, such as `postgres`.
-const MAX_WORD: usize = 10;
 /// The number of notes that a machine keeps. A machine may get a new token in each entry.
 const MAX_NOTES: usize = 256;
 
@@ -203,7 +169,9 @@ impl Redactor {
                 Source::Secret(secret) => collect_secret(&secret.to_value(), &mut found),
                 // The scheme, such as `Bearer`, is public.
                 Source::Header(value) => {
-                    let credential = value.split_once(' ').filter(|(scheme, _)| is_word(scheme));
+                    let credential = value
+                        .split_once(' ')
+                        .filter(|(scheme, _)| is_scheme(scheme));
                     collect(
                         "token",
                         credential.map_or(value, |(_, rest)| rest),
@@ -225,7 +193,7 @@ impl Redactor {
     /// Learns all values of a Kubernetes Secret, even the public ones.
     pub(crate) fn learn_secret(&mut self, secret: &Value) {
         for (_, value) in values_of(secret) {
-            self.add(Reach::Statuses, &value);
+            self.add(Reach::Names, &value);
         }
     }
 }
@@ -277,9 +245,9 @@ fn collect_secret(secret: &Value, found: &mut Found) {
         // A value may be a file with credentials, such as `.dockerconfigjson`.
         for_each_text(
             "",
-            &serde_json::from_str(&value).unwrap_or_default(),
+            &serde_json::from_str(trimmed(&value)).unwrap_or_default(),
             &mut |key, value| {
-                if key == "auth" || is_credential(key) {
+                if is_credential(key) {
                     collect(key, value, found);
                 }
             },
@@ -304,39 +272,9 @@ fn values_of(secret: &Value) -> impl Iterator<Item = (&str, String)> {
 }
 
 fn collect(key: &str, value: &str, found: &mut Found) {
-    let last_word = key.rsplit(['.', '-', '_']).next().unwrap_or_default();
-    let is_origin = value.split_once("://").is_some_and(|(scheme, rest)| {
-        is_word(scheme)
-            && rest
-                .trim_end_matches('/')
-                .bytes()
-                .all(|byte| byte.is_ascii_alphanumeric() || b".-:".contains(&byte))
-    });
-    let is_public = is_origin
-        || PUBLIC_WORDS
-            .iter()
-            .any(|word| word.eq_ignore_ascii_case(last_word));
-    // The password `password` would match the names of fields.
-    if is_credential(key) && !is_credential(value) {
-        found.push((Reach::Statuses, value.to_owned()));
-    } else if !is_public || is_credential(key) {
-        found.push((reach_of(value), value.to_owned()));
-    }
+    found.extend(reach_of(key, value).map(|reach| (reach, value.to_owned())));
 }
 
-/// Returns the reach of a value that the host only presumes to be secret. An ordinary word would match names and enums in a status.
-pub(super) fn reach_of(value: &str) -> Reach {
-    match is_word(value.trim()) {
-        true => Reach::Messages,
-        false => Reach::Statuses,
-    }
-}
-
-fn is_word(text: &str) -> bool {
-    text.len() <= MAX_WORD && text.bytes().all(|byte| byte.is_ascii_alphabetic())
-}
-
-fn is_credential(key: &str) -> bool {
-    let key = key.to_ascii_lowercase();
-    CREDENTIAL_WORDS.iter().any(|word| key.contains(word))
+fn is_scheme(text: &str) -> bool {
+    text.len() <= 10 && text.bytes().all(|byte| byte.is_ascii_alphabetic())
 }

@@ -127,6 +127,36 @@ fn no_part_of_an_overlapping_trimmed_or_cut_secret_remains() {
 }
 
 #[test]
+fn a_secret_is_redacted_after_two_escapes_and_without_its_byte_order_mark() {
+    let redactor = knowing(json!(["a\"b&c\u{1}é\u{a0}d", "\u{feff}marked1\r\n"]));
+    for text in [
+        r#"a\"b&c\x01é\u00a0d"#,
+        r#"a\\\"b\\u0026c\\u0001é\u00a0d"#,
+        r#"a\\\"b&c\\u0001\\u00e9\\u00a0d"#,
+        "marked1",
+    ] {
+        assert_eq!(redactor.redact(text), REDACTED);
+    }
+}
+
+#[test]
+fn only_a_presumed_word_spares_longer_words_and_names() {
+    let mut redactor = Redactor::default();
+    redactor.learn_from(&[Source::Header("postgres".into())]);
+    let status = json!({"postgres": r"postgresql postgres-0 u:postgres@db \npostgres cG9zdGdyZXM"});
+    assert_eq!(
+        redactor.value(Reach::Statuses, status, ""),
+        json!({"postgres": r"postgresql postgres-0 u:[redacted]@db \n[redacted] [redacted]"})
+    );
+    assert_eq!(redactor.text(Reach::Names, "postgres", ""), "postgres");
+    redactor.learn_all(&knowing(json!("postgres")));
+    assert_eq!(
+        redactor.redact_value(json!({"postgres": "postgresql"})),
+        json!({"[redacted]": "[redacted]ql"})
+    );
+}
+
+#[test]
 fn repetitive_and_numerous_secrets_are_redacted() {
     const SIZE: usize = 1 << 16;
     for values in [
@@ -185,7 +215,7 @@ fn each_source_gives_its_values_a_reach_that_a_note_preserves() {
         ]),
         None
     );
-    expect![[r#"[{"postgres"}, {"////////", "123456", "header1", "hunter22", "inner1", "listed1", "login1", "patch1", "pg://a:b@db", "swordfish", "token1", "{\"auth\":\"inner1\",\"x\":\"other1\"}"}, {}]"#]]
+    expect![[r#"[{}, {"swordfish"}, {"////////", "123456", "header1", "hunter22", "inner1", "listed1", "login1", "patch1", "pg://a:b@db", "token1", "{\"auth\":\"inner1\",\"x\":\"other1\"}"}, {}]"#]]
         .assert_eq(&format!("{:?}", later.secrets));
 }
 
