@@ -24,7 +24,7 @@ pub struct Sample {
     pub labels: BTreeMap<String, String>,
     /// The change.
     pub update: Update,
-    /// The rule that the sample breaks. The host drops such a sample, whose other fields are empty. The text quotes nothing, because
+    /// The rule that the sample breaks. The host drops such a sample, which keeps only its name. The text quotes nothing, because
     /// any part of a sample may be a secret.
     pub violation: Option<String>,
     pub(crate) of: Option<ObjectRef>,
@@ -64,7 +64,11 @@ pub fn extract(requests: &mut Vec<Request>, samples: &mut Vec<Sample>, limit: us
             )),
         };
         samples.push(sample.unwrap_or_else(|rule| Sample {
-            name: String::new(),
+            // A cut could leave a part of a secret.
+            name: match report.target.len() <= 2 * MAX_NAME {
+                true => report.target.clone(),
+                false => String::new(),
+            },
             labels: BTreeMap::new(),
             update: Update::Remove,
             violation: Some(rule),
