@@ -21,10 +21,11 @@ const MAX_WORD: usize = 14;
 /// The length of the longest public number. That of a payment card is longer.
 const MAX_NUMBER: usize = 15;
 
-/// Returns the reach of a value, or `None` if it is public. A value without a key is a credential.
+/// Returns the reach of a value, or `None` if it is public. A value without a telling key is a credential.
 pub(super) fn reach_of(key: &str, value: &str) -> Option<Reach> {
     let value = trimmed(value);
-    if !key.is_empty() && !is_credential(key) && is_public(key, value) {
+    let is_nameless = key.is_empty() || lists("content data value", key);
+    if !is_nameless && !is_credential(key) && is_public(key, value) {
         return None;
     }
     Some(match is_word(value) {
