@@ -184,8 +184,12 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
         }
         None => host.build()?,
     };
-    let presence = (is_cluster && settings.sharding.shards.is_none())
-        .then(|| Presence::start(&host, &client, settings, uses_cluster_store));
+    let start_presence = || {
+        (is_cluster && settings.sharding.shards.is_none())
+            .then(|| Presence::start(&host, &client, settings, uses_cluster_store))
+    };
+    // `configurator store` must see a host as soon as it has the store. Any other host counts as alive only once it can start.
+    let presence = uses_cluster_store.then(start_presence).flatten();
     let mut report = host.report();
     probes.observe(&host);
     tokio::select! {
@@ -195,6 +199,7 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
             return Ok(ExitCode::SUCCESS);
         }
     }
+    let presence = presence.or_else(start_presence);
     if settings.workloads {
         declared.extend(workloads::install(&client).await?);
     }

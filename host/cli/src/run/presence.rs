@@ -41,10 +41,16 @@ impl Presence {
         settings: &Settings,
         uses_cluster_store: bool,
     ) -> Self {
+        // The account of a host is in the namespace of its context, unless that is only the default.
+        let namespace = match (&settings.sharding.namespace, client.default_namespace()) {
+            (None, own) if !uses_cluster_store && own != "default" => own.to_owned(),
+            (Some(given), _) if !uses_cluster_store => given.clone(),
+            _ => cluster_store::namespace(settings, client),
+        };
         let writer = Writer {
             annotations: Arc::new(host.lease_annotations()),
             client: client.clone(),
-            namespace: cluster_store::namespace(settings, client),
+            namespace,
             seconds: settings
                 .sharding
                 .lease_seconds
@@ -106,8 +112,12 @@ impl Writer {
         let params = PatchParams::apply("configurator").force();
         let api = Api::<Lease>::namespaced(self.client.clone(), &self.namespace);
         match api.patch(name, &params, &lease).await {
-            // Only a host with the cluster store creates its namespace.
-            Err(kube::Error::Api(status)) if status.code == 404 && !self.uses_cluster_store => {
+            // Only a host with the cluster store creates its namespace, or needs a role there.
+            Err(kube::Error::Api(status))
+                if matches!(status.code, 403 | 404)
+                    && self.namespace != self.client.default_namespace()
+                    && !self.uses_cluster_store =>
+            {
                 Api::default_namespaced(self.client.clone())
                     .patch(name, &params, &lease)
                     .await
