@@ -2,9 +2,11 @@
 
 use configurator_core::desired::admission::{Deviation, deviations};
 use configurator_core::desired::{Content, DesiredEntry, marks, store_mark};
+use configurator_core::graph::entry::OnExisting;
 use configurator_core::graph::member::MemberKey;
 use serde_json::Value;
 
+use super::imprint::Imprint;
 use super::inventory::receipts::Receipt;
 use super::kinds::ServedKind;
 use super::live::{LiveSet, object_of};
@@ -66,13 +68,20 @@ impl LiveSet {
         else {
             return false;
         };
+        // An external change to a generated secret is permanent and does not count as drift.
+        let is_generated =
+            matches!(&entry.content, Content::Secret(secret) if secret.value.is_none());
+        let is_repaired = !is_generated && entry.on_existing != OnExisting::CreateOnly;
         if marks::digest_of(object) != Some(&compiled.digest) {
+            if !is_repaired {
+                self.edit_receipt(key, |receipt| receipt.imprint = None);
+            }
             return true;
         }
         if key.partition().is_some() {
-            // An external change to a generated secret is permanent and does not count as drift.
-            let is_generated =
-                matches!(&entry.content, Content::Secret(secret) if secret.value.is_none());
+            self.edit_receipt(key, |receipt| {
+                receipt.imprint = is_repaired.then(Imprint::default)
+            });
             return !is_settled
                 && store_mark::is_changed(object)
                 && !(is_generated && object.get("version").is_some());
@@ -106,8 +115,37 @@ impl LiveSet {
                         .any(|deviation| !receipt.admits(&set.key, deviation))
                 }
             }
+            if !has_drifted {
+                receipt.imprint = is_repaired.then(|| {
+                    Imprint::of(
+                        &set.key,
+                        desired.clone(),
+                        &super::ignored_paths(entry),
+                        object,
+                    )
+                });
+            }
         });
         has_drifted
+    }
+
+    /// Returns whether the receipt of a member proves a change that a run would repair.
+    pub(super) fn differs_from_imprint(&self, key: &MemberKey, object: &Value) -> bool {
+        let member = self
+            .members
+            .get(key)
+            .and_then(|known| known.member.as_ref());
+        let (Some(member), Some(state_key)) = (member, &self.imprint_key) else {
+            return false;
+        };
+        let receipt = self.stored.receipts.get(&member.nonce);
+        receipt
+            .imprint
+            .as_ref()
+            .is_some_and(|imprint| match key.partition() {
+                Some(_) => store_mark::is_changed(object),
+                None => imprint.differs(state_key, object),
+            })
     }
 
     pub(super) fn edit_receipt(&mut self, key: &MemberKey, edit: impl FnOnce(&mut Receipt)) {

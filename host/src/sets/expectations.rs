@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::live::{Conditions, LiveSet};
 use crate::redaction::{Reach, Redactor};
+use crate::seal::StateKey;
 
 /// What the last entry of a member expected of it. It affects only the status of the set.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -71,10 +72,11 @@ impl LiveSet {
     }
 
     /// Compiles the stored expectations of a set that has no entries in memory.
-    pub(super) fn recall_expectations(&mut self) {
+    pub(super) fn recall_expectations(&mut self, state_key: &StateKey) {
         if self.desired.is_some() || !self.recalled.is_empty() {
             return;
         }
+        self.imprint_key = Some(state_key.clone());
         for (key, member) in self.members.inventory() {
             let expects = self
                 .stored
@@ -93,10 +95,10 @@ impl LiveSet {
 
     /// Returns whether a member differs from an entry that the host keeps applied.
     pub(super) fn needs_write(&self, key: &MemberKey, present: &PresentMember) -> bool {
-        let entry = self
-            .desired
-            .as_ref()
-            .and_then(|desired| desired.entry_of(key));
+        let Some(desired) = &self.desired else {
+            return present.differs;
+        };
+        let entry = desired.entry_of(key);
         present.differs
             && entry.is_some_and(|(entry, _)| entry.on_existing != OnExisting::CreateOnly)
     }

@@ -92,7 +92,7 @@ impl SetRun<'_> {
             };
             return self.publish(set, before, counts).await;
         }
-        set.recall_expectations();
+        set.recall_expectations(self.sets.key.get().await?);
         set.retry_unserved_kinds();
         let mut unreadable = self.read_unknown(set).await?;
         if self.end_futile_waits(set).await? {

@@ -68,6 +68,8 @@ pub(crate) struct LiveSet {
     pub(super) has_expiring_jobs: bool,
     /// The conditions of each member and whether it needs a status, while `desired` is `None`.
     pub(super) recalled: HashMap<MemberKey, (Conditions, bool)>,
+    /// The key of the imprints in the receipts, once the host has inspected the set without its entries.
+    pub(super) imprint_key: Option<StateKey>,
     /// The cause of each member's rejection.
     pub(super) causes: HashMap<MemberKey, Cause>,
     /// The redactor of the run that returned the entries.
@@ -215,6 +217,7 @@ impl LiveSet {
             delayed_classes: BTreeSet::new(),
             has_expiring_jobs: false,
             recalled: HashMap::new(),
+            imprint_key: None,
             causes: HashMap::new(),
             redactor: None,
         }
@@ -303,7 +306,10 @@ impl LiveSet {
             .desired
             .as_ref()
             .and_then(|desired| desired.entry_of(key));
-        let differs = desired.is_some() && (is_unwatched || differs);
+        let differs = match self.desired {
+            Some(_) => desired.is_some() && (is_unwatched || differs),
+            None => self.differs_from_imprint(key, object),
+        };
         let (health, wait) = self.health(key, object, &seen);
         seen.wait = wait;
         // Without the entries, the host cannot tell whether the content is right.

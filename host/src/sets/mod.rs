@@ -21,6 +21,7 @@ mod dry_runs;
 mod expectations;
 mod findings;
 mod idle;
+mod imprint;
 mod inspection;
 mod inventory;
 mod jobs;

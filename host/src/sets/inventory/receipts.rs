@@ -34,6 +34,9 @@ pub(crate) struct Receipt {
     pub(crate) template: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) expects: Option<crate::sets::expectations::Expectation>,
+    /// `None` if the host does not repair the member, or has not seen it match its entry.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) imprint: Option<crate::sets::imprint::Imprint>,
 }
 
 /// A Job that has completed.
@@ -115,7 +118,10 @@ impl Receipts {
                 serde_json::to_string(receipt).is_ok_and(|text| text.len() > limit)
             };
             for receipt in receipts.values_mut().filter(|receipt| is_large(receipt)) {
-                receipt.expects = None;
+                receipt.imprint = None;
+                if is_large(receipt) {
+                    receipt.expects = None;
+                }
                 if is_large(receipt) {
                     receipt.fields = OwnedFields::Any;
                 }

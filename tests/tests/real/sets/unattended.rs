@@ -42,7 +42,7 @@ fn unready_since(scene: &Scene) -> u64 {
         .metric_sum("configurator_set_unready_since_seconds", "")
 }
 
-/// Lets one member lose and regain its readiness, and deletes the other.
+/// Lets one member lose and regain its readiness, and changes, restores and deletes the other.
 async fn check_that_status_follows(scene: &Scene) -> Result<()> {
     write(scene, "a", "no").await?;
     let status = scene.until_state("web", "Progressing").await?;
@@ -52,6 +52,10 @@ async fn check_that_status_follows(scene: &Scene) -> Result<()> {
     write(scene, "a", "ready").await?;
     scene.until_state("web", "Ready").await?;
     assert_eq!(unready_since(scene), 0);
+    write(scene, "b", "drift").await?;
+    scene.until_state("web", "Drifted").await?;
+    write(scene, "b", "1").await?;
+    scene.until_state("web", "Ready").await?;
     scene
         .api("v1", "ConfigMap")
         .await?
@@ -111,6 +115,22 @@ async fn an_upkeep_fails_across_a_restart() -> Result<()> {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_changed_create_only_member_is_ready_after_a_restart() -> Result<()> {
+    let scene = Scene::embedded("create-only").await?;
+    let mut seed = entry("a", "1");
+    seed["onExisting"] = json!("createOnly");
+    scene.owner("web", json!([seed, entry("b", "1")])).await?;
+    scene.until_state("web", "Ready").await?;
+    break_handler(&scene).await?;
+    let scene = scene.restart().await?;
+    write(&scene, "a", "2").await?;
+    write(&scene, "b", "2").await?;
+    let status = scene.until_state("web", "Drifted").await?;
+    assert_eq!((status.ready, &*status.members[0].entry), (1, "b"));
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
 async fn an_unwritten_change_is_not_ready_after_a_restart() -> Result<()> {
     let scene = Scene::embedded("unwritten").await?;
     create(&scene).await?;
@@ -131,7 +151,6 @@ async fn an_unwritten_change_is_not_ready_after_a_restart() -> Result<()> {
     break_handler(&scene).await?;
     tokio::time::advance(Duration::from_secs(2)).await;
     let scene = scene.restart().await?;
-    write(&scene, "c", "drift").await?;
     write(&scene, "a", "ready").await?;
     let status = scene
         .until_status("web", "a is ready", |status| status.ready == 2)
@@ -141,6 +160,8 @@ async fn an_unwritten_change_is_not_ready_after_a_restart() -> Result<()> {
         ("Progressing", "b")
     );
     assert_eq!(unready_since(&scene), since);
+    write(&scene, "c", "drift").await?;
+    scene.until_state("web", "Drifted").await?;
     // The host has read `c` without its entry, and must not take that content for the desired one.
     scene.owner("web", entries).await?;
     scene
