@@ -200,11 +200,16 @@ tests:
   - interval: 1m
     input_series:
       - {series: 'configurator_shards_configured{job="configurator", instance="a"}', values: 16+0x200}
-      - {series: 'configurator_shards_configured{job="configurator", instance="b"}', values: 16+0x200}
-      - {series: 'configurator_shards{job="configurator", instance="a"}', values: 16+0x20 8+0x180}
+      - {series: 'configurator_shards_configured{job="configurator", instance="b"}', values: 32+0x200}
+      - {series: 'configurator_shards{job="configurator", instance="a"}', values: 16+0x20 8+0x80 0+0x100}
       - {series: 'configurator_shards{job="configurator", instance="b"}', values: 0+0x200}
     alert_rule_test:
       - {alertname: ConfiguratorShardsUnheld, eval_time: 20m, exp_alerts: []}
+      - alertname: ConfiguratorShardsUnheld
+        eval_time: 1h
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations: {summary: "Some shards have no holder, so nothing reconciles their objects."}
       - alertname: ConfiguratorShardsUnheld
         eval_time: 3h
         exp_alerts:

@@ -217,7 +217,7 @@ async fn check_hosts(client: &Client, host_namespace: &str) -> bool {
         }
         all.add(&key, doubts);
     }
-    if all.0.is_empty() {
+    if all.of_hosts.is_empty() {
         let result = match hosts::doubts(&evidence, None).first() {
             Some(doubt) => Err(anyhow!(hosts::message(doubt))),
             None => Ok("alive".to_owned()),

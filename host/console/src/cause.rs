@@ -173,7 +173,7 @@ impl Cause {
                 "The other hosts take over the shards of a dead host by themselves. If this lasts, check that they can write Leases and reach the store."
             }
             Self::Unreported => {
-                "The hosts need to list and watch Configurators, and to patch their status. Their logs have the error."
+                "The hosts need to list and watch Configurators, to patch their status, and to create a Lease for each. Their logs have the error."
             }
             Self::Outdated => {
                 "A host usually reports a change within seconds. If this lasts, check that the hosts can watch Configurators and write their status."

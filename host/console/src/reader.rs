@@ -105,10 +105,17 @@ impl Reader {
         }
     }
 
+    /// Returns why the Configurator of this page does no work.
+    pub(crate) fn standstill(&self) -> Option<String> {
+        hosts::standstill(self.configurator(self.route.configurator()?).ok()?)
+    }
+
     /// Returns the tone for a state that a host has reported. It is green only with evidence.
     pub(crate) fn reported(&self, tone: Tone) -> Tone {
         match tone {
-            Tone::Good if !self.page_doubts().is_empty() => Tone::Idle,
+            Tone::Good if !self.page_doubts().is_empty() || self.standstill().is_some() => {
+                Tone::Idle
+            }
             tone => tone,
         }
     }

@@ -267,7 +267,7 @@ fn newest<T: Serialize>(
     all.split_off(all.len().saturating_sub(kept))
 }
 
-fn ready(state: &ObservedState, others: &[HostStatus]) -> (bool, &'static str, String) {
+fn ready<'a>(state: &ObservedState, others: &'a [HostStatus]) -> (bool, &'a str, String) {
     if let Some((reason, message)) = obstacles::to_readiness(state) {
         return (false, reason, message);
     }
@@ -282,11 +282,16 @@ fn ready(state: &ObservedState, others: &[HostStatus]) -> (bool, &'static str, S
                 "the watched objects are being listed".into(),
             ),
         },
-        (Some(_), _) if others.iter().any(|other| !other.is_listed) => (
-            false,
-            "Listing",
-            "the watched objects are being listed by other hosts".into(),
-        ),
+        (Some(_), _) if others.iter().any(|other| !other.is_listed) => {
+            match others.iter().find_map(obstacles::to_listing) {
+                Some((reason, message)) => (false, reason, message),
+                None => (
+                    false,
+                    "Listing",
+                    "the watched objects are being listed by other hosts".into(),
+                ),
+            }
+        }
         (Some((generation, _)), Some(refusal)) => (
             false,
             "RunningPrevious",
@@ -306,15 +311,15 @@ fn ready(state: &ObservedState, others: &[HostStatus]) -> (bool, &'static str, S
 
 /// Converts the `Ready` condition like [`boolean_condition`], but returns `Unknown` while the Configurator is starting.
 fn ready_condition(
-    (is_ready, reason, message): (bool, &'static str, String),
-) -> (&'static str, &'static str, String) {
+    (is_ready, reason, message): (bool, &str, String),
+) -> (&'static str, &str, String) {
     match reason {
         "Loading" | "Listing" | "Registering" => ("Unknown", reason, message),
         _ => boolean_condition((is_ready, reason, message)),
     }
 }
 
-fn reconciling(state: &ObservedState, others: &[HostStatus]) -> (bool, &'static str, String) {
+fn reconciling<'a>(state: &ObservedState, others: &'a [HostStatus]) -> (bool, &'a str, String) {
     if let Some(refusal) = state.blocking_refusal() {
         return match refusal.is_final() {
             false => (true, refusal.reason, refusal.message.clone()),
@@ -529,8 +534,8 @@ fn not_durable() -> (&'static str, &'static str, String) {
 
 /// Converts the boolean of a condition into `True` or `False`.
 fn boolean_condition(
-    (is_true, reason, message): (bool, &'static str, String),
-) -> (&'static str, &'static str, String) {
+    (is_true, reason, message): (bool, &str, String),
+) -> (&'static str, &str, String) {
     (if is_true { "True" } else { "False" }, reason, message)
 }
 

@@ -14,6 +14,7 @@ use crate::clock::SharedClock;
 use crate::host_context::HostContext;
 use crate::mailbox::take_output;
 use crate::metrics::{Duty, Metrics, Series};
+use crate::objects::describe_error;
 use crate::resource::{Configurator, HostStatus};
 use crate::shards::{ConfiguratorClaim, Shards};
 use crate::tasks::liveness::Heartbeat;
@@ -169,6 +170,7 @@ impl StatusReporter {
 
 impl Drop for StatusReporter {
     fn drop(&mut self) {
+        self.metrics.claim_settled(&self.writer.key);
         self.metrics
             .duty_done(&Duty::WriteStatus(self.writer.key.clone()));
     }
@@ -300,7 +302,7 @@ impl Writer {
     }
 
     fn on_write_error(&mut self, error: &kube::Error) {
-        tracing::warn!(configurator = %self.key, %error, "the status could not be written");
+        tracing::warn!(configurator = %self.key, error = %describe_error(error), "the status could not be written");
         self.is_forbidden |= matches!(error, kube::Error::Api(status) if status.code == 403);
         self.retry_at = Some(self.clock.now().after(RETRY_DELAY));
     }

@@ -17,6 +17,8 @@ const LASTING: u8 = 3;
 pub(crate) enum Duty {
     Watch(Scope),
     WriteStatus(ObjectRef),
+    /// Claiming a Configurator, with the problem that prevents it. A host writes no status without the claim.
+    Claim(ObjectRef, HostProblem),
 }
 
 impl Duty {
@@ -24,6 +26,7 @@ impl Duty {
         match self {
             Self::Watch(_) => HostProblem::ConfiguratorsNotWatched,
             Self::WriteStatus(_) => HostProblem::StatusNotWritten,
+            Self::Claim(_, problem) => *problem,
         }
     }
 }
@@ -72,11 +75,26 @@ impl Metrics {
         }
     }
 
+    /// Forgets the failures to claim a Configurator.
+    pub(crate) fn claim_settled(&self, key: &ObjectRef) {
+        for problem in HostProblem::OF_LEASES {
+            self.duty_done(&Duty::Claim(key.clone(), problem));
+        }
+    }
+
+    /// Sets the problem of the election. The problems of claims have the same names, and remain.
+    pub(crate) fn election_problem(&self, current: Option<HostProblem>) {
+        let lapses = self.lapses.lock();
+        for problem in HostProblem::OF_LEASES {
+            self.problem(problem, current == Some(problem) || lapses.has(problem));
+        }
+    }
+
     /// Returns the annotations for the host's Lease. Both are always present, so that a merge patch replaces them.
     pub(crate) fn lapse_annotations(&self) -> BTreeMap<String, String> {
         let lapses = self.lapses.lock();
         let unwritten = BTreeSet::from_iter(lapses.lasting().filter_map(|duty| match duty {
-            Duty::WriteStatus(key) => Some(key.clone()),
+            Duty::WriteStatus(key) | Duty::Claim(key, _) => Some(key.clone()),
             Duty::Watch(_) => None,
         }));
         let is_unwatched = lapses.has(HostProblem::ConfiguratorsNotWatched);

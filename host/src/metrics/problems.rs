@@ -1,7 +1,7 @@
 //! The values of the label `reason` of `configurator_host_problem`.
 
 /// A problem of a whole host.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum HostProblem {
     LeasesForbidden,
     LeasesUnavailable,

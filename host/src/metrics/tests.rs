@@ -60,3 +60,26 @@ fn the_reference_page_lists_every_metric() {
     let rows = String::from_iter(encoded.split("# HELP ").skip(1).map(row));
     page.assert_eq(&format!("{introduction}{TABLE_RULE}{rows}"));
 }
+
+#[test]
+fn a_refused_claim_is_reported_although_the_election_works() {
+    let (metrics, key) = (sampled_metrics(), ObjectRef::cluster_scoped("late"));
+    let reported = || {
+        metrics.election_problem(None);
+        let value = metrics
+            .problems
+            .get_or_create(&[("reason", "LeasesForbidden")])
+            .get();
+        (
+            value,
+            metrics
+                .lapse_annotations()
+                .into_values()
+                .any(|names| names == "late"),
+        )
+    };
+    metrics.duty_failed(Duty::Claim(key.clone(), HostProblem::LeasesForbidden), true);
+    assert_eq!(reported(), (1, true));
+    metrics.claim_settled(&key);
+    assert_eq!(reported(), (0, false));
+}

@@ -25,9 +25,12 @@ use parking_lot::Mutex;
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
+use super::health::problem_of;
 use super::leases::{self, GROUP_LABEL, fence_name, wall_clock};
 use super::{ConfiguratorClaim, Shards};
 use crate::cluster::race::Race;
+use crate::metrics::HostProblem;
+use crate::objects::describe_error;
 use crate::sinks::configstore::{ConfigStore, CurrentFence};
 
 /// The name prefix of claims. The Configurator's uid follows it. All groups use the same prefix.
@@ -59,7 +62,7 @@ pub(crate) enum ClaimFault {
     #[error("the hosts of the group {0:?} run it")]
     HeldByOtherGroup(String),
     /// The API server refused the request, or did not respond.
-    #[error("its claim cannot be updated: {0}")]
+    #[error("its claim cannot be updated: {}", describe_error(.0))]
     Api(#[from] kube::Error),
     /// This host could not raise the fences of another group's hosts.
     #[error("its claim cannot be updated: {0}")]
@@ -67,6 +70,16 @@ pub(crate) enum ClaimFault {
 }
 
 impl ClaimFault {
+    /// Returns the problem of this host, if the fault shows one.
+    pub(crate) fn problem(&self) -> Option<HostProblem> {
+        match self {
+            Self::HeldByOtherGroup(_) => None,
+            Self::Api(kube::Error::Api(status)) => Some(problem_of(Some(status.code))),
+            Self::Api(_) => Some(HostProblem::LeasesUnavailable),
+            Self::Store(_) => Some(HostProblem::StoreUnavailable),
+        }
+    }
+
     /// Returns whether the Lease has changed since this host read it.
     fn is_conflict(&self) -> bool {
         matches!(self, Self::Api(error) if Race::of(error, "leases").is_some())

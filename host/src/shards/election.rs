@@ -247,9 +247,7 @@ impl Election {
             .lock()
             .report(&self.shards.sharding, &self.census, now);
         let current = report.error.as_ref().map(|(problem, _)| *problem);
-        for problem in HostProblem::OF_LEASES {
-            self.metrics.problem(problem, current == Some(problem));
-        }
+        self.metrics.election_problem(current);
         *self.shards.lease_report.lock() = report;
     }
 

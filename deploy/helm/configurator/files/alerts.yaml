@@ -19,7 +19,7 @@ groups:
           summary: A server of the sink {{ $labels.sink }} is unavailable, and runs wait for it.
       - alert: ConfiguratorShardsUnheld
         expr: >-
-          max(configurator_shards_configured{job="configurator"}) - sum(configurator_shards{job="configurator"}) > 0
+          (max(configurator_shards_configured{job="configurator"} and configurator_shards{job="configurator"} > 0) or max(configurator_shards_configured{job="configurator"})) - sum(configurator_shards{job="configurator"}) > 0
         for: 5m
         labels: {severity: critical}
         annotations:

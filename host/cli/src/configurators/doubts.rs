@@ -13,7 +13,7 @@ use kube::api::DynamicObject;
 use serde_json::{Value, json};
 
 use crate::escape::Escaped;
-use crate::style::WAITING;
+use crate::style::{FAINT, GOOD, WAITING};
 
 /// The variable that names the namespace of the hosts' Leases.
 pub const NAMESPACE_VARIABLE: &str = "CONFIGURATOR_SHARDING__NAMESPACE";
@@ -23,7 +23,11 @@ const PARALLEL_READS: usize = 16;
 
 /// Each doubt, with the Configurators that it concerns.
 #[derive(Default, PartialEq)]
-pub struct Doubts(pub BTreeMap<Doubt, Vec<String>>);
+pub struct Doubts {
+    pub of_hosts: BTreeMap<Doubt, Vec<String>>,
+    /// The warnings that follow from the Configurators themselves.
+    notes: BTreeMap<String, Vec<String>>,
+}
 
 impl Doubts {
     /// Reads the Configurators and the Leases.
@@ -33,29 +37,49 @@ impl Doubts {
         let all: Vec<_> = reads.buffered(PARALLEL_READS).collect().await;
         let (evidence, mut doubts) = (gather(client).await, Self::default());
         for (found, key) in all {
-            doubts.add(
-                &key,
-                hosts::doubts(&evidence, found.ok().flatten().as_ref()),
-            );
+            let found = found.ok().flatten();
+            doubts.add(&key, hosts::doubts(&evidence, found.as_ref()));
+            if let Some(reason) = found.as_ref().and_then(hosts::standstill) {
+                doubts.note(&key, format!("{reason}, so the states may be outdated"));
+            }
         }
         doubts
     }
 
     pub fn add(&mut self, key: &ObjectRef, doubts: Vec<Doubt>) {
         for doubt in doubts {
-            self.0.entry(doubt).or_default().push(key.to_string());
+            self.of_hosts
+                .entry(doubt)
+                .or_default()
+                .push(key.to_string());
+        }
+    }
+
+    pub fn note(&mut self, key: &ObjectRef, warning: String) {
+        self.notes.entry(warning).or_default().push(key.to_string());
+    }
+
+    /// Removes the green from a drawing, unless its states are beyond doubt.
+    pub fn tint(&self, drawing: String) -> String {
+        match self.of_hosts.is_empty() && self.notes.is_empty() {
+            true => drawing,
+            false => drawing.replace(&GOOD.to_string(), &FAINT.to_string()),
         }
     }
 
     pub fn lines(&self) -> impl Iterator<Item = (&Doubt, String)> {
-        self.0.iter().map(|(doubt, names)| {
+        self.of_hosts.iter().map(|(doubt, names)| {
             let names = abridged(names);
             (doubt, format!("{names}: {}", message(doubt)))
         })
     }
 
     pub fn warn(&self) {
-        for (_, line) in self.lines() {
+        let notes = self
+            .notes
+            .iter()
+            .map(|(note, names)| format!("{}: {note}", abridged(names)));
+        for line in self.lines().map(|(_, line)| line).chain(notes) {
             errln!("{WAITING}warning:{WAITING:#} {}", Escaped(line));
         }
     }
@@ -74,8 +98,9 @@ pub fn abridged(names: &[String]) -> String {
 /// Warns if a change that the user has requested must wait for a host.
 pub async fn warn_if_unattended(client: &Client, key: &ObjectRef) {
     let mut doubts = Doubts::about(client, [key.clone()]).await;
+    doubts.notes.clear();
     doubts
-        .0
+        .of_hosts
         .retain(|doubt, _| doubt.is_proven() && *doubt != Doubt::Outdated);
     doubts.warn();
 }

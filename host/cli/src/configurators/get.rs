@@ -54,6 +54,16 @@ pub fn get(args: &GetArgs) -> Result<ExitCode> {
         let (mut rows, mut warnings) = (Vec::new(), Doubts::default());
         for (kind, object) in found {
             let (key, doubts) = (key_of(&object), doubts::of_untyped(&evidence, &object));
+            for condition in items(&object.data, "/status/conditions") {
+                if let ["Degraded", "True", reason] =
+                    ["/type", "/status", "/reason"].map(|field| text(condition, field))
+                {
+                    warnings.note(
+                        &key,
+                        format!("degraded ({reason}); `configurator status NAME` shows why"),
+                    );
+                }
+            }
             rows.push(row(kind, object, &doubts));
             warnings.add(&key, doubts);
         }

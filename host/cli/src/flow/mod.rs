@@ -196,21 +196,21 @@ async fn dispatch(client: &Client, subcommand: &FlowCommand) -> anyhow::Result<E
         FlowCommand::Show(object) => {
             let target = Target::named(client, &object.configurator).await?;
             let found = target.get(&target.key(&object.object)?).await?;
-            out!(
-                "{}",
-                render(&target, &key_of(&found), &target.state(&found).await?)
-            );
-            Doubts::about(client, [target.configurator.key])
-                .await
-                .warn();
+            let drawing = render(&target, &key_of(&found), &target.state(&found).await?);
+            let doubts = Doubts::about(client, [target.configurator.key]).await;
+            out!("{}", doubts.tint(drawing));
+            doubts.warn();
             return Ok(ExitCode::SUCCESS);
         }
         FlowCommand::Watch(object) => {
             let target = Target::named(client, &object.configurator).await?;
             let key = target.key(&object.object)?;
+            let doubts = Doubts::about(client, [target.configurator.key.clone()]).await;
+            doubts.warn();
+            let doubts = tokio::sync::watch::Sender::new(doubts);
             tokio::select! {
-                watched = watch::watch(&target, &key) => watched?,
-                () = watch::watch_hosts(client, &target.configurator.key) => {}
+                watched = watch::watch(&target, &key, &doubts) => watched?,
+                () = watch::watch_hosts(client, &target.configurator.key, &doubts) => {}
             }
             return Ok(ExitCode::SUCCESS);
         }

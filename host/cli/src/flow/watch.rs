@@ -12,6 +12,7 @@ use configurator_host::objects::describe_error;
 use futures::StreamExt as _;
 use kube::runtime::watcher::{Config, Error, Event};
 use kube::runtime::{WatchStreamExt as _, watcher};
+use tokio::sync::watch::Sender;
 
 use super::render;
 use super::target::Target;
@@ -24,7 +25,7 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 const HOSTS_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Prints the steps until the object reaches a terminal phase or disappears. Retries failed requests unless the API denies access.
-pub(super) async fn watch(target: &Target, key: &ObjectRef) -> Result<()> {
+pub(super) async fn watch(target: &Target, key: &ObjectRef, doubts: &Sender<Doubts>) -> Result<()> {
     let mut object = target.get(key).await?;
     let config = Config::default().fields(&format!("metadata.name={}", key.name));
     let mut events = pin!(watcher(target.api(&key.namespace), config).default_backoff());
@@ -55,7 +56,7 @@ pub(super) async fn watch(target: &Target, key: &ObjectRef) -> Result<()> {
                 continue;
             }
         };
-        let text = render(target, key, state);
+        let text = doubts.borrow().tint(render(target, key, state));
         if text != last_text {
             out!("{text}\n");
             last_text = text;
@@ -70,15 +71,18 @@ pub(super) async fn watch(target: &Target, key: &ObjectRef) -> Result<()> {
 }
 
 /// Warns whenever the doubts about the hosts change, and never returns. A dead host causes no event.
-pub(super) async fn watch_hosts(client: &kube::Client, configurator: &ObjectRef) {
-    let mut shown = Doubts::default();
+pub(super) async fn watch_hosts(
+    client: &kube::Client,
+    configurator: &ObjectRef,
+    shown: &Sender<Doubts>,
+) {
     loop {
-        let doubts = Doubts::about(client, [configurator.clone()]).await;
-        if doubts != shown {
-            doubts.warn();
-            shown = doubts;
-        }
         SystemClock.sleep(HOSTS_INTERVAL).await;
+        let doubts = Doubts::about(client, [configurator.clone()]).await;
+        if doubts != *shown.borrow() {
+            doubts.warn();
+            shown.send_replace(doubts);
+        }
     }
 }
 

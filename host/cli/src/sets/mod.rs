@@ -79,13 +79,15 @@ pub fn sets(args: &SetsArgs) -> anyhow::Result<ExitCode> {
                 return Ok(ExitCode::SUCCESS);
             }
             View::Tree(owner) => {
-                let sets = owner.sets(client).await?;
-                sets.iter().map(drawing::tree).collect()
+                let (sets, doubts) = owner.sets(client).await?;
+                doubts.tint(sets.iter().map(drawing::tree).collect())
             }
             View::Why { owner, entry } => {
-                let sets = owner.sets(client).await?.into_iter();
-                let drawn = sets.map(|set| drawing::blockers(&set, entry.as_deref()));
-                drawn.collect::<anyhow::Result<String>>()?
+                let (sets, doubts) = owner.sets(client).await?;
+                let drawn = sets
+                    .iter()
+                    .map(|set| drawing::blockers(set, entry.as_deref()));
+                doubts.tint(drawn.collect::<anyhow::Result<String>>()?)
             }
         };
         out!("{text}");
@@ -147,7 +149,7 @@ async fn list(client: &Client, namespace: &str, unready: bool) -> anyhow::Result
 
 impl Owner {
     /// Returns the owner's sets, one for each Configurator that manages a set for it.
-    async fn sets(&self, client: &Client) -> anyhow::Result<Vec<ObjectSet>> {
+    async fn sets(&self, client: &Client) -> anyhow::Result<(Vec<ObjectSet>, Doubts)> {
         let (namespace, name) = match self.owner.split_once('/') {
             None => (client.default_namespace(), self.owner.as_str()),
             Some((namespace, name)) => (namespace, name),
@@ -172,9 +174,8 @@ impl Owner {
                 "no {kind} {name:?} in the namespace {namespace:?} has a set; `configurator sets list -A` lists the owners"
             );
         }
-        Doubts::about(client, sets.iter().map(configurator_of))
-            .await
-            .warn();
-        Ok(sets)
+        let doubts = Doubts::about(client, sets.iter().map(configurator_of)).await;
+        doubts.warn();
+        Ok((sets, doubts))
     }
 }

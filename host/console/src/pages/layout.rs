@@ -213,6 +213,12 @@ fn banners(reader: &Reader) -> Markup {
                 p { strong { "The states may be outdated: " } (hosts::message(doubt)) "." }
             }
         }
+        @if let Some(reason) = reader.standstill() {
+            div.banner.waiting data-key="standstill" {
+                (Tone::Waiting.icon())
+                p { strong { "The states of objects may be outdated: " } (reason) "." }
+            }
+        }
         @if reader.app.options.is_snapshot {
             div.banner.active data-key="snapshot" { p { "This is a read-only snapshot, because no host ran on the data folder when the console started." } }
         }

@@ -193,6 +193,24 @@ pub fn doubts(evidence: &Evidence, configurator: Option<&Configurator>) -> Vec<D
     evidence.doubts(&report.unwrap_or_default())
 }
 
+/// Returns why even live hosts may not keep the sets and flows of a Configurator current.
+#[must_use]
+pub fn standstill(configurator: &Configurator) -> Option<String> {
+    if configurator.spec.suspend {
+        return Some("the Configurator is suspended".to_owned());
+    }
+    let conditions = &configurator.status.as_ref()?.conditions;
+    let ready = conditions
+        .iter()
+        .find(|condition| condition.type_ == "Ready")?;
+    let is_stopped = match ready.reason.as_str() {
+        "Loading" => true,
+        "RunningPrevious" | "RegistrationFailed" | "CertificateInvalid" => false,
+        _ => ready.status == "False",
+    };
+    is_stopped.then(|| format!("the Configurator is not ready ({})", ready.reason))
+}
+
 /// Returns the reason of a doubt, as a condition has it.
 #[must_use]
 pub const fn reason(doubt: &Doubt) -> &'static str {
@@ -212,7 +230,7 @@ pub fn message(doubt: &Doubt) -> String {
     match doubt {
         Doubt::NoHost => "no host is alive, or none can renew its Lease; check the hosts' Pods, logs and permissions".to_owned(),
         Doubt::Unwatched => "a host cannot watch the Configurators, so it misses their changes; check the hosts' logs and permissions".to_owned(),
-        Doubt::Unwritten => "a host cannot write the status, so it may be wrong; check the hosts' logs, and apply the output of `configurator rbac`".to_owned(),
+        Doubt::Unwritten => "a host cannot write the status or the Lease that claims this Configurator; check the hosts' logs and the quota on Leases, and apply the output of `configurator rbac`".to_owned(),
         Doubt::OnlyOtherHosts => "no host runs this Configurator, although other hosts are alive; check the Pods and the scope of its hosts".to_owned(),
         Doubt::UnheldShards(unheld, total) => format!("{unheld} of {total} shards have no holder, so their objects wait; check the hosts' logs"),
         Doubt::Outdated => "the status is older than the spec, and does not reflect the latest change yet".to_owned(),

@@ -9,6 +9,7 @@ use kube::ResourceExt as _;
 
 use super::Reconciler;
 use crate::mailbox::take_output;
+use crate::metrics::{Duty, HostProblem};
 use crate::observer::Notice;
 use crate::shards::{ClaimFault, ConfiguratorClaim};
 use crate::tasks::in_background;
@@ -77,6 +78,14 @@ impl Reconciler {
 
     /// Handles the end of an attempt. After a failure, schedules the next one.
     pub(super) fn on_claimed(&mut self, claimed: Result<(), ClaimFault>) {
+        let key = self.desired.borrow().key();
+        match claimed.as_ref().err().and_then(ClaimFault::problem) {
+            Some(problem) => self.host.metrics.duty_failed(
+                Duty::Claim(key.clone(), problem),
+                problem == HostProblem::LeasesForbidden,
+            ),
+            None => self.host.metrics.claim_settled(&key),
+        }
         let Err(fault) = claimed else {
             self.claim.last_error = None;
             // The host may have lost and gained shards meanwhile.
@@ -89,7 +98,6 @@ impl Reconciler {
         if self.claim.last_error.as_ref() == Some(&message) {
             return;
         }
-        let key = self.desired.borrow().key();
         match fault {
             ClaimFault::HeldByOtherGroup(_) => {
                 tracing::info!(configurator = %key, "{message}; this host waits until they release it");

@@ -36,6 +36,29 @@ pub(super) fn to_readiness(state: &ObservedState) -> Option<(&'static str, Strin
     is_needed.then(|| ("PermissionsDenied", verdict.condition().2))
 }
 
+/// Returns the reason and the message of another host that cannot list its objects: it refuses the Configurator, or its watch fails.
+pub(super) fn to_listing(host: &HostStatus) -> Option<(&str, String)> {
+    let degraded = host.degraded.as_ref().filter(|_| !host.is_listed)?;
+    let reason = degraded.reason.as_str();
+    // A host that is merely starting can report these.
+    let is_unrelated = reason.starts_with("Objects")
+        || matches!(
+            reason,
+            "RolledBack"
+                | "StateKeyLost"
+                | "StateKeyReplaced"
+                | "SinkUnavailable"
+                | "FinalizersRemain"
+                | super::HOT_LOOP
+        );
+    (!is_unrelated).then(|| {
+        (
+            reason,
+            format!("on host {}: {}", host.name, degraded.message),
+        )
+    })
+}
+
 pub(super) fn missing_permissions(state: &ObservedState) -> Vec<MissingPermission> {
     let Some(PermissionVerdict::Refused { permissions, .. }) = &state.permitted else {
         return Vec::new();

@@ -314,3 +314,31 @@ fn no_trouble_hides_another_on_any_host() {
     state.refusal = None;
     assert_eq!(reasons(&state, &other), format!("{all} ModuleNotFound"));
 }
+
+#[test]
+fn the_refusal_of_another_host_is_not_a_listing() {
+    let state = ObservedState {
+        running: Some((0, String::new())),
+        report: WorkerReport {
+            is_listed: true,
+            ..WorkerReport::default()
+        },
+        ..ObservedState::default()
+    };
+    for (reason, expected) in [
+        ("ModuleNotFound", "False ModuleNotFound on host b: why"),
+        ("RolledBack", "Unknown Listing"),
+    ] {
+        let others = [HostStatus {
+            name: "b".into(),
+            degraded: Some(DegradedStatus {
+                reason: reason.into(),
+                message: "why".into(),
+            }),
+            ..HostStatus::default()
+        }];
+        let (status, reason, message) = ready_condition(ready(&state, &others));
+        let actual = format!("{status} {reason} {message}");
+        assert!(actual.starts_with(expected), "{actual}");
+    }
+}

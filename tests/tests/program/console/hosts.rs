@@ -8,7 +8,7 @@ use configurator_tests::endpoint::serve_raw;
 use configurator_tests::program::{Program, SECRET_KEY, WAIT_TIMEOUT, until};
 use serde_json::{Value, json};
 
-use super::{CHAIN, manifests};
+use super::{CHAIN, WEB, manifests};
 use crate::sandbox::Sandbox;
 
 const CALM: &str = "Nothing needs your attention";
@@ -84,6 +84,7 @@ async fn check_stopped_host(flags: &str, signal: &str) -> Result<()> {
         ("sets why web", "no host is alive"),
         ("suspend app", "no host is alive"),
         ("status app", "the status is older than the spec"),
+        ("sets list", "app: the Configurator is suspended"),
     ] {
         let text = printed(&sandbox, line)?;
         assert!(text.contains(part), "{line}: {text}");
@@ -95,6 +96,9 @@ async fn check_stopped_host(flags: &str, signal: &str) -> Result<()> {
         doctor.contains("✗ hosts: app: no host is alive"),
         "{doctor}"
     );
+    client
+        .until(WEB, &["the Configurator is suspended"])
+        .await?;
     client.until("", &["Status outdated"]).await.map(drop)
 }
 
@@ -122,6 +126,7 @@ fn respond(url: &str) -> Option<Vec<u8>> {
             "spec": {"holderIdentity": "a", "leaseDurationSeconds": 15, "renewTime": "1999-01-01T00:00:00.000000Z"},
         })
     };
+    let degraded = json!({"type": "Degraded", "status": if url.contains("/degraded/") { "True" } else { "False" }, "reason": "HotLoop"});
     let list = |items: Value| (200, json!({"metadata": {}, "items": items}));
     let is_denied = url.contains("/tenant/")
         || url.contains("/local/") && !url.contains("/namespaces/configurator/");
@@ -143,7 +148,7 @@ fn respond(url: &str) -> Option<Vec<u8>> {
         }
         false if url.contains("/clusterconfigurators") => list(json!([{
             "metadata": {"name": "app", "generation": 1},
-            "status": {"observedGeneration": 1, "hosts": [{"name": "a"}], "conditions": [{"type": "Ready", "status": "True", "reason": "Running"}]},
+            "status": {"observedGeneration": 1, "hosts": [{"name": "a"}], "conditions": [{"type": "Ready", "status": "True", "reason": "Running"}, degraded]},
         }])),
         false => list(json!([])),
     };
@@ -161,6 +166,7 @@ fn health_needs_readable_leases_and_only_the_clock_of_the_server() -> Result<()>
     for (case, row, warning) in [
         ("admin", "True Running", ""),
         ("local", "True Running", ""),
+        ("degraded", "True Running", "app: degraded (HotLoop)"),
         ("expired", "Unknown ShardsWithoutHolder", "1 of 1 shards"),
         ("unwritten", "Unknown StatusNotWritten", "cannot write"),
         (
