@@ -67,7 +67,7 @@ pub(super) async fn page(
         .map(|mode| &*mode.machine)
         .zip(state.filter(|state| !state.phase.is_empty()));
     page.badge = html! {
-        @if let Some((machine, state)) = machine { (phases::appearance(machine, state, &state.phase).0.badge(&state.phase)) }
+        @if let Some((machine, state)) = machine { (reader.reported(phases::appearance(machine, state, &state.phase).0).badge(&state.phase)) }
         @if let Some(status) = set.as_ref().and_then(|set| set.status.as_ref()) { (reader.reported(set::tone(&status.state)).badge(&status.state)) }
         @if object.as_ref().is_some_and(|object| object.is_deleting) { (Tone::Active.badge("Being deleted")) }
     };

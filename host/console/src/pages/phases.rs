@@ -77,6 +77,7 @@ pub(super) fn appearance(machine: &Machine, state: &State, phase: &str) -> (Tone
 
 fn vertex(reader: &Reader, machine: &Machine, state: &State, phase: &Phase) -> Vertex {
     let (tone, note) = appearance(machine, state, &phase.name);
+    let tone = reader.reported(tone);
     let kind = match phase.kind {
         _ if phase.name == state.phase => "Current phase",
         PhaseKind::Active { .. } => "Phase",

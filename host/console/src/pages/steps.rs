@@ -42,6 +42,7 @@ pub(super) fn steps(reader: &Reader, machine: &Machine, state: &State) -> Markup
     let steps = Steps {
         machine,
         now: reader.now,
+        reader,
     };
     let body = html! {
         div id="steps" {
@@ -59,6 +60,7 @@ pub(super) fn steps(reader: &Reader, machine: &Machine, state: &State) -> Markup
 struct Steps<'a> {
     machine: &'a Machine,
     now: Timestamp,
+    reader: &'a Reader,
 }
 
 impl Steps<'_> {
@@ -71,6 +73,7 @@ impl Steps<'_> {
         };
         let activity = Activity::of(state);
         let (tone, word) = appearance(activity);
+        let tone = self.reader.reported(tone);
         let is_check = view == View::CheckList;
         let (title, subtitle) = match is_check && !node.description.is_empty() {
             true => (&node.description, &node.name),
