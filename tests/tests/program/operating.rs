@@ -298,6 +298,7 @@ fn a_command_repeats_a_throttled_request() -> Result<()> {
 #[test]
 fn doctor_explains_how_to_fix_each_problem() -> Result<()> {
     let cluster = start(&[READER])?;
+    until_printed(&cluster, "get", "Running")?;
     let doctor = |program: Program| {
         let output = program.env("PATH", "").output()?;
         anyhow::Ok(format!(
