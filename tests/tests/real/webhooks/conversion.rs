@@ -13,6 +13,7 @@ use super::{contains, outcome, until_contains, until_status, widgets};
 use crate::deploy::cluster::Cluster;
 
 const CRD: &str = "crd/widgets.example.com";
+const EVENTS: &str = "get events -n default --ignore-not-found";
 
 /// Returns the CRD with the printed placeholder. No test creates a Service, so the API server has no address to connect to.
 fn guarded(flags: &str) -> Result<Value> {
@@ -154,7 +155,7 @@ async fn on_a_cluster_the_placeholder_holds_from_the_install_to_the_uninstall() 
         until_registered(cluster).await?;
         until_written(client, r#"{"size":3}"#).await?;
     }
-    until_printed(cluster, "get events -n default", "ConversionReset").await?;
+    until_printed(cluster, EVENTS, "ConversionReset").await?;
     ensure!(
         !cluster
             .kubectl("get ccfgr/widgets -o json", "")
@@ -169,7 +170,7 @@ async fn on_a_cluster_the_placeholder_holds_from_the_install_to_the_uninstall() 
     };
     contains(&conversions()?, "Declared")?;
     cluster.kubectl("delete ccfgr/widgets", "");
-    until_printed(cluster, "get events -n default", "ConversionStranded").await?;
+    until_printed(cluster, EVENTS, "ConversionStranded").await?;
     let doctor = Program::new("doctor")
         .arg("--kubeconfig")
         .arg(&cluster.info.kubernetes.kubeconfig)
@@ -224,7 +225,7 @@ async fn on_a_cluster_an_apply_changes_nothing_if_the_placeholder_names_the_serv
     until_status(client, &configurator, READY).await?;
     configurator["spec"]["webhooks"] = json!({"validate": {"handler": "validate"}});
     apply(client, &configurator).await?;
-    until_printed(cluster, "get events -n default", "ConversionStranded").await
+    until_printed(cluster, EVENTS, "ConversionStranded").await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -236,7 +237,7 @@ async fn on_a_cluster_the_host_warns_about_a_missing_placeholder_and_a_missing_r
     let configurator = manifest("configurator.yaml")?;
     apply(client, &configurator).await?;
     until_status(client, &configurator, "PlaceholderMissing").await?;
-    until_printed(cluster, "get events -n default", "PlaceholderMissing").await?;
+    until_printed(cluster, EVENTS, "PlaceholderMissing").await?;
     cluster.kubectl("replace -f -", &manifest("crd.yaml")?.to_string());
     until_registered(cluster).await?;
     drop(host);
