@@ -28,7 +28,9 @@ groups:
         expr: >-
           max by (instance, reason) (max_over_time(configurator_host_problem{job="configurator"}[1m])) > 0
         for: 5m
-        labels: {severity: critical}
+        labels:
+          # One tenant's Configurator without its roles must page nobody.
+          severity: '{{ if eq $labels.reason "StatusNotWritten" }}warning{{ else }}critical{{ end }}'
         annotations:
           summary: The host {{ $labels.instance }} cannot do its share of the work ({{ $labels.reason }}).
       - alert: ConfiguratorApiUnavailable
