@@ -4,7 +4,7 @@ mod budgets;
 mod cache;
 mod definitions;
 mod handlers;
-mod lapses;
+pub(crate) mod lapses;
 mod machines;
 mod problems;
 mod series;

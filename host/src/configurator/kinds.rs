@@ -10,6 +10,7 @@ use serde::de::DeserializeOwned;
 
 use crate::informers::updates::{Update, Updates};
 use crate::informers::{Events, Watch, reporting_acceptance, try_map};
+use crate::metrics::Duty;
 use crate::resource::Stored;
 
 /// The kind that an event belongs to.
@@ -23,6 +24,12 @@ pub(crate) enum Scope {
 
 impl Scope {
     pub(crate) const ALL: [Self; 2] = [Self::Cluster, Self::Namespace];
+
+    pub(super) fn watch_duty(self) -> Duty {
+        Duty::Watch {
+            is_namespaced: self == Self::Namespace,
+        }
+    }
 
     /// Returns the scope of an object with this namespace.
     pub(crate) fn of(namespace: &str) -> Self {

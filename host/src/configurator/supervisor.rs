@@ -19,7 +19,6 @@ use crate::deletion::holders::KINDS_ANNOTATION;
 use crate::deletion::sweep::sweep;
 use crate::host_context::HostContext;
 use crate::informers::updates::{self, Update};
-use crate::metrics::Duty;
 use crate::report::{HostReport, Reporter};
 use crate::resource::flow::{ClusterFlow, Flow};
 use crate::resource::key_of;
@@ -89,7 +88,7 @@ impl Supervisor {
         let mut events = watch_both::<Configurator, ClusterConfigurator, BTreeSet<ObjectRef>>(
             client,
             seed,
-            move |scope| metrics.duty_done(&Duty::Watch(scope)),
+            move |scope| metrics.duty_done(&scope.watch_duty()),
             |events| updates::incremental(events, key_of),
         );
         let mut flows = watch_both::<Flow, ClusterFlow, Vec<Flow>>(client, seed, drop, |events| {
@@ -172,7 +171,7 @@ impl Supervisor {
 
     fn on_event(&mut self, (scope, update): KindEvent<Configurator, BTreeSet<ObjectRef>>) {
         if !matches!(update, Update::Failed(_)) && self.errors.remove(&scope).is_some() {
-            self.host.metrics.duty_done(&Duty::Watch(scope));
+            self.host.metrics.duty_done(&scope.watch_duty());
             self.report_watch_error();
         }
         match update {
@@ -182,7 +181,7 @@ impl Supervisor {
             Update::Failed(error) => {
                 self.host
                     .metrics
-                    .duty_failed(Duty::Watch(scope), error.status == Some(403));
+                    .duty_failed(scope.watch_duty(), error.status == Some(403));
                 let error = error.message;
                 tracing::warn!(
                     error,

@@ -6,8 +6,11 @@ use configurator_core::evidence::bounded_list;
 use configurator_core::request::ObjectRef;
 
 use super::{HostProblem, Metrics};
-use crate::configurator::kinds::Scope;
-use crate::shards::leases::{UNWATCHED, UNWRITTEN};
+
+/// The annotation of a host's Lease that lists the Configurators whose status the host cannot write.
+pub const UNWRITTEN: &str = "configurator.dev/unwritten";
+/// The annotation of a host's Lease that is `true` while the host cannot watch the Configurators.
+pub const UNWATCHED: &str = "configurator.dev/unwatched";
 
 /// The number of consecutive failures that make a lapse. A missing permission makes one at once.
 const LASTING: u8 = 3;
@@ -15,7 +18,10 @@ const LASTING: u8 = 3;
 /// Work that keeps statuses current.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Duty {
-    Watch(Scope),
+    /// Watching the Configurators, or else the ClusterConfigurators.
+    Watch {
+        is_namespaced: bool,
+    },
     WriteStatus(ObjectRef),
     /// Claiming a Configurator, with the problem that prevents it. A host writes no status without the claim.
     Claim(ObjectRef, HostProblem),
@@ -24,7 +30,7 @@ pub(crate) enum Duty {
 impl Duty {
     const fn problem(&self) -> HostProblem {
         match self {
-            Self::Watch(_) => HostProblem::ConfiguratorsNotWatched,
+            Self::Watch { .. } => HostProblem::ConfiguratorsNotWatched,
             Self::WriteStatus(_) => HostProblem::StatusNotWritten,
             Self::Claim(_, problem) => *problem,
         }
@@ -95,7 +101,7 @@ impl Metrics {
         let lapses = self.lapses.lock();
         let unwritten = BTreeSet::from_iter(lapses.lasting().filter_map(|duty| match duty {
             Duty::WriteStatus(key) | Duty::Claim(key, _) => Some(key.clone()),
-            Duty::Watch(_) => None,
+            Duty::Watch { .. } => None,
         }));
         let is_unwatched = lapses.has(HostProblem::ConfiguratorsNotWatched);
         BTreeMap::from([
@@ -112,8 +118,14 @@ mod tests {
     #[test]
     fn a_refusal_counts_at_once_and_another_failure_when_it_lasts() {
         let mut lapses = Lapses::default();
-        let counted =
-            [false; 3].map(|is_forbidden| lapses.count(Duty::Watch(Scope::Cluster), is_forbidden));
+        let counted = [false; 3].map(|is_forbidden| {
+            lapses.count(
+                Duty::Watch {
+                    is_namespaced: false,
+                },
+                is_forbidden,
+            )
+        });
         assert_eq!(counted, [false, false, true]);
         assert!(!lapses.has(HostProblem::StatusNotWritten));
         assert!(lapses.count(Duty::WriteStatus(ObjectRef::cluster_scoped("a")), true));

@@ -10,14 +10,12 @@ use serde_json::{Value, json};
 
 use crate::clock::SharedClock;
 
+pub use crate::metrics::lapses::{UNWATCHED, UNWRITTEN};
+
 /// The label on a group's Leases. Its value is the name of the group.
 pub const GROUP_LABEL: &str = "configurator.dev/ring";
 /// The label on the Lease of a host without shards.
 pub const UNSHARDED_LABEL: &str = "configurator.dev/unsharded";
-/// The annotation of a host's Lease that lists the Configurators whose status the host cannot write.
-pub const UNWRITTEN: &str = "configurator.dev/unwritten";
-/// The annotation of a host's Lease that is `true` while the host cannot watch the Configurators.
-pub const UNWATCHED: &str = "configurator.dev/unwatched";
 
 const SHARDS: &str = "configurator.dev/shards";
 const STARTING: &str = "configurator.dev/starting";
