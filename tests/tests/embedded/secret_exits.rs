@@ -35,7 +35,8 @@ const ALL: &str = "s3cr3t0param.s3cr3t0store.s3cr3t0read.s3cr3t0write.s3cr3t0log
 /// Replaces the output of the phase `Plant`. The name of an object is the index of its output.
 struct Planter {
     outputs: Vec<HandlerOutput>,
-    ended: Mutex<BTreeSet<String>>,
+    /// The objects that have had a run. A batch is empty after its only object has left.
+    ended: Mutex<BTreeSet<Option<String>>>,
 }
 
 impl RunObserver for Planter {
@@ -48,7 +49,8 @@ impl RunObserver for Planter {
 
     fn on_run_end(&self, run: &Run, _: &RunEnd) {
         if run.phase() == "Plant" {
-            self.ended.lock().unwrap().insert(run.id().to_owned());
+            let object = run.members().first().map(|member| member.key.name.clone());
+            self.ended.lock().unwrap().insert(object);
         }
     }
 }
@@ -179,7 +181,7 @@ async fn exits(mut spec: Value, script: Value, outputs: Vec<HandlerOutput>) -> R
         }),
     );
     world.apply(&configurator::of("planter", spec)).await?;
-    let has_ended = || async { Ok(planter.ended.lock().unwrap().len() == count) };
+    let has_ended = || async { Ok(planter.ended.lock().unwrap().len() >= count) };
     world
         .until("every object has had its run", has_ended)
         .await?;
