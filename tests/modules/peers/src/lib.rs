@@ -1,10 +1,11 @@
 //! Two typical controllers, to compare the host with other frameworks. Each has a phase that reads and a phase that writes.
+//! `template` also has a straight-line handler, which the folders `template-LANGUAGE` repeat in other languages.
 //!
 //! No request asks for the cache, so the Configurator decides whether reads are cached.
 
 use std::collections::BTreeMap;
 
-use configurator_sdk::Handler;
+use configurator_sdk::{Handler, reconciler};
 use serde::Deserialize;
 
 mod reloader;
@@ -14,6 +15,7 @@ configurator_sdk::module! {
     handlers: [
         Handler::new("read-template", template::read).description("Reads the template that a ConfigMap names."),
         Handler::new("render", template::render).description("Applies a ConfigMap with the rendered template."),
+        reconciler!("reconcile", template::reconcile).description("Reads templates and applies the result."),
         Handler::new("read-configs", reloader::read).description("Reads the ConfigMaps that a Deployment mounts."),
         Handler::new("reload", reloader::reload).description("Rolls a Deployment out if its ConfigMaps changed."),
     ],

@@ -13,6 +13,7 @@ import (
 
 	"k8s.io/klog/v2"
 	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/config"
 	"sigs.k8s.io/controller-runtime/pkg/metrics/server"
 )
@@ -32,7 +33,12 @@ func run(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("cannot read CONCURRENCY: %w", err)
 	}
+	var cached cache.Options
+	if namespace := os.Getenv("WATCH_NAMESPACE"); namespace != "" {
+		cached.DefaultNamespaces = map[string]cache.Config{namespace: {}}
+	}
 	manager, err := ctrl.NewManager(ctrl.GetConfigOrDie(), ctrl.Options{
+		Cache:      cached,
 		Metrics:    server.Options{BindAddress: "0"},
 		Controller: config.Controller{MaxConcurrentReconciles: concurrency},
 	})

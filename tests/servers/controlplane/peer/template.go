@@ -18,16 +18,17 @@ import (
 const templateIndex = "data.template"
 
 // renderer renders the value of each input into its template, and applies the result.
+// A template may name a further template, whose text follows its own.
 type renderer struct{ client.Client }
 
 func isInput(object client.Object) bool { return object.GetLabels()["role"] == "input" }
 
 func (r renderer) setup(ctx context.Context, manager ctrl.Manager) error {
 	err := manager.GetFieldIndexer().IndexField(ctx, &corev1.ConfigMap{}, templateIndex, func(object client.Object) []string {
-		if !isInput(object) {
-			return nil
+		if name, ok := object.(*corev1.ConfigMap).Data["template"]; ok {
+			return []string{name}
 		}
-		return []string{object.(*corev1.ConfigMap).Data["template"]}
+		return nil
 	})
 	if err != nil {
 		return err
@@ -39,29 +40,40 @@ func (r renderer) setup(ctx context.Context, manager ctrl.Manager) error {
 		Complete(r)
 }
 
+// users returns the inputs that use a template, directly or through other templates.
 func (r renderer) users(ctx context.Context, template client.Object) (requests []ctrl.Request) {
-	var inputs corev1.ConfigMapList
-	err := r.List(ctx, &inputs, client.InNamespace(template.GetNamespace()), client.MatchingFields{templateIndex: template.GetName()})
+	var users corev1.ConfigMapList
+	err := r.List(ctx, &users, client.InNamespace(template.GetNamespace()), client.MatchingFields{templateIndex: template.GetName()})
 	if err != nil {
-		ctrl.Log.Error(err, "cannot list the inputs")
+		ctrl.Log.Error(err, "cannot list the users of a template")
 	}
-	for i := range inputs.Items {
-		requests = append(requests, ctrl.Request{NamespacedName: client.ObjectKeyFromObject(&inputs.Items[i])})
+	for i := range users.Items {
+		if user := &users.Items[i]; isInput(user) {
+			requests = append(requests, ctrl.Request{NamespacedName: client.ObjectKeyFromObject(user)})
+		} else {
+			requests = append(requests, r.users(ctx, user)...)
+		}
 	}
 	return requests
 }
 
 // Reconcile applies the output of one input, unless the output is up to date.
 func (r renderer) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.Result, error) {
-	var input, template, found corev1.ConfigMap
+	var input, found corev1.ConfigMap
 	if err := r.Get(ctx, request.NamespacedName, &input); err != nil {
 		return ctrl.Result{}, client.IgnoreNotFound(err)
 	}
-	if err := r.Get(ctx, client.ObjectKey{Namespace: input.Namespace, Name: input.Data["template"]}, &template); err != nil {
-		return ctrl.Result{}, err
+	text := ""
+	for next := input.Data["template"]; next != ""; {
+		var template corev1.ConfigMap
+		if err := r.Get(ctx, client.ObjectKey{Namespace: input.Namespace, Name: next}, &template); err != nil {
+			return ctrl.Result{}, err
+		}
+		text += template.Data["text"]
+		next = template.Data["template"]
 	}
 	name := input.Name + "-output"
-	data := map[string]string{"text": strings.ReplaceAll(template.Data["text"], "{value}", input.Data["value"])}
+	data := map[string]string{"text": strings.ReplaceAll(text, "{value}", input.Data["value"])}
 	err := r.Get(ctx, client.ObjectKey{Namespace: input.Namespace, Name: name}, &found)
 	if client.IgnoreNotFound(err) != nil || maps.Equal(found.Data, data) {
 		return ctrl.Result{}, err

@@ -1,0 +1,7 @@
+module template-go
+
+go 1.24
+
+require configurator.dev/sdk v0.0.0
+
+replace configurator.dev/sdk => ../../../../guest-sdk/go
