@@ -27,7 +27,7 @@ def target(operation: wire.Operation) -> tuple[str, str]:
         case wire.KubernetesResourceRequest():
             resource = f"{read.plural}.{read.group}" if read.group else read.plural
             hidden = (read.subresource, read.label_selector, read.field_selector, read.resource_body)
-            return f"{resource} {read.namespace}/{read.name}", "".join(part or "" for part in hidden)
+            return f"{resource} {read.namespace}/{read.name}", "".join(filter(None, hidden))
         case wire.ConfigBasicRequest():
             return f"config {read.key}", ""
         case wire.ConfigTwoLayersRequest():

@@ -11,7 +11,7 @@ from dataclasses import replace
 from functools import wraps
 from typing import Any, overload
 
-from . import _read_name, http, wire
+from . import _cached_reads, _read_name, http, wire
 from .configstore import Basic
 from .desired import desired_entry, desired_set
 from .errors import HandlerError
@@ -40,8 +40,9 @@ class _Suspended(BaseException):
 class Cluster:
     """The access of a straight-line handler to Kubernetes, the stores and HTTP endpoints.
 
-    A method without an answer *suspends* the call with an exception. The host then executes the request and calls the function again from
-    its start. If you catch the exception, the SDK discards the function's result.
+    The host answers a read at once if it has the answer at hand. Any other method without an answer *suspends* the call with an exception.
+    The host then executes the request and calls the function again from its start. If you catch the exception, the SDK discards the
+    function's result.
     """
 
     def __init__(self, input: Input) -> None:
@@ -113,7 +114,7 @@ class Cluster:
             name = _read_name.of(read)
             count = self._reads[name] = self._reads.get(name, 0) + 1
             read.request_name = name if count == 1 else f"{name}#{count}"
-        return self._answer(reads, Output.read)
+        return self._answer(reads, are_reads=True)
 
     def send(self, name: str, operation: wire.Operation, **options: Any) -> Result:
         """Executes a write now, and returns its result. Takes the options of `request`.
@@ -124,20 +125,23 @@ class Cluster:
             raise HandlerError(f"two writes are named `{name}`; give each `send` its own name", fatal=True)
         write = request(name, operation, **options)
         self.sent.append(write)
-        return self._answer([replace(write, request_name=f"send#{name}")], Output.request)[0]
+        return self._answer([replace(write, request_name=f"send#{name}")], are_reads=False)[0]
 
     def _find(self, operation: wire.Operation) -> Object | None:
         found = self.read(operation).found
         return None if found is None else Object(found)
 
-    def _answer(self, requests: _Requests, add: Callable[..., Output]) -> _Results:
+    def _answer(self, requests: _Requests, *, are_reads: bool) -> _Results:
         # After a swallowed suspension, further requests rest on made-up values.
         if self._suspension is None:
             answers = [self._answer_to(one) for one in requests]
             unanswered = [one for one, answer in zip(requests, answers, strict=True) if answer is None]
             if not unanswered:
                 return [answer for answer in answers if answer is not None]
-            self._suspension = add(Output(), *unanswered).again()
+            if are_reads and (cached := _cached_reads.try_read(unanswered)) is not None:
+                results = iter(cached)
+                return [answer or Result(next(results)) for answer in answers]
+            self._suspension = Output().read(*unanswered) if are_reads else Output(*unanswered).again()
         raise _Suspended
 
     def _answer_to(self, request: wire.ResourceRequest) -> Result | None:
@@ -172,6 +176,8 @@ def reconciler(name: Function | str = "", /, **metadata: Any) -> Reconciler | Ca
         return reconciler("", **metadata)(name)
 
     def register(function: Function) -> Reconciler:
+        _cached_reads.is_needed = True
+
         @wraps(function)
         def call(watched: Mapping[str, Any], cluster: Cluster) -> Output:
             output = function(Object(watched), cluster)

@@ -2,21 +2,21 @@
 
 import gc
 import os
-import random  # noqa: F401 - componentize-py would otherwise import it after `prepare`, and leave holes in the heap
 from types import CodeType
 from typing import Any
 
 from componentize_py_types import Err  # type: ignore[import-not-found]
 
-from . import handlers, wire
-from .configstore import Entry
+from . import _adjacent_code, _cached_reads, _warm_up, handlers, wire
 from .errors import HandlerError
 from .inputs import Input
-from .kubernetes import CONFIG_MAP
-from .outputs import Output
-from .requests import ObjectRef, OnError, request
 
 __all__ = ["Handler", "prepare"]
+
+try:
+    from wit_world.imports.cached_reads import try_read  # type: ignore[import-not-found]
+except ImportError:
+    try_read = _cached_reads.unavailable
 
 
 class Handler:
@@ -43,35 +43,26 @@ def prepare() -> None:
 
     Every instance of the module starts with the memory that this function leaves, and pays for each page that it changes.
     """
-    # Python specializes code after it has run several times.
-    for _ in range(16):
-        _warm_up()
+    before = _adjacent_code.digests()
+    _warm_up.run(Handler().handle)
+    if _cached_reads.is_needed:
+        _cached_reads.try_read = try_read
+        # Without this note, the build removes the import, so that older hosts accept the module.
+        _NOTES.append(b"configurator:cached-reads".upper())
     # The current objects never become garbage. An instance rarely lives long enough to collect any.
     gc.collect()
+    _adjacent_code.copy(before)
+    del before
     _record_permanent_objects()
     gc.collect()
     gc.freeze()
     gc.set_threshold(100_000)
     _fill_holes()
+    # Empties Python's free lists, whose objects are scattered.
+    gc.collect()
 
 
-def _warm_up() -> None:
-    """Runs the code paths of a typical handler call, including the host's side."""
-    object = {"metadata": {"namespace": "shop", "name": "web", "uid": "6e2d", "annotations": {"a": "é"}}}
-    input = Input.of(object, event=wire.WatchEvent(1))
-    metadata = input.object["metadata"]
-    namespace, name = metadata["namespace"], metadata["name"]
-    of = ObjectRef(namespace, name)
-    entry = Entry.pod(namespace, name, uid=metadata["uid"])
-    read = CONFIG_MAP.get(namespace, name, cached=True)
-    output = Output(request("map", read, on_error=OnError.CATCH_ERROR))
-    if input.result_opt(input.context.phase) is None and not input.group_opt("entries"):
-        output.request(request("apply", CONFIG_MAP.apply(namespace, name, object)))
-        output.request(request("entry", entry.get(), group_by="entries", of=of))
-        output.request(request("write", entry.update(name), of=of))
-    output.pass_on("uid", input.object_json).status(metadata).event(name, namespace).to_wire()
-
-
+_NOTES: list[bytes] = []
 _PERMANENT: list[Any] = [None] * 131_072
 # Converted to upper case, so that a search does not match this source text.
 _FRAME = b"configurator:immortalize".upper()

@@ -1,9 +1,9 @@
 """Information about a call and its cause."""
 
-from functools import cached_property
 from typing import Any
 
 from . import document, wire
+from ._lazy import cached_property
 from .document import Json
 from .wire import ObjectKey
 

@@ -94,6 +94,10 @@ def call(name: str, input: Input) -> Output:
     except Exception as error:
         if isinstance(error, ModuleNotFoundError):
             error.add_note("Import it at the top of your file, so that the build includes it.")
-        # The build mounts each search path as a numbered folder.
-        log.error(re.sub(r'File "/\d+/', 'File "', traceback.format_exc()))
+        log.error(_traceback())
         raise HandlerError(f"{type(error).__name__}: {error}") from error
+
+
+def _traceback() -> str:
+    # The build mounts each search path as a numbered folder.
+    return re.sub(r'File "/\d+/', 'File "', traceback.format_exc())

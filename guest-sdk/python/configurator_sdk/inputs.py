@@ -1,10 +1,10 @@
 """The input of a handler."""
 
 from collections.abc import Iterable, Mapping
-from functools import cached_property
 from typing import Any
 
 from . import document, wire
+from ._lazy import cached_property
 from .context import Context
 from .document import Json
 from .errors import HandlerError

@@ -176,6 +176,7 @@ class Resource:
         force: bool = False,
         cached: bool | None = None,
     ) -> wire.Operation:
+        # Keywords would make this call several times slower.
         request = wire.KubernetesResourceRequest(
             self.group,
             self.version,
@@ -184,16 +185,16 @@ class Resource:
             namespace,
             name,
             verb,
-            subresource=subresource,
-            field_selector=fields,
-            label_selector=labels,
-            resource_body=body,
-            patch_type=patch_type,
-            precheck_exist=False if must_not_exist else None,
-            force=force or None,
-            cached=cached,
-            propagation_policy=propagation,
-            precondition=None if uid is None and resource_version is None else wire.Precondition(uid, resource_version),
+            subresource,
+            fields,
+            labels,
+            body,
+            patch_type,
+            False if must_not_exist else None,
+            force or None,
+            cached,
+            propagation,
+            None if uid is None and resource_version is None else wire.Precondition(uid, resource_version),
         )
         return wire.Operation_Kubernetes(request)
 

@@ -1,10 +1,10 @@
 """The results of requests."""
 
 from collections.abc import Iterable
-from functools import cached_property
 from typing import Any
 
 from . import _withheld, document, wire
+from ._lazy import cached_property
 from .document import Json
 from .errors import HandlerError
 from .wire import ErrorKind, RequestError, RequestSink

@@ -1,10 +1,10 @@
 """The state that a handler stored."""
 
 from collections.abc import Iterable, Mapping
-from functools import cached_property
 from typing import Any
 
 from . import document, wire
+from ._lazy import cached_property
 from .document import Json
 from .errors import HandlerError
 from .results import Result, Results, entries

@@ -1,7 +1,20 @@
+import contextlib
 import unittest
 from unittest import mock
 
-from configurator_sdk import HandlerError, Input, Output, Trigger, call, handlers, http
+from configurator_sdk import (
+    HandlerError,
+    Input,
+    Output,
+    Result,
+    State,
+    Trigger,
+    _cached_reads,
+    _warm_up,
+    call,
+    handlers,
+    http,
+)
 from configurator_sdk.cluster import desired, reconciler
 from configurator_sdk.kubernetes import POD, SECRET
 from configurator_sdk.testing import FakeCluster
@@ -55,3 +68,49 @@ class ClusterTest(unittest.TestCase):
     def test_none_is_an_empty_output(self):
         reconciler("root")(lambda app, cluster: None)
         self.assertEqual(call("root", Input.of()).to_wire(), Output().to_wire())
+
+
+class CachedReadsTest(unittest.TestCase):
+    def setUp(self):
+        self.asked = []
+        self.enterContext(mock.patch.dict(handlers._HANDLERS, clear=True))
+        self.enterContext(mock.patch.multiple(_cached_reads, try_read=self.try_read, is_needed=False))
+
+    def try_read(self, reads):
+        names = [read.request_name for read in reads]
+        self.asked.append(names)
+        return None if "read#pods shop/live" in names else [Result.answered(name, name).to_wire() for name in names]
+
+    def test_the_host_is_asked_only_for_unanswered_reads(self):
+        @reconciler
+        def root(app, cluster):
+            results = cluster.read_all([]) + cluster.read_all(POD.get("shop", name) for name in "aba")
+            return Output().status([result.object for result in results])
+
+        names = ["read#pods shop/a", "read#pods shop/b", "read#pods shop/a#2"]
+        for earlier in ([], names[1:2], names):
+            last = State.of(*(Result.answered(name, name) for name in earlier))
+            self.assertEqual(call("root", Input.of(last=last)).to_wire(), Output().status(names).to_wire())
+        self.assertEqual(self.asked, [names, names[::2]])
+
+    def test_a_miss_suspends_and_ends_the_asking(self):
+        @reconciler
+        def root(app, cluster):
+            for name in ("a", "live", "b"):
+                with contextlib.suppress(BaseException):
+                    cluster.read(POD.get("shop", name))
+
+        self.assertEqual([read.request_name for read in call("root", Input.of()).to_wire().reads], ["read#pods shop/live"])
+        self.assertEqual(self.asked, [["read#pods shop/a"], ["read#pods shop/live"]])
+
+    def test_a_send_always_suspends(self):
+        reconciler("root")(lambda app, cluster: cluster.send("get", POD.get("shop", "a")))
+        self.assertEqual([sent.request_name for sent in call("root", Input.of()).requests], ["send#get"])
+        self.assertEqual(self.asked, [])
+
+    def test_the_warm_up_calls_no_handler_of_the_module_and_leaves_none_behind(self):
+        own = handlers.handler("reconcile")(mock.Mock())
+        before = handlers.describe()
+        _warm_up.run(lambda name, input: call(name, Input(input)))
+        own.assert_not_called()
+        self.assertEqual((handlers.describe(), _cached_reads.try_read, _cached_reads.is_needed), (before, self.try_read, False))

@@ -13,6 +13,8 @@ pub mod builtin;
 pub mod component;
 pub mod error;
 pub mod language;
+#[cfg(feature = "languages")]
+mod link;
 pub mod metadata;
 #[cfg(feature = "languages")]
 pub mod module;

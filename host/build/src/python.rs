@@ -7,13 +7,13 @@ use std::process::Command;
 
 use serde::Deserialize;
 
-use crate::component::{self, Imports};
+use crate::component::{self, CACHED_READS, HANDLER, Imports};
 use crate::contract::WORLD;
 use crate::error::BuildError;
 use crate::language::Language;
 use crate::module::{BuildContext, CompilerOutput};
 use crate::output::stdout_of;
-use crate::{sdk, tool, venv};
+use crate::{link, sdk, tool, venv};
 
 /// The command that installs the build tool into a module's folder.
 pub(crate) const INSTALL: &str =
@@ -22,6 +22,8 @@ pub(crate) const INSTALL: &str =
 const ENTRY: &str = "configurator_entry";
 /// The source of the entry module. Importing the user's module declares its handlers.
 const ENTRY_SOURCE: &str = include_str!("python/entry.py.in");
+/// The note that the SDK leaves in the memory of a module with a straight-line handler.
+const CACHED_READS_NOTE: &[u8] = b"CONFIGURATOR:CACHED-READS";
 /// The Python modules that the entry module imports. They are not part of the SDK, so they also serve modules with an older SDK.
 const SUPPORT: [(&str, &str); 2] = [
     (
@@ -118,6 +120,13 @@ pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, Bu
         .map_err(|message| context.component_error(&project.name, message))?;
     let component = immortal::immortalize(&component)
         .map_err(|message| context.component_error(&project.name, message))?;
+    let unused = (!immortal::contains(&component, CACHED_READS_NOTE)).then_some(CACHED_READS);
+    let component = link::statically(&component, HANDLER, unused).unwrap_or_else(|reason| {
+        context.step(&format!(
+            "keeping shared libraries, which make calls slower: {reason}"
+        ));
+        component
+    });
     Ok(CompilerOutput {
         component,
         name: project.name,
