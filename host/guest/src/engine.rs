@@ -4,7 +4,7 @@ use wasmtime::{Config, Enabled, Engine, InstanceAllocationStrategy, PoolingAlloc
 
 use crate::options::GuestOptions;
 
-/// The maximum number of core instances in one component. A Python module has 14.
+/// The maximum number of core instances in one component. A Python module with shared libraries has 14.
 const CORE_INSTANCES: u32 = 32;
 /// The maximum number of linear memories in one component.
 const MEMORIES: u32 = 4;
@@ -12,9 +12,10 @@ const MEMORIES: u32 = 4;
 pub(crate) const TABLES: u32 = 8;
 /// The maximum number of elements in one table. A Go module with the Kubernetes types has about 13,000.
 pub(crate) const TABLE_ELEMENTS: usize = 20_000;
-/// The maximum bytes of a memory that a slot keeps resident between instances, because page faults dominate the cost of an instance. All
-/// slots together keep at most an eighth of the guest memory budget resident. That memory does not count against the budget.
-const MAX_RESIDENT_MEMORY: u64 = 16 << 20;
+/// The bytes of a memory that a slot may always keep resident. They cover the pages that a typical call writes in any language.
+const MIN_RESIDENT_MEMORY: u64 = 1 << 20;
+/// The maximum of those bytes. After one large call, the slot resets this much for every later call.
+const MAX_RESIDENT_MEMORY: u64 = 4 << 20;
 /// The largest linear memory, in bytes.
 const MAX_MEMORY: u64 = 1 << 32;
 /// The size of a memory page, in bytes. Memories are reserved in whole pages.
@@ -51,7 +52,8 @@ pub(crate) fn engine(options: &GuestOptions, slots: u32) -> wasmtime::Result<Eng
 
 fn pool(options: &GuestOptions, slots: u32) -> PoolingAllocationConfig {
     let memories = slots.saturating_mul(MEMORIES);
-    let resident = options.memory / 8 / u64::from(memories.max(1));
+    let finds_written_pages = PoolingAllocationConfig::is_pagemap_scan_available();
+    let resident = resident_memory(options.memory, memories, finds_written_pages);
     let size = |bytes: u64| usize::try_from(bytes).unwrap_or(usize::MAX);
     let mut pool = PoolingAllocationConfig::new();
     pool.total_component_instances(slots)
@@ -65,8 +67,37 @@ fn pool(options: &GuestOptions, slots: u32) -> PoolingAllocationConfig {
         .table_elements(TABLE_ELEMENTS)
         .max_component_instance_size(INSTANCE_SIZE)
         .max_memory_size(size(options.memory.min(MAX_MEMORY).next_multiple_of(PAGE)))
-        .linear_memory_keep_resident(size(resident.min(MAX_RESIDENT_MEMORY) / PAGE * PAGE))
+        .linear_memory_keep_resident(size(resident))
         .table_keep_resident(MAX_RESIDENT_TABLE)
         .pagemap_scan(Enabled::Auto);
     pool
+}
+
+/// Returns the bytes of a memory that a slot resets in place and keeps resident, because page faults dominate the cost of an instance. The
+/// memories share an eighth of the budget, unless that is too little. These bytes do not count against the budget.
+fn resident_memory(budget: u64, memories: u32, finds_written_pages: bool) -> u64 {
+    let share = budget / 8 / u64::from(memories.max(1));
+    match finds_written_pages {
+        true => share.clamp(MIN_RESIDENT_MEMORY, MAX_RESIDENT_MEMORY) / PAGE * PAGE,
+        // The slot resets this much from the start of the memory, even if the call did not write to it.
+        false => MIN_RESIDENT_MEMORY,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn resident_memory_is_bounded_for_any_budget_and_number_of_cores() {
+        for (mebibytes, memories, finds_written_pages, kibibytes) in [
+            (1024, 44, true, 2944),
+            (256, 1036, true, 1024),
+            (8192, 44, true, 4096),
+            (8192, 44, false, 1024),
+        ] {
+            let resident = resident_memory(mebibytes << 20, memories, finds_written_pages);
+            assert_eq!(resident, kibibytes << 10);
+        }
+    }
 }
