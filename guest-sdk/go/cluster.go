@@ -13,8 +13,8 @@ var ErrSuspended = errors.New("the call is suspended until the host has answered
 
 // Cluster is the access of a straight-line handler to Kubernetes, the stores and HTTP endpoints. Use it from one goroutine.
 //
-// A method without an answer returns [ErrSuspended]. The host then executes the request and calls the function again from its start. If
-// you ignore the error, the SDK discards the function's result.
+// The host answers a read from its cache at once. A method without an answer returns [ErrSuspended]. The host then executes the request and
+// calls the function again from its start. If you ignore the error, the SDK discards the function's result.
 type Cluster struct {
 	// Input is the input of the call, with the parameters and the time.
 	Input *Input
@@ -24,10 +24,13 @@ type Cluster struct {
 	answers    Results
 	uses       map[string]int
 	suspension *Output
+	// tryRead returns the results of all these reads if the host has them at hand, and otherwise nil. It is nil without a host.
+	tryRead func([]Request) []RequestResult
 }
 
 // Reconciler turns a function of an object and a [Cluster] into the Run of a [Handler]. The function may return nil for an empty output.
 func Reconciler[T any](function func(*T, *Cluster) (*Output, error)) func(*Input) (*Output, error) {
+	hostPrepare((*T)(nil))
 	return func(input *Input) (output *Output, err error) {
 		var object T
 		if err := input.Object(&object); err != nil {
@@ -50,7 +53,7 @@ func Reconciler[T any](function func(*T, *Cluster) (*Output, error)) func(*Input
 
 // newCluster removes the answers from its copy of the input, so that the function sees the same Last in every round.
 func newCluster(input Input) *Cluster {
-	cluster := &Cluster{Input: &input}
+	cluster := &Cluster{Input: &input, tryRead: hostTryRead}
 	if input.Last == nil {
 		return cluster
 	}
@@ -149,7 +152,7 @@ func (c *Cluster) ReadRequests(requests ...Request) ([]RequestResult, error) {
 		}
 		requests[i].Name = name
 	}
-	return c.answer(requests, (*Output).Read)
+	return c.answer(requests, (*Output).Read, c.tryRead)
 }
 
 // Send executes a write now, and returns its result. The name must be unique within the function. A later run sends the write again, so
@@ -165,7 +168,7 @@ func (c *Cluster) SendRequest(request Request) (*RequestResult, error) {
 	if c.use(request.Name) > 1 {
 		return nil, Fatal(fmt.Sprintf("two writes are named `%s`; give each `send` its own name", name))
 	}
-	return onlyResult(c.answer([]Request{request}, (*Output).Request))
+	return onlyResult(c.answer([]Request{request}, (*Output).Request, nil))
 }
 
 // use counts a use of a name, and returns the number of its uses.
@@ -177,14 +180,15 @@ func (c *Cluster) use(name string) int {
 	return c.uses[name]
 }
 
-func (c *Cluster) answer(requests []Request, add func(*Output, ...Request) *Output) ([]RequestResult, error) {
+func (c *Cluster) answer(requests []Request, add func(*Output, ...Request) *Output, try func([]Request) []RequestResult) ([]RequestResult, error) {
 	// After an ignored suspension, further requests rest on made-up values.
 	if c.suspension != nil {
 		return nil, ErrSuspended
 	}
 	var answers []RequestResult
 	var open []Request
-	for _, request := range requests {
+	var gaps []int
+	for i, request := range requests {
 		if c.Fake != nil {
 			answer, err := c.Fake(request)
 			if err != nil {
@@ -194,12 +198,19 @@ func (c *Cluster) answer(requests []Request, add func(*Output, ...Request) *Outp
 		} else if answer := c.answers.One(request.Name); answer != nil {
 			answers = append(answers, *answer)
 		} else {
-			open = append(open, request)
+			answers, open, gaps = append(answers, RequestResult{}), append(open, request), append(gaps, i)
 		}
 	}
-	if len(open) > 0 {
+	var cached []RequestResult
+	if len(open) > 0 && try != nil {
+		cached = try(open)
+	}
+	if len(cached) != len(open) {
 		c.suspension = add(NewOutput(), open...).End(Again{})
 		return nil, ErrSuspended
+	}
+	for i, gap := range gaps {
+		answers[gap] = cached[i]
 	}
 	return answers, nil
 }

@@ -18,7 +18,7 @@ use crate::{contract, sdk, tool};
 
 const INSTALL: &str = "see https://go.dev/doc/install, or, on Debian: sudo apt-get install golang";
 /// The main program, the glue between the bindings and the SDK, and the support package that the generated bindings expect.
-const FILES: [(&str, &str); 11] = [
+const FILES: [(&str, &str); 15] = [
     ("go.mod", include_str!("go/go.mod.in")),
     ("main.go", include_str!("go/main.go.in")),
     (
@@ -32,6 +32,10 @@ const FILES: [(&str, &str); 11] = [
     (
         "export_configurator_handler_handler/output.go",
         include_str!("go/output.go.in"),
+    ),
+    (
+        "export_configurator_handler_handler/straight_line.go",
+        include_str!("go/straight_line.go.in"),
     ),
     ("pkg/go.mod", include_str!("go/pkg/go.mod.in")),
     ("pkg/wit/types/types.go", include_str!("go/pkg/types.go.in")),
@@ -51,6 +55,15 @@ const FILES: [(&str, &str); 11] = [
         "pkg/wit/runtime/ready.go",
         include_str!("go/pkg/ready.go.in"),
     ),
+    (
+        "pkg/wit/runtime/math_rand.go",
+        include_str!("go/pkg/math_rand.go.in"),
+    ),
+    (
+        "pkg/wit/runtime/nursery.go",
+        include_str!("go/pkg/nursery.go.in"),
+    ),
+    ("pkg/wit/runtime/json.go", include_str!("go/pkg/json.go.in")),
 ];
 
 /// The SDK's module path.
@@ -145,8 +158,8 @@ pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, Bu
     let mut command = Command::new(go);
     command
         .args(["build", "-buildmode=c-shared", "-trimpath"])
-        // A module has no files, so the package `time` must carry the time zones.
-        .arg("-tags=timetzdata")
+        // A module has no files, so the package `time` must carry the time zones. The second tag selects the SDK's `host.go`.
+        .arg("-tags=timetzdata,configurator_cached_reads")
         .args(["-ldflags=-s -w -checklinkname=0", "-o"])
         .arg(&core)
         .arg(".")

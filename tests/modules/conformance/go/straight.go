@@ -2,7 +2,11 @@ package conformance
 
 import (
 	"crypto/rand"
+	"encoding/json"
 	"fmt"
+	mathrand "math/rand/v2"
+	"runtime"
+	"runtime/debug"
 	"strings"
 	"time"
 
@@ -23,6 +27,7 @@ func init() {
 		configurator.Handler{Name: "straight-edges", Run: configurator.Reconciler(straightEdges)},
 		configurator.Handler{Name: "straight-step", Run: configurator.Reconciler(straightStep)},
 		configurator.Handler{Name: "straight-origin", Run: configurator.Reconciler(straightOrigin)},
+		configurator.Handler{Name: "straight-reads", Run: configurator.Reconciler(straightReads)},
 	)
 }
 
@@ -126,4 +131,48 @@ func straightOrigin(_ *configurator.JSON, cluster *configurator.Cluster) (*confi
 	}
 	status := object{"args": len(cluster.Input.Args), "detail": detail, "hasData": listed[0].At("data").JSON() != "", "kind": trigger.Kind}
 	return configurator.NewOutput().Status(status), nil
+}
+
+func straightReads(app *configurator.JSON, cluster *configurator.Cluster) (*configurator.Output, error) {
+	seen := ""
+	for _, name := range strings.Split(app.At("spec", "reads").Text(), " ") {
+		var found configurator.JSON
+		var err error
+		if name == "-" {
+			_, _, err = cluster.Config("zone")
+		} else {
+			_, err = cluster.Get(kubernetes.ConfigMap.Get("default", name), &found)
+		}
+		if err != nil {
+			return nil, err
+		}
+		if seen == "" && len(found) > 100_000 {
+			defer stressRuntime()()
+		}
+		// The encoder creates a map if the collector has emptied its pool, and each new map draws a random number.
+		_, _ = json.Marshal(name)
+		seen += found.At("data", "text").Text()
+		log.Info("has read " + name)
+	}
+	return configurator.NewOutput().Status(object{"number": fmt.Sprint(mathrand.Uint64(), rand.Text()), "seen": seen}), nil
+}
+
+// Makes each large allocation start a collection, during which another goroutine calls the host. Returns the function that ends both.
+func stressRuntime() func() {
+	percent, stop := debug.SetGCPercent(1), make(chan bool)
+	go func() {
+		for {
+			select {
+			case <-stop:
+				return
+			default:
+				time.Now()
+				runtime.Gosched()
+			}
+		}
+	}()
+	return func() {
+		stop <- true
+		debug.SetGCPercent(percent)
+	}
 }
