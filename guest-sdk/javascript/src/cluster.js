@@ -1,6 +1,6 @@
 // Straight-line handlers. `cluster.d.ts` documents them.
 
-/** @import { Cluster as Api, Input, Request, Result } from './index.js' */
+/** @import { Cluster as Api, Input, Request } from './index.js' */
 
 import { Basic } from './configstore.js';
 import { desiredEntry, desiredSet } from './desired.js';
@@ -11,6 +11,7 @@ import { Output } from './output.js';
 import { andThen, ignoreUnhandledRejections } from './promise.js';
 import { readName } from './read-name.js';
 import { request } from './request.js';
+import { Result } from './result.js';
 import { Secret } from './secretstore.js';
 
 export class Cluster {
@@ -21,14 +22,17 @@ export class Cluster {
   /** @type {Map<string, number>} */
   #reads = new Map();
   #answerTo;
+  #tryRead;
 
   /**
    * @param {Input} input
    * @param {(request: Request) => Result | undefined} answerTo
+   * @param {(reads: Request[]) => Result[] | undefined} [tryRead]
    */
-  constructor(input, answerTo = answersIn(input)) {
+  constructor(input, answerTo = answersIn(input), tryRead = undefined) {
     this.input = /** @type {Input & { withoutAnswers(): Input }} */ (input).withoutAnswers();
     this.#answerTo = answerTo;
+    this.#tryRead = tryRead;
   }
 
   get trigger() {
@@ -67,18 +71,20 @@ export class Cluster {
 
   /** @type {Api['read']} */
   read(operation, options) {
-    return this.readAll([operation], options)[0];
+    return this.#answer([this.#named(operation, options)], 'read')[0];
   }
 
   /** @type {Api['readAll']} */
   readAll(operations, options) {
-    const reads = Array.from(operations, (operation) => {
-      const name = readName(operation, options?.partition);
-      const count = (this.#reads.get(name) ?? 0) + 1;
-      this.#reads.set(name, count);
-      return request(count === 1 ? name : `${name}#${count}`, operation, options);
-    });
-    return this.#answer(reads, 'read');
+    return this.#answer(Array.from(operations, (operation) => this.#named(operation, options)), 'read');
+  }
+
+  /** @type {(...read: Parameters<Api['read']>) => Request} */
+  #named(operation, options) {
+    const name = readName(operation, options?.partition);
+    const count = (this.#reads.get(name) ?? 0) + 1;
+    this.#reads.set(name, count);
+    return request(count === 1 ? name : `${name}#${count}`, operation, options);
   }
 
   /** @type {Api['send']} */
@@ -97,11 +103,14 @@ export class Cluster {
   #answer(requests, add) {
     // After a swallowed suspension, further requests rest on made-up values.
     if (!this.suspension) {
-      const answers = requests.map((one) => this.#answerTo(one));
-      if (answers.every((answer) => answer !== undefined)) {
-        return answers;
+      const answers = requests.map(this.#answerTo);
+      const open = requests.filter((_, index) => !answers[index]);
+      const cached = open.length === 0 ? [] : add === 'read' && this.#tryRead?.(open);
+      if (cached) {
+        let next = 0;
+        return open.length === requests.length ? cached : answers.map((answer) => answer ?? cached[next++]);
       }
-      this.suspension = new Output()[add](...requests.filter((_, index) => !answers[index])).again();
+      this.suspension = new Output()[add](...open).again();
     }
     throw new Error('the call is suspended until the host has answered');
   }
@@ -113,10 +122,20 @@ function answersIn(input) {
   return (/** @type {Request} */ { requestName }) => /** @type {Result | undefined} */ (answers.get(requestName));
 }
 
+/**
+ * Returns the results of all these reads, if the host has them at hand. `configurator build` defines the global in a module that names it.
+ * @param {Request[]} reads
+ * @returns {Result[] | undefined}
+ */
+function tryRead(reads) {
+  // @ts-expect-error The global and the constructor are not public.
+  return globalThis.__configuratorTryRead?.(reads)?.map((result) => new Result(result));
+}
+
 /** @param {(object: unknown, cluster: Cluster) => unknown} run */
 export function reconciler(run) {
   return (/** @type {Input} */ input) => {
-    const cluster = new Cluster(input);
+    const cluster = new Cluster(input, answersIn(input), tryRead);
     const suspend = () => {
       // A suspension also rejects the reads that the function has started, but not yet awaited.
       ignoreUnhandledRejections();

@@ -10,17 +10,17 @@ const MAX_LABEL = 200;
  * @param {Operation} operation
  */
 export function readName(operation, partition = '') {
-  const encoder = new TextEncoder();
-  let [label, hidden = ''] = target(operation);
+  // Array patterns are slow in the engine of a module.
+  let { 0: label, 1: hidden = '' } = target(operation);
   hidden += partition;
   // A UTF-16 unit needs at most three bytes.
-  if (label.length * 3 > MAX_LABEL && encoder.encode(label).length > MAX_LABEL) {
+  if (label.length * 3 > MAX_LABEL && new TextEncoder().encode(label).length > MAX_LABEL) {
     [label, hidden] = ['long', hidden + label];
   }
   if (!hidden) {
     return `read#${label}`;
   }
-  const hash = encoder.encode(hidden).reduce((sum, byte) => Math.imul(sum ^ byte, 0x01000193) >>> 0, 0x811c9dc5);
+  const hash = new TextEncoder().encode(hidden).reduce((sum, byte) => Math.imul(sum ^ byte, 0x01000193) >>> 0, 0x811c9dc5);
   return `read#${label} ${hash.toString(16).padStart(8, '0')}`;
 }
 
@@ -34,8 +34,8 @@ export function target({ tag, val }) {
   switch (tag) {
     case 'kubernetes': {
       const resource = read.group ? `${read.plural}.${read.group}` : read.plural;
-      const hidden = [read.subresource, read.labelSelector, read.fieldSelector, read.resourceBody];
-      return [`${resource} ${read.namespace}/${read.name}`, hidden.join('')];
+      const hidden = (read.subresource ?? '') + (read.labelSelector ?? '') + (read.fieldSelector ?? '') + (read.resourceBody ?? '');
+      return [`${resource} ${read.namespace}/${read.name}`, hidden];
     }
     case 'config-basic':
       return [`config ${read.key}`];

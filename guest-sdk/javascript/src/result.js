@@ -1,6 +1,6 @@
 import { text } from './document.js';
 import { HandlerError } from './error.js';
-import { guardedJson } from './withheld.js';
+import { guardedJson, guardWithheld } from './withheld.js';
 
 /** The response of an HTTP endpoint. */
 export class HttpResponse {
@@ -98,7 +98,7 @@ export class Result {
 
   /** Returns all documents of the response: one for each item of a list. Throws like `succeeded`. */
   get objects() {
-    this.#objects ??= this.objectsJson.map((one) => one.value);
+    this.#objects ??= this.succeeded().#result.queryObjects.map((one) => guardWithheld(this, JSON.parse(one)));
     return this.#objects;
   }
 

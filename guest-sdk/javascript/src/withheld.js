@@ -24,7 +24,7 @@ export function guardedJson(result, text) {
  * @param {{ name: string, sink: string }} result
  * @param {Untyped} document
  */
-function guardWithheld({ name, sink }, document) {
+export function guardWithheld({ name, sink }, document) {
   const rule = !name.startsWith('read#') && missingRule(sink, document ?? {});
   if (!rule) {
     return document;

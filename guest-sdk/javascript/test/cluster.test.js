@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { FakeCluster, http, Input, Output, reconciler } from '../src/index.js';
+import { FakeCluster, http, Input, Output, reconciler, Result, State } from '../src/index.js';
 import { POD, SECRET } from '../src/kubernetes.js';
 
 const web = { kind: 'Pod', metadata: { namespace: 'shop', name: 'web', labels: { app: 'web' } } };
@@ -38,4 +38,30 @@ test('a test sets the trigger, and reads only metadata', () => {
   assert.deepEqual([cluster.trigger, cluster.input.args, Input.of({ trigger }).trigger], [trigger, [], trigger]);
   assert.deepEqual(cluster.list(POD, 'shop', { metadataOnly: true }), [web]);
   assert.deepEqual(cluster.get(POD, 'shop', 'web', { follow: [] }).spec, {});
+});
+
+test('the host is asked for exactly the reads with which the call would suspend', (t) => {
+  const answer = (name) => Result.answered(name, [name.split('/')[1]]);
+  const names = (reads) => reads.map((read) => read.requestName.split('/')[1]).join(' ');
+  const asked = [];
+  globalThis.__configuratorTryRead = (reads) => {
+    asked.push(names(reads));
+    return names(reads).includes('cold') ? null : reads.map((read) => answer(read.requestName).toWire());
+  };
+  t.after(() => delete globalThis.__configuratorTryRead);
+  const seen = [];
+  const run = reconciler((_, cluster) => {
+    for (const round of [[], ['known'], ['a', 'b', 'a'], ['c', 'cold'], ['d']]) {
+      try {
+        seen.push(...cluster.readAll(round.map((name) => POD.get('shop', name))).map((result) => result.object));
+      } catch {
+        seen.push('suspended');
+      }
+    }
+  });
+  const output = run(Input.of({ last: State.of({ results: ['read#pods shop/known', 'read#pods shop/b'].map(answer) }) }));
+  assert.deepEqual(seen, ['known', 'a', 'b', 'a#2', 'suspended', 'suspended']);
+  assert.equal(names(output.toWire().reads), 'c cold');
+  assert.equal(reconciler((_, cluster) => cluster.send('x', POD.delete('shop', 'a')))(Input.of()).requests.length, 1);
+  assert.deepEqual(asked, ['a a#2', 'c cold']);
 });

@@ -6,14 +6,14 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use serde::Deserialize;
+use wasmparser::{Parser, Payload};
 
 use crate::component::{self, Imports};
-use crate::contract::WORLD;
 use crate::error::BuildError;
 use crate::language::Language;
 use crate::module::{BuildContext, CompilerOutput};
 use crate::output::stdout_of;
-use crate::{getrandom, sdk, tool};
+use crate::{getrandom, link, sdk, tool};
 
 const INSTALL_NODE: &str =
     "see https://nodejs.org/en/download, or, on Debian: sudo apt-get install nodejs npm";
@@ -24,9 +24,8 @@ const INSTALL_PACKAGES: &str = "npm install --save-dev componentize-qjs@0.4 esbu
 const PACKAGES: [&str; 2] = ["componentize-qjs", "esbuild"];
 /// The script that bundles the sources and creates the component.
 const SCRIPT: &str = include_str!("javascript/componentize.mjs");
-/// The world that the script selects for a module that uses `crypto`.
-const CRYPTO_WORLD: &str =
-    "world with-crypto { include configurator; import wasi:random/random@0.2.0; }";
+/// The import through which the engine loads scripts at build time.
+const LOADER: &str = "local:init/module-loader";
 
 #[derive(Deserialize)]
 struct Manifest {
@@ -71,7 +70,6 @@ pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, Bu
     context.step(&format!("node {compiler}"));
     let wit = context.contract()?;
     context.write("wit/deps/random.wit", getrandom::WIT.as_bytes())?;
-    context.write("wit/crypto.wit", CRYPTO_WORLD.as_bytes())?;
     let script = write_script(&modules)?;
     let output = context.work.join("module.wasm");
     let mut command = Command::new(node);
@@ -80,12 +78,17 @@ pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, Bu
         .arg(&folder)
         .arg(main)
         .arg(&wit)
-        .arg(WORLD)
         .arg(context.work)
         .arg(&output)
         .current_dir(&folder);
     context.run(&mut command)?;
     let component = component::read(&output)?;
+    let component = link_engine(&component).unwrap_or_else(|reason| {
+        context.report_line(&format!(
+            "warning: each call starts more slowly, because the build cannot link the engine statically: {reason}"
+        ));
+        component
+    });
     component::check(&component, Imports::Wasi)
         .map_err(|message| context.component_error(&manifest.name, message))?;
     Ok(CompilerOutput {
@@ -102,6 +105,23 @@ pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, Bu
             ),
         ),
     })
+}
+
+/// Links the engine into one core module. componentize-qjs nests it as the first component, next to a loader that only traps.
+fn link_engine(component: &[u8]) -> Result<Vec<u8>, String> {
+    let mut payloads = Parser::new(0).parse_all(component).flatten();
+    let engine = payloads
+        .find(|payload| matches!(payload, Payload::ComponentSection { .. }))
+        .and_then(|payload| {
+            let (_, range) = payload.as_section()?;
+            component.get(usize::try_from(range.start).ok()?..usize::try_from(range.end).ok()?)
+        });
+    link::statically(
+        engine.unwrap_or(component),
+        component::HANDLER,
+        Some(LOADER),
+    )
+    .map_err(|error| error.to_string())
 }
 
 /// Returns whether a version such as `v18.20.4` is older than this major version. Returns false if the version is malformed.

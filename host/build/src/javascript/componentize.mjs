@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { componentize } from 'componentize-qjs';
 import esbuild from 'esbuild';
 
-const [folder, main, witPath, world, work, output] = process.argv.slice(2);
+const [folder, main, witPath, work, output] = process.argv.slice(2);
 
 /** The globals that the engine lacks, and the entry points of core-js that add them. */
 const POLYFILLS = {
@@ -18,13 +18,18 @@ const POLYFILLS = {
 };
 /** The file of the SDK that adds the global `crypto`. */
 const CRYPTO = 'configurator-sdk/install-crypto';
+/** The global through which the SDK's straight-line handlers ask the host for cached reads. */
+const TRY_READ = '__configuratorTryRead';
+const CACHED_READS = `import { tryRead } from 'configurator:handler/cached-reads@0.1.0'; globalThis.${TRY_READ} = tryRead;`;
 const HOST_IMPORT = /^import [^;]*"(?:configurator|wasi):[^"]*";$/gm;
 
 const nodePaths = [await linked(), ...(process.env.NODE_PATH ?? '').split(path.delimiter).filter(Boolean)];
-let preloaded, script;
+let preloaded, hasReads, script;
 try {
-  preloaded = await polyfills();
-  script = await lower(await bundle(preloaded, { sourcemap: 'inline', logLevel: 'warning' }));
+  const code = await reachableCode();
+  preloaded = await polyfills(code);
+  hasReads = code.includes(TRY_READ);
+  script = await lower(await bundle(preloaded, { sourcemap: 'inline', logLevel: 'warning' }, hasReads ? CACHED_READS : ''));
 } catch (error) {
   // esbuild has already printed its own errors.
   if (!error.errors) {
@@ -38,10 +43,12 @@ var __handler;
 export { __handler as handler };
 function __locate(text) { return locate(text, ${JSON.stringify(positions)}); ${locate} }
 await __load();
+(${makeRoom})();
 `;
 try {
   await writeFile(path.join(work, 'bundle.js'), jsSource);
-  const { component } = await componentize({ jsSource, witPath, world: preloaded.includes(CRYPTO) ? 'with-crypto' : world, sync: true });
+  await writeFile(path.join(witPath, 'script.wit'), world());
+  const { component } = await componentize({ jsSource, witPath, world: 'script', sync: true });
   await writeFile(output, component);
 } catch (error) {
   // The message has the module's stack trace. That of this script would not help.
@@ -49,8 +56,22 @@ try {
   process.exit(1);
 }
 
-/** Returns the code of the handlers and their packages, preceded by these files. */
-async function bundle(preloaded, options) {
+/**
+ * Runs in the module, just before the snapshot. A call can then allocate this much without growing the memory or starting the collector.
+ * The engine collects when it creates an object above a threshold, and then raises the threshold above the size of the heap.
+ */
+function makeRoom() {
+  return [new ArrayBuffer(512 << 10), {}];
+}
+
+/** Returns a world with only the imports that the code uses. The component imports all of them, and an older host may lack one. */
+function world() {
+  const imports = ['log', hasReads && 'cached-reads', preloaded.includes(CRYPTO) && 'wasi:random/random@0.2.0'].filter(Boolean);
+  return `world script { ${imports.map((name) => `import ${name};`).join(' ')} export handler; }`;
+}
+
+/** Returns the code of the handlers and their packages, between these files and the epilogue. */
+async function bundle(preloaded, options, epilogue = '') {
   const contents = `
 import * as host from 'configurator:handler/log@0.1.0';
 import { component, connect } from 'configurator-sdk/component';
@@ -58,6 +79,7 @@ ${preloaded.map((file) => `import ${JSON.stringify(file)};`).join('')}
 import handlers from ${JSON.stringify(main)};
 connect((level, message, fields) => host.log(level, __locate(message), fields));
 __handler = component(handlers);
+${epilogue}
 `;
   const { outputFiles } = await esbuild.build({
     stdin: { contents, resolveDir: folder, sourcefile: 'entry.js' },
@@ -76,12 +98,16 @@ __handler = component(handlers);
   return outputFiles[0].text;
 }
 
-/** Returns the files of the polyfills for the globals that the code names. Other modules do not pay for them. */
-async function polyfills() {
+/** Returns the code that the handlers use, with a marker in place of each global that has a polyfill. */
+function reachableCode() {
   const names = Object.keys(POLYFILLS);
   const markers = names.flatMap((name) => [name, `globalThis.${name}`].map((global) => [global, `__uses_${name}__`]));
-  const code = await bundle([], { define: Object.fromEntries(markers), logLevel: 'error' });
-  const used = names.filter((name) => code.includes(`__uses_${name}__`));
+  return bundle([], { define: Object.fromEntries(markers), logLevel: 'error' });
+}
+
+/** Returns the files of the polyfills for the globals that the code names. Other modules do not pay for them. */
+async function polyfills(code) {
+  const used = Object.keys(POLYFILLS).filter((name) => code.includes(`__uses_${name}__`));
   const crypto = /getRandomValues|randomUUID/.test(code) && (await sdkHasCrypto()) ? [CRYPTO] : [];
   const paths = [folder, path.dirname(fileURLToPath(import.meta.url))];
   try {
