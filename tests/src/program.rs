@@ -24,7 +24,13 @@ impl Program {
     /// Creates a command line with this subcommand. `cargo xtask test` builds the program next to the tests.
     #[must_use]
     pub fn new(subcommand: &str) -> Self {
-        Self::from_command(Command::new(path()), subcommand)
+        Self::at(&path(), subcommand)
+    }
+
+    /// Creates a command line for another build of the program.
+    #[must_use]
+    pub fn at(file: &Path, subcommand: &str) -> Self {
+        Self::from_command(Command::new(file), subcommand)
     }
 
     /// Creates a command line that `bash` starts after running `lines`. Use it for limits that only a shell can set.

@@ -6,13 +6,30 @@ use std::process::Command;
 
 use anyhow::{Context as _, Result};
 use clap::Subcommand;
+use configurator_build::Language;
 
 use crate::go::{Optimize, Program};
 use crate::{cache, cargo, chainsaw, controlplane, guests, kopf, kubectl, languages};
 
 const GRAPH_PARTS: [&str; 5] = ["plan", "embedded", "real", "operator", "memory"];
-const PEER_PARTS: [&str; 4] = ["template", "reloader", "webhook", "allocations"];
-const PEERS: [&str; 4] = ["configurator", "controller-runtime", "kube-rs", "kopf"];
+const PEER_PARTS: [&str; 6] = [
+    "template",
+    "five-reads",
+    "twenty",
+    "reloader",
+    "webhook",
+    "allocations",
+];
+const PEERS: [&str; 8] = [
+    "configurator",
+    "rust",
+    "go",
+    "typescript",
+    "python",
+    "controller-runtime",
+    "kube-rs",
+    "kopf",
+];
 
 /// Runs a benchmark. Each one prints a table, followed by a line `name: value` for each figure.
 #[derive(clap::Args)]
@@ -73,7 +90,7 @@ enum Benchmark {
     Workloads,
     /// Measure 1,000 IntegrationTests in virtual time, compared with the same suite in Chainsaw on a real control plane.
     Tests,
-    /// Measure two typical controllers on a real API server, compared with controller-runtime, kube-rs and kopf.
+    /// Measure typical controllers on a real API server, compared with controller-runtime, kube-rs and kopf.
     Peers(Peers),
     /// Count the lines and the API requests of the five example operators, compared with kopf.
     Operators,
@@ -81,10 +98,11 @@ enum Benchmark {
 
 #[derive(clap::Args)]
 struct Peers {
-    /// Parts to measure: the two workloads, a webhook, and the allocations of a run.
+    /// Parts to measure: four workloads, a webhook, and the allocations of a run.
     #[arg(value_parser = PEER_PARTS, default_values = PEER_PARTS)]
     parts: Vec<String>,
-    /// Frameworks to measure, separated by commas.
+    /// Frameworks to measure, separated by commas. `configurator` is the host with two phases in Rust. A language is the host with a
+    /// straight-line handler.
     #[arg(long, value_delimiter = ',', value_parser = PEERS, default_values = PEERS)]
     peers: Vec<String>,
     /// Numbers of objects, separated by commas. The largest is also the number of reviews for the webhook.
@@ -96,6 +114,16 @@ struct Peers {
     /// The time after which a framework's round counts as timed out.
     #[arg(long, value_name = "SECONDS", default_value = "600")]
     timeout: NonZeroUsize,
+    /// Skip the restart and the latency in each round.
+    #[arg(long)]
+    converge_only: bool,
+    /// Run the handlers of the four workloads with `instancePolicy: Reuse`.
+    #[arg(long)]
+    reuse: bool,
+    /// Measure this build of the program. `--profile` then applies only to the benchmark, which contains the peer kube-rs and the host of
+    /// `allocations`.
+    #[arg(long, value_name = "FILE")]
+    program: Option<PathBuf>,
     /// Save the allocations as the baseline. Without this flag, the benchmark fails if they exceed the baseline by more than 10 %.
     #[arg(long)]
     keep: bool,
@@ -104,9 +132,27 @@ struct Peers {
 impl Peers {
     /// Builds or installs the selected frameworks, and returns the arguments of the benchmark.
     fn prepare(self, profile: &str) -> Result<Vec<String>> {
+        // The measurement runs in another folder.
+        let program = self
+            .program
+            .as_ref()
+            .map(|file| {
+                file.canonicalize()
+                    .with_context(|| format!("cannot find the program {}", file.display()))
+            })
+            .transpose()?;
         guests::build_optimized(&["peers", "webhooks"])?;
         if self.parts != ["allocations"] {
-            build_program(profile)?;
+            if program.is_none() {
+                build_program(profile)?;
+            }
+            if self
+                .parts
+                .iter()
+                .any(|part| part == "template" || part == "five-reads")
+            {
+                self.build_handlers()?;
+            }
             if self.peers.iter().any(|peer| peer == "controller-runtime") {
                 Program::main("controlplane/peer").build(Optimize::Everything)?;
             }
@@ -124,7 +170,25 @@ impl Peers {
             format!("timeout={}", self.timeout),
         ];
         arguments.extend(self.keep.then(|| "keep".to_owned()));
+        arguments.extend(self.converge_only.then(|| "converge-only".to_owned()));
+        arguments.extend(self.reuse.then(|| "reuse".to_owned()));
+        arguments.extend(program.map(|file| format!("program={}", file.display())));
         Ok(arguments)
+    }
+
+    /// Builds the selected handlers in languages other than Rust.
+    fn build_handlers(&self) -> Result<()> {
+        let handlers = Vec::from_iter(self.peers.iter().filter_map(|peer| {
+            let folder = cargo::workspace().join(format!("tests/modules/peers/template-{peer}"));
+            Language::of(&folder)
+                .ok()
+                .map(|language| (folder, language))
+        }));
+        if !handlers.is_empty() {
+            cargo::build_program()?;
+            guests::build_folders(handlers, &languages::tools()?)?;
+        }
+        Ok(())
     }
 }
 
@@ -132,6 +196,8 @@ impl Bench {
     /// Builds the benchmark with optimizations, and runs it.
     pub fn run(self) -> Result<()> {
         let profile = format!("--profile={}", self.profile);
+        let has_program =
+            matches!(&self.benchmark, Benchmark::Peers(peers) if peers.program.is_some());
         let mut variables = Vec::new();
         let parts = match self.benchmark {
             Benchmark::Chain {
@@ -222,11 +288,15 @@ impl Bench {
             }
         };
         guests::build_optimized(&["pod-config", "nothing", "scripted"])?;
+        let packages = match self.profile.as_str() {
+            // The features of the whole workspace let the benchmark reuse the build of the tests.
+            "dev" if has_program => "--workspace",
+            _ => "--package=configurator-tests",
+        };
         let mut arguments = vec![
             "bench",
             profile.as_str(),
-            "--package",
-            "configurator-tests",
+            packages,
             "--bench",
             "chain",
             "--",

@@ -181,7 +181,8 @@ pub fn operators() -> Result<Vec<(PathBuf, Language)>> {
         .collect())
 }
 
-fn build_folders(guests: Vec<(PathBuf, Language)>, tools: &Tools) -> Result<Vec<PathBuf>> {
+/// Builds the guests in these folders, as [`build_non_rust`] does.
+pub fn build_folders(guests: Vec<(PathBuf, Language)>, tools: &Tools) -> Result<Vec<PathBuf>> {
     let root = cargo::workspace();
     let go_version = Command::new("go").arg("version").output()?.stdout;
     let go_version = String::from_utf8_lossy(&go_version);

@@ -141,6 +141,11 @@ pub fn peak_resident_bytes_of(process: u32) -> Result<u64> {
     status_bytes(process, "VmHWM:")
 }
 
+/// Returns the resident memory of a process that no file on a disk backs, in bytes. Other processes could share all the rest.
+pub fn unshareable_bytes_of(process: u32) -> Result<u64> {
+    Ok(status_bytes(process, "RssAnon:")? + status_bytes(process, "RssShmem:")?)
+}
+
 fn status_bytes(process: u32, field: &'static str) -> Result<u64> {
     let status = std::fs::read_to_string(format!("/proc/{process}/status"))?;
     let line = status

@@ -8,7 +8,8 @@ use configurator_tests::world::World;
 use serde_json::json;
 use tokio::time::timeout;
 
-use super::objects::{Objects, Workload};
+use super::objects::Objects;
+use super::workload::Workload;
 use crate::baseline;
 use crate::measure::{allocations, count_allocations, stop_counting};
 

@@ -15,7 +15,8 @@ use kube::{Client, ResourceExt as _};
 use serde_json::json;
 
 use super::CONCURRENCY;
-use super::objects::{ANNOTATION, Workload, sha256};
+use super::objects::{ANNOTATION, sha256};
+use super::workload::Workload;
 
 struct Context {
     client: Client,
@@ -57,6 +58,9 @@ pub async fn run() -> anyhow::Result<()> {
                 .run(reload, retry, context)
                 .for_each(|_| async {})
                 .await;
+        }
+        Workload::FiveReads | Workload::Twenty => {
+            anyhow::bail!("kube-rs does not take part in {}", workload.name())
         }
     }
     Ok(())

@@ -1,20 +1,19 @@
 //! The objects of a workload, and the results that a correct controller derives from them.
 //!
-//! Both workloads have one shared ConfigMap, and one ConfigMap for each application. The Reloader also has a Deployment for each
-//! application, which mounts both. `tests/modules/peers` defines the controllers.
+//! Every workload has shared ConfigMaps, and one ConfigMap for each application. The Reloader also has a Deployment for each
+//! application, which mounts its own and the shared one.
 
 use std::collections::HashMap;
-use std::str::FromStr;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use anyhow::{Result, bail};
+use anyhow::Result;
 use configurator_tests::controlplane::ConnectionInfo;
-use configurator_tests::{guests, world};
+use configurator_tests::world;
 use futures::{StreamExt as _, TryStreamExt as _, future, stream};
 use k8s_openapi::api::apps::v1::Deployment;
 use k8s_openapi::api::core::v1::ConfigMap;
-use kube::api::{Api, ApiResource, DynamicObject, ListParams, Patch};
+use kube::api::{Api, DynamicObject, ListParams, Patch, PatchParams};
 use kube::config::Kubeconfig;
 use kube::runtime::{WatchStreamExt as _, watcher};
 use kube::{Client, ResourceExt as _};
@@ -22,12 +21,11 @@ use serde_json::{Value, json};
 use tokio::time::sleep;
 use tokio_util::task::AbortOnDropHandle;
 
-use super::CONCURRENCY;
 use super::requests::OWN_AGENT;
+use super::workload::Workload;
 
 /// The annotation in which the Reloader keeps its digest.
 pub const ANNOTATION: &str = "example.com/config-digest";
-const NAMESPACE: &str = "default";
 const SHARED: &str = "app-shared";
 /// The number of requests in flight while the benchmark prepares objects.
 const SETUP_CONCURRENCY: usize = 32;
@@ -35,72 +33,24 @@ const SETUP_CONCURRENCY: usize = 32;
 const CHANGES: usize = 300;
 const CHANGE_INTERVAL: Duration = Duration::from_millis(20);
 
-#[derive(Clone, Copy, PartialEq)]
-pub enum Workload {
-    Template,
-    Reloader,
-}
-
-impl Workload {
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Template => "template",
-            Self::Reloader => "reloader",
-        }
-    }
-
-    pub fn configurator(self) -> Result<Value> {
-        let file = guests::workspace().join(format!("tests/modules/peers/{}.yaml", self.name()));
-        let mut configurator: Value = configurator_yaml::from_str(&world::read(&file)?)?;
-        configurator["spec"]["concurrency"] = CONCURRENCY.into();
-        Ok(configurator)
-    }
-
-    /// Returns the kind that the controller writes.
-    pub fn result_resource(self) -> ApiResource {
-        match self {
-            Self::Template => ApiResource::erase::<ConfigMap>(&()),
-            Self::Reloader => ApiResource::erase::<Deployment>(&()),
-        }
-    }
-
-    fn result_in(self, object: &Value) -> &Value {
-        match self {
-            Self::Template => &object["data"]["text"],
-            Self::Reloader => &object["spec"]["template"]["metadata"]["annotations"][ANNOTATION],
-        }
-    }
-}
-
-impl FromStr for Workload {
-    type Err = anyhow::Error;
-
-    fn from_str(name: &str) -> Result<Self> {
-        match name {
-            "template" => Ok(Self::Template),
-            "reloader" => Ok(Self::Reloader),
-            _ => bail!("unknown workload {name}: use template or reloader"),
-        }
-    }
-}
-
 /// Returns whether the object with this name belongs to a workload.
 pub fn is_workload(name: &str) -> bool {
     name.starts_with("app-")
 }
 
 pub struct Objects {
-    pub workload: Workload,
-    config_maps: Api<ConfigMap>,
-    results: Api<DynamicObject>,
+    workload: Workload,
+    client: Client,
+    namespaces: Vec<String>,
     count: usize,
     /// The number of calls of [`outdate`](Self::outdate).
     revision: usize,
-    /// The number of applications, counted from the first, whose value may differ from the initial one.
-    changed: usize,
+    /// The number of calls of [`change_some`](Self::change_some).
+    changes: usize,
 }
 
 impl Objects {
+    /// Creates the applications. [`outdate`](Self::outdate) adds the shared ConfigMaps.
     pub async fn create(info: &ConnectionInfo, workload: Workload, count: usize) -> Result<Self> {
         let kubeconfig = Kubeconfig::read_from(&info.kubernetes.kubeconfig)?;
         let mut config =
@@ -111,19 +61,25 @@ impl Objects {
         let client = Client::try_from(config)?;
         let objects = Self {
             workload,
-            config_maps: Api::namespaced(client.clone(), NAMESPACE),
-            results: Api::namespaced_with(client, NAMESPACE, &workload.result_resource()),
+            client,
+            namespaces: workload.namespaces(),
             count,
             revision: 0,
-            changed: 0,
+            changes: 0,
         };
-        let shared = json!({"metadata": {"name": SHARED}, "data": {"text": objects.text()}});
-        objects
-            .config_maps
-            .create(&Default::default(), &serde_json::from_value(shared)?)
-            .await?;
+        for name in &objects.namespaces {
+            let namespace =
+                json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}});
+            world::apply(&objects.client, &namespace).await?;
+        }
         concurrently((0..count).map(|number| objects.create_application(number))).await?;
         Ok(objects)
+    }
+
+    /// Returns the ConfigMaps in the namespace of an application.
+    fn config_maps(&self, number: usize) -> Api<ConfigMap> {
+        let namespace = &self.namespaces[number % self.namespaces.len()];
+        Api::namespaced(self.client.clone(), namespace)
     }
 
     async fn create_application(&self, number: usize) -> Result<()> {
@@ -132,12 +88,12 @@ impl Objects {
             "metadata": {"name": name, "labels": {"role": "input"}},
             "data": {"template": SHARED, "value": self.value(number)},
         });
-        self.config_maps
+        self.config_maps(number)
             .create(&Default::default(), &serde_json::from_value(input)?)
             .await?;
         if self.workload == Workload::Reloader {
             let deployment = serde_json::from_value(deployment(&name))?;
-            self.results
+            Api::<Deployment>::namespaced(self.client.clone(), &self.namespaces[0])
                 .create(&Default::default(), &deployment)
                 .await?;
         }
@@ -154,10 +110,32 @@ impl Objects {
     }
 
     fn value(&self, number: usize) -> String {
-        match number < self.changed {
-            true => format!("changed-{number}"),
-            false => format!("initial-{number}"),
+        let changes = if number < CHANGES { self.changes } else { 0 };
+        format!("value-{number}-{changes}")
+    }
+
+    /// Writes the shared ConfigMaps of a namespace. Each has an equal part of the text, and names the next.
+    async fn write_templates(&self, api: &Api<ConfigMap>) -> Result<()> {
+        let (text, parts) = (self.text(), self.workload.templates());
+        let name = |part| match part {
+            0 => SHARED.to_owned(),
+            _ => format!("{SHARED}-{part}"),
+        };
+        for part in 0..parts {
+            let range = text.len() * part / parts..text.len() * (part + 1) / parts;
+            let mut template =
+                json!({"apiVersion": "v1", "kind": "ConfigMap", "data": {"text": text[range]}});
+            if part + 1 < parts {
+                template["data"]["template"] = name(part + 1).into();
+            }
+            api.patch(
+                &name(part),
+                &PatchParams::apply(OWN_AGENT),
+                &Patch::Apply(template),
+            )
+            .await?;
         }
+        Ok(())
     }
 
     /// Returns the name and the correct result for each application.
@@ -166,7 +144,7 @@ impl Objects {
         Vec::from_iter((0..self.count).map(|number| {
             let value = self.value(number);
             match self.workload {
-                Workload::Template => (
+                Workload::Template | Workload::FiveReads | Workload::Twenty => (
                     format!("app-{number}-output"),
                     text.replace("{value}", &value),
                 ),
@@ -181,25 +159,26 @@ impl Objects {
     /// Undoes the work of the previous peer, so that each application needs one write.
     pub async fn outdate(&mut self) -> Result<()> {
         self.revision += 1;
-        let changed = std::mem::take(&mut self.changed);
-        concurrently((0..changed).map(|number| self.write_value(number))).await?;
-        self.write(SHARED, json!({"text": self.text()})).await?;
-        let api = &self.config_maps;
-        let outputs = api
-            .list(&ListParams::default().labels("role=output"))
+        for namespace in &self.namespaces {
+            let api = &Api::namespaced(self.client.clone(), namespace);
+            self.write_templates(api).await?;
+            let outputs = api
+                .list_metadata(&ListParams::default().labels("role=output"))
+                .await?;
+            concurrently(outputs.items.iter().map(|output| async move {
+                api.delete(&output.name_any(), &Default::default()).await?;
+                anyhow::Ok(())
+            }))
             .await?;
-        concurrently(outputs.items.iter().map(|output| async move {
-            api.delete(&output.name_any(), &Default::default()).await?;
-            anyhow::Ok(())
-        }))
-        .await
+        }
+        Ok(())
     }
 
     /// Changes the first applications at a fixed rate, however slow the controller is. Returns the time at which each change was sent.
     pub async fn change_some(&mut self) -> Result<Vec<Instant>> {
-        self.changed = CHANGES.min(self.count);
+        self.changes += 1;
         let this = &*self;
-        future::try_join_all((0..this.changed).map(|number| async move {
+        future::try_join_all((0..CHANGES.min(this.count)).map(|number| async move {
             sleep(CHANGE_INTERVAL * number as u32).await;
             let sent_at = Instant::now();
             this.write_value(number).await?;
@@ -209,17 +188,9 @@ impl Objects {
     }
 
     async fn write_value(&self, number: usize) -> Result<()> {
-        self.write(
-            &format!("app-{number}"),
-            json!({"value": self.value(number)}),
-        )
-        .await
-    }
-
-    async fn write(&self, name: &str, data: Value) -> Result<()> {
-        let patch = Patch::Merge(json!({"data": data}));
-        self.config_maps
-            .patch(name, &Default::default(), &patch)
+        let patch = Patch::Merge(json!({"data": {"value": self.value(number)}}));
+        self.config_maps(number)
+            .patch(&format!("app-{number}"), &Default::default(), &patch)
             .await?;
         Ok(())
     }
@@ -227,14 +198,14 @@ impl Objects {
     /// Starts to record results. Returns after the first listing, so that the listing does not compete with a peer.
     pub async fn watch_results(&self) -> Result<Results> {
         let config = watcher::Config::default().labels("role=output");
-        let mut events = watcher(self.results.clone(), config)
-            .default_backoff()
-            .boxed();
+        let api =
+            Api::<DynamicObject>::all_with(self.client.clone(), &self.workload.result_resource());
+        let mut events = watcher(api, config).default_backoff().boxed();
         let seen = Arc::new(Mutex::new(HashMap::new()));
         let (workload, recorded) = (self.workload, seen.clone());
         let record = move |event: watcher::Event<DynamicObject>| {
             if let watcher::Event::Apply(object) | watcher::Event::InitApply(object) = event {
-                let result = workload.result_in(&object.data).clone();
+                let result = result_in(workload, &object).clone();
                 recorded
                     .lock()
                     .unwrap()
@@ -261,6 +232,21 @@ impl Objects {
             seen,
             _task: AbortOnDropHandle::new(task),
         })
+    }
+}
+
+/// Returns the result that a controller wrote. An output counts only if its input controls it.
+fn result_in(workload: Workload, object: &DynamicObject) -> &Value {
+    if workload == Workload::Reloader {
+        return &object.data["spec"]["template"]["metadata"]["annotations"][ANNOTATION];
+    }
+    let is_owned = object.owner_references().iter().any(|owner| {
+        owner.controller == Some(true) && format!("{}-output", owner.name) == object.name_any()
+    });
+    if is_owned {
+        &object.data["data"]["text"]
+    } else {
+        &Value::Null
     }
 }
 

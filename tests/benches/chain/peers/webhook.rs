@@ -12,8 +12,11 @@ use configurator_tests::world::{WAIT_TIMEOUT, apply};
 use configurator_tests::{guests, polling};
 use serde_json::json;
 
-/// Sends `reviews` reviews to each peer in each round, from 1 and from 16 connections. Prints the medians of the rounds.
-pub async fn measure(peers: &[String], reviews: usize, rounds: usize) -> Result<()> {
+use super::{Options, host};
+
+/// Sends reviews to each peer in each round, from 1 and from 16 connections. Prints the medians of the rounds.
+pub async fn measure(options: &Options) -> Result<()> {
+    let reviews = options.sizes.iter().copied().max().unwrap_or(1);
     let plane = ControlPlane::start(&ControlPlaneOptions::API).await?;
     let (info, secret) = (plane.info(), webhooks::issued_secret()?);
     let cluster = info.client().await?;
@@ -32,11 +35,12 @@ pub async fn measure(peers: &[String], reviews: usize, rounds: usize) -> Result<
     }
     let client = webhooks::client(text(&secret, "/stringData/ca.crt").as_bytes())?;
     let mut servers = Vec::new();
-    for peer in peers {
+    for peer in &options.peers {
         let address = free_address()?;
         let running = match peer.as_str() {
             "configurator" => {
-                let host = webhooks::host(&info.kubernetes.kubeconfig, address, address)?
+                let host = host::program(info, options, &guests::folder()?);
+                let host = webhooks::serving(host, address, address)
                     .env("CONFIGURATOR_WEBHOOKS__CERTIFICATE_SECRET", "issued");
                 host.arg("-f")
                     .arg(file("crd.yaml"))
@@ -71,7 +75,7 @@ pub async fn measure(peers: &[String], reviews: usize, rounds: usize) -> Result<
     }
     for connections in [1, 16] {
         let mut samples = vec![Vec::new(); servers.len()];
-        for _ in 0..rounds {
+        for _ in 0..options.rounds {
             for ((_, url, _), samples) in servers.iter().zip(&mut samples) {
                 samples.push(latencies(&client, url, connections, reviews).await?);
             }
