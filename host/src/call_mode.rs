@@ -12,7 +12,7 @@ use configurator_guest::call_queue::CallQueue;
 use configurator_guest::log::LogSink;
 use configurator_guest::module::Module;
 use configurator_guest::report::CallReport;
-use configurator_guest::runtime::GuestRuntime;
+use configurator_guest::runtime::{CallProgress, GuestRuntime, Invocation};
 
 use crate::clock::SharedClock;
 
@@ -39,15 +39,15 @@ impl CallMode {
         limits: CallLimits,
         log: LogSink,
     ) -> CallReport {
+        let call = Invocation::new(guest, module, handler, input.clone(), limits, log);
+        self.start(call).await.into_report()
+    }
+
+    /// Works like [`call`](Self::call), but returns a call that asks for reads instead of ending it.
+    pub(crate) async fn start(&self, call: Invocation) -> CallProgress {
         match self {
-            Self::Parallel => {
-                guest
-                    .call(module, handler, input.clone(), limits, log)
-                    .await
-            }
-            Self::Inline | Self::Charged(_) => {
-                guest.call_blocking(module, handler, input, &limits, log)
-            }
+            Self::Parallel => call.start().await,
+            Self::Inline | Self::Charged(_) => call.start_blocking(),
         }
     }
 }

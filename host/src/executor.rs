@@ -3,6 +3,7 @@
 //! A *sink* is the part of the host that executes requests.
 
 use std::collections::BTreeMap;
+use std::pin::{Pin, pin};
 use std::sync::Arc;
 
 use configurator_core::fault::Fault;
@@ -21,6 +22,7 @@ use crate::clock::SharedClock;
 use crate::declarative::{DeclarativeJob, DeclarativeRequests};
 use crate::events::Subject;
 use crate::metrics::Metrics;
+use crate::open_call::OpenCall;
 use crate::redaction::Redactor;
 use crate::shards::Permit;
 use crate::sinks::configstore::Companion;
@@ -54,6 +56,8 @@ pub(crate) struct SendContext<'a> {
     /// True to yield to other tasks between requests, because an in-process store can serve many requests without yielding. A simulation
     /// does not yield, so that the order of its requests is reproducible.
     pub(crate) yields: bool,
+    /// The call that may wait for the results. Yielding would end it.
+    pub(crate) open_call: Option<&'a OpenCall>,
 }
 
 impl SendContext<'_> {
@@ -211,6 +215,7 @@ impl Executor {
             permit,
             suspects,
             yields,
+            open_call,
         } = sending;
         let request = &step.request;
         let created = self.clock.now();
@@ -303,7 +308,8 @@ impl Executor {
                     scope.reservation.keep(&response).await?;
                     Ok::<SinkResponse, Fault>(response)
                 };
-                let response = request_future.instrument(span.clone()).await;
+                let (response, has_waited) =
+                    noting_waits(pin!(request_future.instrument(span.clone()))).await;
                 if let Err(fault) = &response {
                     span.record("fault", fault.kind.name());
                 }
@@ -312,7 +318,7 @@ impl Executor {
                     response.as_ref().err(),
                     self.clock.now().since(started_at),
                 );
-                if yields {
+                if yields && !has_waited && !open_call.is_some_and(OpenCall::keeps_thread) {
                     tokio::task::yield_now().await;
                 }
                 let settled = settled(response);
@@ -336,6 +342,17 @@ impl Executor {
             }
         })
     }
+}
+
+/// Awaits a future, and also returns whether it has let other tasks run.
+async fn noting_waits<F: Future>(mut future: Pin<&mut F>) -> (F::Output, bool) {
+    let mut has_waited = false;
+    std::future::poll_fn(|context| {
+        let polled = future.as_mut().poll(context);
+        has_waited |= polled.is_pending();
+        polled.map(|output| (output, has_waited))
+    })
+    .await
 }
 
 /// Returns the object on whose behalf the host sends a request. This is the object that the request names, or else the run's first object.

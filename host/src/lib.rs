@@ -55,6 +55,7 @@ mod sets;
 pub mod shards;
 mod status_fields;
 pub mod store_restore;
+mod store_watches;
 pub mod tenancy;
 mod tick_records;
 #[doc(hidden)]
@@ -67,6 +68,7 @@ pub mod events;
 pub mod manifest_files;
 pub mod metrics;
 pub mod observer;
+mod open_call;
 mod own_writes;
 pub mod suspect_requests;
 pub mod testplane;

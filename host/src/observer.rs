@@ -14,6 +14,8 @@ use configurator_guest::module::Module;
 /// An observer of runs. The host calls its methods on the tasks that drive the runs, so they must be fast. Every method does nothing by
 /// default.
 ///
+/// An observer sees each round of a straight-line handler as a call, even if the host continues one call through several rounds.
+///
 /// Outputs and results include secrets. An observer must redact anything that it stores or prints.
 pub trait RunObserver: Send + Sync + 'static {
     /// Returns whether the host may call a handler. If false, the run pauses permanently. Use this in an observer that counts calls and

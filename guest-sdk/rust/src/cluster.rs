@@ -10,6 +10,7 @@ use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
 
 pub use self::fake::FakeCluster;
+use crate::bindings::configurator::handler::cached_reads;
 use crate::configstore::Basic;
 use crate::extension::Extension;
 use crate::http::Http;
@@ -186,7 +187,7 @@ impl Cluster {
                 format!("{name}#{count}")
             };
         }
-        self.answer(requests, Output::read)
+        self.answer(requests, try_read, Output::read)
     }
 
     /// Executes a write now, and returns its result. The name must be unique within the function. A later run sends the write again, so
@@ -215,7 +216,7 @@ impl Cluster {
         }
         self.state.borrow_mut().sent.push(request.clone());
         request.request_name.insert_str(0, "send#");
-        self.answer(vec![request], Output::request)?
+        self.answer(vec![request], |_| None, Output::request)?
             .pop()
             .ok_or_else(suspended)
     }
@@ -240,7 +241,8 @@ impl Cluster {
 
     fn answer(
         &self,
-        requests: Vec<Request>,
+        mut requests: Vec<Request>,
+        ask: fn(&[Request]) -> Option<Vec<RequestResult>>,
         add: fn(Output, Request) -> Output,
     ) -> Result<Vec<RequestResult>, HandlerError> {
         if let Some((fake, answer)) = &self.fake {
@@ -252,17 +254,20 @@ impl Cluster {
         let mut state = self.state.borrow_mut();
         // After an ignored suspension, further requests rest on made-up values.
         if state.suspension.is_none() {
-            let answers: Option<Vec<_>> = requests
-                .iter()
-                .map(|request| self.answer_to(request).cloned())
-                .collect();
-            if let Some(answers) = answers {
-                return Ok(answers);
+            let known = Vec::from_iter(requests.iter().map(|request| self.answer_to(request)));
+            requests.retain(|request| self.answer_to(request).is_none());
+            let asked = if requests.is_empty() {
+                Some(Vec::new())
+            } else {
+                ask(&requests)
+            };
+            if let Some(mut asked) = asked.map(Vec::into_iter) {
+                let answers = known
+                    .into_iter()
+                    .filter_map(|known| known.cloned().or_else(|| asked.next()));
+                return Ok(answers.collect());
             }
-            let open = requests
-                .into_iter()
-                .filter(|request| self.answer_to(request).is_none());
-            state.suspension = Some(open.fold(Output::new(), add).again());
+            state.suspension = Some(requests.into_iter().fold(Output::new(), add).again());
         }
         Err(suspended())
     }
@@ -306,6 +311,15 @@ fn take_answers(input: &mut Input) -> BTreeMap<String, ResultEntry> {
         last.request_results = rest;
     }
     answers.into_iter().collect()
+}
+
+/// Returns the results of reads, if the host has them at hand. A native build has no host.
+fn try_read(reads: &[Request]) -> Option<Vec<RequestResult>> {
+    if cfg!(target_arch = "wasm32") {
+        cached_reads::try_read(reads)
+    } else {
+        None
+    }
 }
 
 fn suspended() -> HandlerError {

@@ -11,14 +11,16 @@ use crate::getrandom;
 
 /// The logging interface.
 const LOG: &str = "configurator:handler/log@0.1.0";
+/// The interface through which a straight-line handler reads during a call.
+pub(crate) const CACHED_READS: &str = "configurator:handler/cached-reads@0.1.0";
 /// The interface that every module exports.
-const HANDLER: &str = "configurator:handler/handler@0.1.0";
+pub(crate) const HANDLER: &str = "configurator:handler/handler@0.1.0";
 /// The prefix of the interfaces that language runtimes need. The host grants no access through them.
 const WASI: &str = "wasi:";
 /// The name of the WASI module that core modules from Go and C import.
 const ADAPTER: &str = "wasi_snapshot_preview1";
 
-/// The imports that a module may have besides logging and secure random numbers.
+/// The imports that a module may have besides logging, cached reads and secure random numbers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Imports {
     /// No other imports.
@@ -95,6 +97,7 @@ fn check_world(resolve: &Resolve, world: WorldId, allowed: Imports) -> Result<()
                 let is_wasi = allowed == Imports::Wasi && name.starts_with(WASI);
                 let interface = resolve.interfaces.get(*id);
                 if name != LOG
+                    && name != CACHED_READS
                     && name != getrandom::INTERFACE
                     && !is_wasi
                     && interface.is_some_and(|interface| !interface.functions.is_empty())
@@ -108,7 +111,7 @@ fn check_world(resolve: &Resolve, world: WorldId, allowed: Imports) -> Result<()
     if !forbidden.is_empty() {
         let forbidden = forbidden.join(", ");
         return Err(format!(
-            "it imports {forbidden}, but a module may import only {LOG}: find and remove the dependency that needs the import"
+            "it imports {forbidden}, but a module may import only {LOG} and {CACHED_READS}: find and remove the dependency that needs the import"
         ));
     }
     let mut exports = world.exports.keys();
@@ -203,13 +206,13 @@ mod tests {
         check(
             "import files; import log; export handler;",
             expect![
-                "it imports configurator:handler/files@0.1.0, but a module may import only configurator:handler/log@0.1.0: find and remove the dependency that needs the import"
+                "it imports configurator:handler/files@0.1.0, but a module may import only configurator:handler/log@0.1.0 and configurator:handler/cached-reads@0.1.0: find and remove the dependency that needs the import"
             ],
         );
         check(
             "import now: func() -> u64; export handler;",
             expect![
-                "it imports now, but a module may import only configurator:handler/log@0.1.0: find and remove the dependency that needs the import"
+                "it imports now, but a module may import only configurator:handler/log@0.1.0 and configurator:handler/cached-reads@0.1.0: find and remove the dependency that needs the import"
             ],
         );
     }

@@ -20,10 +20,11 @@ use crate::drive::{drive_blocking, yields_every_tick};
 use crate::idle::{IdleInstances, Instance};
 use crate::input_size::input_size;
 use crate::limiter::{MemoryLimiter, TABLES_SIZE};
-use crate::log::{CallLog, LogSink, deduplicated, no_log};
+use crate::log::{CallLog, LogSink, no_log};
 use crate::module::Module;
 use crate::options::LogLimits;
-use crate::report::{CallCost, CallReport};
+use crate::reads::{Mailbox, ReadPort};
+use crate::report::CallReport;
 use crate::slots::Slots;
 use crate::state::CallState;
 use crate::ticker::Ticker;
@@ -32,11 +33,12 @@ use crate::v0_1::{HandleError, PreparedModule};
 use crate::wasi::{CallKeys, Random, Wasi};
 
 /// A pending call.
-pub(crate) struct PendingCall<'w> {
-    pub(crate) module: &'w Arc<Module>,
-    pub(crate) handler: &'w str,
-    pub(crate) input: &'w HandlerInput,
-    pub(crate) limits: &'w CallLimits,
+pub(crate) struct PendingCall {
+    pub(crate) module: Arc<Module>,
+    pub(crate) handler: Arc<str>,
+    pub(crate) input: Arc<HandlerInput>,
+    pub(crate) limits: CallLimits,
+    pub(crate) mailbox: Arc<Mailbox>,
     pub(crate) log: LogSink,
     pub(crate) keys: CallKeys,
 }
@@ -70,24 +72,28 @@ pub(crate) struct Caller {
     pub(crate) budget: MemoryBudget,
     pub(crate) idle: Arc<IdleInstances>,
     /// The instance slots for blocking callers.
-    pub(crate) slots: Slots,
+    pub(crate) slots: Arc<Slots>,
 }
 
 impl Caller {
     /// Returns an idle instance or free memory with which the call can start now. Evicts other idle instances to make room.
     pub(crate) fn try_start(
         &self,
-        call: &PendingCall<'_>,
+        module: &Arc<Module>,
+        limits: &CallLimits,
         need: InstanceRequirement,
     ) -> Option<Start> {
-        if need == InstanceRequirement::Any && call.limits.instance_calls > 1 {
-            let PendingCall { module, limits, .. } = call;
-            if let Some(instance) = self.idle.take(module, limits.owner, limits.memory) {
-                return Some(Start::Reused(Box::new(instance)));
-            }
+        if need == InstanceRequirement::Any
+            && limits.instance_calls > 1
+            && let Some(instance) = self.idle.take(module, limits.owner, limits.memory)
+        {
+            return Some(Start::Reused(Box::new(instance)));
         }
         loop {
-            if let Some(memory) = self.budget.try_reserve(self.initial_memory(call, need)) {
+            if let Some(memory) = self
+                .budget
+                .try_reserve(self.initial_memory(module, limits, need))
+            {
                 return Some(Start::New(memory));
             }
             if !self.idle.evict() {
@@ -99,19 +105,25 @@ impl Caller {
     /// Queues for the memory of a call. Evicts idle instances to make room.
     pub(crate) fn queue(
         &self,
-        call: &PendingCall<'_>,
+        module: &Module,
+        limits: &CallLimits,
         need: InstanceRequirement,
     ) -> Result<Wait, CallFault> {
-        self.wait_for(self.initial_memory(call, need))
+        self.wait_for(self.initial_memory(module, limits, need))
     }
 
     /// Returns the memory that an attempt starts with, in bytes.
-    fn initial_memory(&self, call: &PendingCall<'_>, need: InstanceRequirement) -> u64 {
-        let max_memory = max_memory(call.limits, &self.budget);
+    fn initial_memory(
+        &self,
+        module: &Module,
+        limits: &CallLimits,
+        need: InstanceRequirement,
+    ) -> u64 {
+        let max_memory = max_memory(limits, &self.budget);
         match need {
             InstanceRequirement::FullMemory => max_memory,
             InstanceRequirement::Any | InstanceRequirement::New => {
-                call.module.memory.load(Ordering::Relaxed).min(max_memory)
+                module.memory.load(Ordering::Relaxed).min(max_memory)
             }
         }
     }
@@ -134,7 +146,7 @@ impl Caller {
     /// Returns the kind of instance that the next attempt needs, if this attempt failed because of the host.
     pub(crate) async fn attempt(
         &self,
-        call: &PendingCall<'_>,
+        call: &PendingCall,
         start: Start,
     ) -> Result<CallReport, InstanceRequirement> {
         let is_reused = matches!(start, Start::Reused(_));
@@ -151,35 +163,10 @@ impl Caller {
         }
     }
 
-    /// Runs a call to completion on this thread.
-    pub(crate) fn call_blocking(&self, call: &PendingCall<'_>) -> CallReport {
-        let mut need = InstanceRequirement::Any;
-        let log = deduplicated(call.log.clone());
-        loop {
-            let call = &PendingCall {
-                log: log(),
-                ..*call
-            };
-            let start = match self.try_start(call, need) {
-                Some(start) => start,
-                None => match self.queue(call, need) {
-                    Ok(wait) => Start::New(wait.blocking()),
-                    Err(fault) => return CallReport::not_started(fault),
-                },
-            };
-            let _slot = self.slots.take();
-            match drive_blocking(Box::pin(self.attempt(call, start))) {
-                Ok(Ok(report)) => return report,
-                Ok(Err(next)) => need = next,
-                Err(error) => return CallReport::not_started(error.into()),
-            }
-        }
-    }
-
     /// Calls a handler in the given instance or a new one. Keeps the instance if it may serve more calls.
     async fn call(
         &self,
-        call: &PendingCall<'_>,
+        call: &PendingCall,
         start: Start,
     ) -> Result<CallReport, InstanceRequirement> {
         let PendingCall {
@@ -189,6 +176,7 @@ impl Caller {
             limits,
             log,
             keys,
+            mailbox,
         } = call;
         let stopwatch = Stopwatch::start();
         let _running = self.ticker.running();
@@ -215,6 +203,11 @@ impl Caller {
             }
         };
         self.prepare(&mut store, limits, stopwatch.clone());
+        store.data_mut().reads = Some(ReadPort {
+            mailbox: Arc::clone(mailbox),
+            stopwatch: stopwatch.clone(),
+            limits: *limits,
+        });
         let invocation = async {
             let live = match live {
                 Some(live) => live,
@@ -240,7 +233,7 @@ impl Caller {
             Err(HandleError::Wasm(error)) => Err(classify(&error, limits, store.data())),
             Err(HandleError::Fault(fault)) => Err(fault),
         };
-        let mut cost = cost_of(store.data());
+        let mut cost = store.data().cost();
         module.memory.fetch_max(cost.memory_peak, Ordering::Relaxed);
         let result = result.map(|(output, reusable)| {
             match reusable {
@@ -332,16 +325,6 @@ impl Caller {
             )),
             Err(exceeded) => Err(wasmtime::Error::new(exceeded)),
         });
-    }
-}
-
-/// Returns the cost of a call, excluding its time.
-fn cost_of(state: &CallState) -> CallCost {
-    CallCost {
-        memory_peak: state.limiter.peak(),
-        log_lines: state.log.lines(),
-        log_dropped: state.log.dropped(),
-        ..CallCost::default()
     }
 }
 

@@ -39,6 +39,12 @@ pub struct QueuedCall<'q> {
     long: Option<Turn>,
 }
 
+/// The turn of a paused call. Dropping it releases the turn.
+pub(crate) struct HeldTurn {
+    short: Option<Turn>,
+    long: Option<Turn>,
+}
+
 impl CallQueue {
     /// Creates a queue with this many short and long turns.
     #[must_use]
@@ -125,6 +131,32 @@ impl QueuedCall<'_> {
         let turn = turn.or_else(|| self.queue.long.turns().try_take(owner_of(&self.limits)));
         self.expected = self.expected.or(Some(self.queue.tick));
         turn
+    }
+
+    /// Returns whether the call must leave its caller's thread.
+    pub(crate) const fn needs_long_turn(&self) -> bool {
+        self.is_long() || self.expected.is_some()
+    }
+
+    /// Takes back the result of [`exchange_turn`](Self::exchange_turn).
+    pub(crate) fn keep_long_turn(&mut self, turn: Turn) {
+        self.long = Some(turn);
+    }
+
+    /// Takes the turn away from the call.
+    pub(crate) const fn take_held(&mut self) -> HeldTurn {
+        HeldTurn {
+            short: self.short.take(),
+            long: self.long.take(),
+        }
+    }
+
+    /// Continues with the turn of a paused call. The call becomes long if all its answers took more than a tick of CPU time.
+    pub(crate) fn resume(&mut self, held: HeldTurn, answer_time: Duration) {
+        (self.short, self.long) = (held.short, held.long);
+        if answer_time > self.queue.tick {
+            self.expected.get_or_insert(answer_time);
+        }
     }
 
     /// Releases the turn, and records whether the call was long.

@@ -1,7 +1,7 @@
 //! Enforces the time limit of a call.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicI64, Ordering};
+use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use rustix::time::{ClockId, clock_gettime};
@@ -14,9 +14,16 @@ const WALL_FACTOR: u32 = 10;
 /// The clocks of one call. Read them only on the thread that runs the call.
 #[derive(Debug, Clone)]
 pub(crate) struct Stopwatch {
-    /// The thread's CPU clock at the start, in nanoseconds, adjusted as if the whole call had run on this thread.
-    cpu: Arc<AtomicI64>,
+    marks: Arc<Marks>,
     wall: Instant,
+}
+
+#[derive(Debug)]
+struct Marks {
+    /// The thread's CPU clock at the start, in nanoseconds, adjusted as if the whole call had run on this thread.
+    cpu: AtomicI64,
+    /// The wall time from the start to the end of the last pause, in nanoseconds.
+    resumed: AtomicU64,
 }
 
 /// A call ran too long.
@@ -34,18 +41,21 @@ impl Stopwatch {
     /// Starts both clocks.
     pub(crate) fn start() -> Self {
         Self {
-            cpu: Arc::new(AtomicI64::new(thread_cpu_nanos())),
+            marks: Arc::new(Marks {
+                cpu: AtomicI64::new(thread_cpu_nanos()),
+                resumed: AtomicU64::new(0),
+            }),
             wall: Instant::now(),
         }
     }
 
     /// Returns the CPU time since the start.
     pub(crate) fn cpu(&self) -> Duration {
-        Duration::from_nanos(u64::try_from(self.cpu_nanos()).unwrap_or(0))
+        cpu_since(self.marks.cpu.load(Ordering::Relaxed))
     }
 
     fn cpu_nanos(&self) -> i64 {
-        thread_cpu_nanos().saturating_sub(self.cpu.load(Ordering::Relaxed))
+        thread_cpu_nanos().saturating_sub(self.marks.cpu.load(Ordering::Relaxed))
     }
 
     /// Returns the wall time since the start.
@@ -62,7 +72,8 @@ impl Stopwatch {
         if cpu_time > deadline {
             return Err(DeadlineExceeded::Cpu { used: cpu_time });
         }
-        let used = self.wall();
+        let resumed = Duration::from_nanos(self.marks.resumed.load(Ordering::Relaxed));
+        let used = self.wall().saturating_sub(resumed);
         if used > deadline.saturating_mul(WALL_FACTOR) {
             return Err(DeadlineExceeded::Wall { used });
         }
@@ -74,8 +85,20 @@ impl Stopwatch {
         let used = self.cpu_nanos();
         yield_once().await;
         let start = thread_cpu_nanos().saturating_sub(used);
-        self.cpu.store(start, Ordering::Relaxed);
+        self.marks.cpu.store(start, Ordering::Relaxed);
     }
+
+    /// Yields for a round of reads. Each round has its own limit of wall time, because a long call waits for a processor in each.
+    pub(crate) async fn pause(&self) {
+        self.clone().yield_once().await;
+        let resumed = u64::try_from(self.wall().as_nanos()).unwrap_or(u64::MAX);
+        self.marks.resumed.store(resumed, Ordering::Relaxed);
+    }
+}
+
+/// Returns the CPU time of this thread since an earlier result of [`thread_cpu_nanos`].
+pub(crate) fn cpu_since(start: i64) -> Duration {
+    Duration::from_nanos(u64::try_from(thread_cpu_nanos().saturating_sub(start)).unwrap_or(0))
 }
 
 /// Returns the CPU time of this thread, in nanoseconds.

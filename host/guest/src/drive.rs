@@ -10,8 +10,8 @@ use std::task::{Context, Poll, Waker};
 
 use configurator_core::handler::CallFault;
 
-/// A call on its own stack. It never waits for an external event. A pending call has only yielded at a tick, and continues when any thread
-/// polls it.
+/// A call on its own stack. It never waits for an external event. A pending call has only yielded, at a tick or for
+/// [reads](crate::reads), and continues when any thread polls it.
 pub(crate) type Fiber<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 
 /// The reason why a call produced no result.

@@ -55,6 +55,8 @@ pub mod cache;
 
 mod call;
 
+mod reads;
+
 mod idle;
 mod input_size;
 

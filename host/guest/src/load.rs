@@ -86,7 +86,7 @@ pub enum LoadError {
     },
     /// The component has imports that the host does not offer.
     #[error(
-        "{name} imports {imports}, which the host does not offer: a module may import only logging and WASI 0.2, without file or network access"
+        "{name} imports {imports}, which the host does not offer: a module may import only logging, cached reads and WASI 0.2, without file or network access. If it was built with a newer SDK, upgrade the host"
     )]
     UnsupportedImports {
         /// The name of the file.

@@ -116,7 +116,7 @@ pub(crate) async fn run<T: Send + 'static>(
     mut turn: Turn,
     mut call: Fiber<'static, T>,
     short_ticks: ShortTicks,
-) -> Result<T, DriveError> {
+) -> Result<(Turn, T), DriveError> {
     if !processors_are_busy() {
         let drive = move || {
             let _short_ticks = short_ticks;
@@ -129,7 +129,7 @@ pub(crate) async fn run<T: Send + 'static>(
         };
         let (returned, progress) = on_thread(turn, drive).await?;
         match progress? {
-            Progress::Finished(result) => return Ok(result),
+            Progress::Finished(result) => return Ok((returned, result)),
             Progress::Yielded(suspended) => (turn, call) = (returned, suspended),
         }
         let mut last_starvation = last_starvation();
@@ -139,8 +139,8 @@ pub(crate) async fn run<T: Send + 'static>(
         lower_priority(CpuShare::Quarter);
         drive_blocking(call)
     };
-    let (_turn, result) = on_thread(turn, drive).await?;
-    result
+    let (turn, result) = on_thread(turn, drive).await?;
+    Ok((turn, result?))
 }
 
 /// Returns whether an idle-priority thread is likely to starve.
@@ -270,7 +270,7 @@ mod tests {
         let here = std::thread::current().id();
         let call = Box::pin(async { std::thread::current().id() });
         let ticker = Ticker::start(wasmtime::Engine::default(), EXPECTED).unwrap();
-        assert_ne!(run(turn, call, ticker.shorten()).await.unwrap(), here);
+        assert_ne!(run(turn, call, ticker.shorten()).await.unwrap().1, here);
         assert!(calls.turns().try_take(0).is_some());
     }
 }

@@ -3,25 +3,30 @@
 //! A *turn* is the permission to run one call. A *tick* is the interval at which the runtime interrupts running calls. The *owner* of a
 //! call is its Configurator.
 
+mod invocation;
+mod paused;
+
 use std::sync::Arc;
 use std::thread::Builder;
-use std::time::{Duration, Instant};
 
 use configurator_background::budget::MemoryBudget;
 use configurator_background::owners::Owner;
-use configurator_core::handler::{CallFault, CallLimits, HandlerInput};
+use configurator_core::handler::{CallLimits, HandlerInput};
 use tokio::sync::oneshot;
 
+#[doc(hidden)]
+pub use self::{
+    invocation::{CallProgress, Invocation},
+    paused::PausedCall,
+};
 use crate::bytes::ModuleBytes;
 use crate::cache::{CacheError, ModuleCache};
-use crate::call::{Caller, InstanceRequirement, PendingCall, Start, check_call};
-use crate::call_queue::{CallQueue, QueuedCall};
-use crate::drive::{DriveError, Fiber, Progress, run_until_yield};
+use crate::call::Caller;
+use crate::call_queue::CallQueue;
 use crate::engine::engine;
 use crate::idle::IdleInstances;
 use crate::load::{LoadError, Loader};
-use crate::log::{LogSink, deduplicated};
-use crate::long_calls;
+use crate::log::LogSink;
 use crate::module::Module;
 use crate::options::GuestOptions;
 use crate::report::CallReport;
@@ -111,7 +116,7 @@ impl GuestRuntime {
                 idle: Arc::new(IdleInstances::new(
                     usize::try_from(options.idle_instances).unwrap_or(0),
                 )),
-                slots: Slots::new(BLOCKING_SLOTS),
+                slots: Arc::new(Slots::new(BLOCKING_SLOTS)),
             },
             queue: CallQueue::new(
                 options.parallel_calls,
@@ -254,6 +259,8 @@ impl GuestRuntime {
     /// which has a lower priority than all others. No guest therefore occupies a thread of the caller's runtime for more than two ticks of
     /// CPU time.
     ///
+    /// A handler that calls `try-read` gets no answers. Its result is a suspension with those reads.
+    ///
     /// # Guarantees
     /// The same module, input and key give the same output, unless the call hits a limit. A guest cannot harm the host or other calls.
     /// If the future is dropped before its turn, the call does not run. When the maximum number of calls is running, the future waits for
@@ -275,68 +282,8 @@ impl GuestRuntime {
         limits: CallLimits,
         log: LogSink,
     ) -> CallReport {
-        let (inner, keys) = (&self.inner, self.keys);
-        let mut queue_time = Duration::ZERO;
-        let mut need = InstanceRequirement::Any;
-        let checked = check_call(
-            module,
-            handler,
-            &input,
-            &limits,
-            inner.caller.budget.limit(),
-        );
-        let input_size = match checked {
-            Ok(size) => size,
-            Err(fault) => return CallReport::not_started(fault),
-        };
-        let log = deduplicated(log);
-        let mut queued = inner.queue.enqueue(&limits, input_size);
-        loop {
-            let wait_started_at = Instant::now();
-            let log = log();
-            let call = PendingCall {
-                module,
-                handler,
-                input: &input,
-                limits: &limits,
-                log: log.clone(),
-                keys,
-            };
-            let start = match inner.admit(&call, need, &mut queued).await {
-                Ok(start) => start,
-                Err(fault) => return CallReport::not_started(fault),
-            };
-            queue_time = queue_time.saturating_add(wait_started_at.elapsed());
-            let shared = Arc::clone(inner);
-            let (module, handler) = (Arc::clone(module), handler.to_owned());
-            let input = Arc::clone(&input);
-            let attempt = async move {
-                let call = PendingCall {
-                    module: &module,
-                    handler: &handler,
-                    input: &input,
-                    limits: &limits,
-                    log,
-                    keys,
-                };
-                shared.caller.attempt(&call, start).await
-            };
-            let ticker = &inner.caller.ticker;
-            let result = match run(Box::pin(attempt), &mut queued, ticker).await {
-                Ok(Some(result)) => result,
-                // The call runs again, with a long turn.
-                Ok(None) => continue,
-                Err(error) => return CallReport::not_started(error.into()),
-            };
-            match result {
-                Ok(mut report) => {
-                    queued.end(report.cost.cpu_time);
-                    report.cost.queue_time = queue_time;
-                    return report;
-                }
-                Err(next) => need = next,
-            }
-        }
+        let call = Invocation::new(self, module, handler, input, limits, log);
+        call.start().await.into_report()
     }
 
     /// Works like [`call`](Self::call), but runs the call to completion on this thread. It may first wait for another blocking call to
@@ -350,63 +297,8 @@ impl GuestRuntime {
         limits: &CallLimits,
         log: LogSink,
     ) -> CallReport {
-        let caller = &self.inner.caller;
-        if let Err(fault) = check_call(module, handler, input, limits, caller.budget.limit()) {
-            return CallReport::not_started(fault);
-        }
-        caller.call_blocking(&PendingCall {
-            module,
-            handler,
-            input,
-            limits,
-            log,
-            keys: self.keys,
-        })
-    }
-}
-
-impl Inner {
-    /// Waits for a turn, and for the instance or memory that the call starts with. The call holds no short turn while it waits for memory.
-    async fn admit(
-        &self,
-        call: &PendingCall<'_>,
-        need: InstanceRequirement,
-        queued: &mut QueuedCall<'_>,
-    ) -> Result<Start, CallFault> {
-        queued.take_turn().await;
-        if let Some(start) = self.caller.try_start(call, need) {
-            return Ok(start);
-        }
-        queued.release_short_turn();
-        let memory = self.caller.queue(call, need)?.await;
-        queued.take_turn().await;
-        Ok(Start::New(memory))
-    }
-}
-
-/// Runs an attempt to its end: on this thread while it has a short turn, then with a long turn. Aborts the attempt and returns `None` if no
-/// long turn is free.
-async fn run<T: Send + 'static>(
-    attempt: Fiber<'static, T>,
-    queued: &mut QueuedCall<'_>,
-    ticker: &Ticker,
-) -> Result<Option<T>, DriveError> {
-    let attempt = match queued.is_long() {
-        true => attempt,
-        false => match run_until_yield(attempt)? {
-            Progress::Finished(result) => {
-                queued.release_short_turn();
-                return Ok(Some(result));
-            }
-            Progress::Yielded(attempt) => attempt,
-        },
-    };
-    match queued.exchange_turn() {
-        Some(turn) => {
-            let result = long_calls::run(turn, attempt, ticker.shorten()).await?;
-            Ok(Some(result))
-        }
-        None => Ok(None),
+        let call = Invocation::new(self, module, handler, Arc::new(input.clone()), *limits, log);
+        call.start_blocking().into_report()
     }
 }
 

@@ -1,6 +1,6 @@
 //! Limits the number of instances for blocking callers.
 
-use std::sync::{Condvar, Mutex, PoisonError};
+use std::sync::{Arc, Condvar, Mutex, PoisonError};
 
 /// Counts instances, so that the engine's pool is never exhausted.
 pub(crate) struct Slots {
@@ -9,7 +9,7 @@ pub(crate) struct Slots {
 }
 
 /// A guard that permits creating one instance.
-pub(crate) struct Slot<'a>(&'a Slots);
+pub(crate) struct Slot(Arc<Slots>);
 
 impl Slots {
     /// Creates slots for `count` instances.
@@ -21,18 +21,18 @@ impl Slots {
     }
 
     /// Takes a slot. Blocks until one is free.
-    pub(crate) fn take(&self) -> Slot<'_> {
+    pub(crate) fn take(self: &Arc<Self>) -> Slot {
         let free = self.free.lock().unwrap_or_else(PoisonError::into_inner);
         let mut free = self
             .freed
             .wait_while(free, |free| *free == 0)
             .unwrap_or_else(PoisonError::into_inner);
         *free -= 1;
-        Slot(self)
+        Slot(Arc::clone(self))
     }
 }
 
-impl Drop for Slot<'_> {
+impl Drop for Slot {
     fn drop(&mut self) {
         *self.0.free.lock().unwrap_or_else(PoisonError::into_inner) += 1;
         self.0.freed.notify_one();

@@ -32,6 +32,9 @@ pub(crate) fn classify(
     limits: &CallLimits,
     state: &CallState,
 ) -> CallFault {
+    if let Some(fault) = error.downcast_ref::<CallFault>() {
+        return fault.clone();
+    }
     let backtrace = error.downcast_ref::<WasmBacktrace>();
     let with_tail = |cause: String| message(cause, backtrace, state);
     if let Some(exceeded) = error.downcast_ref::<DeadlineExceeded>() {

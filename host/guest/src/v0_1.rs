@@ -34,17 +34,19 @@ mod bindings {
     wasmtime::component::bindgen!({
         path: "../../wit",
         world: "configurator",
+        imports: { "configurator:handler/cached-reads": async | trappable },
     });
 }
 
-use bindings::configurator::handler::log as wit_log;
+use bindings::configurator::handler::{cached_reads, log as wit_log};
 use bindings::exports::configurator::handler::handler as wit;
 
 /// The exported interface without its version.
 pub(crate) const EXPORT: &str = "configurator:handler/handler";
 
 /// The imported interfaces without their versions.
-pub(crate) const IMPORTS: [&str; 4] = [
+pub(crate) const IMPORTS: [&str; 5] = [
+    "configurator:handler/cached-reads",
     "configurator:handler/desired",
     "configurator:handler/log",
     "configurator:handler/requests",
@@ -233,6 +235,23 @@ impl bindings::configurator::handler::types::Host for CallState {}
 
 impl bindings::configurator::handler::desired::Host for CallState {}
 impl bindings::configurator::handler::requests::Host for CallState {}
+
+impl cached_reads::Host for CallState {
+    async fn try_read(
+        &mut self,
+        reads: Vec<cached_reads::ResourceRequest>,
+    ) -> wasmtime::Result<Option<Vec<cached_reads::RequestResult>>> {
+        let Some(port) = self.reads.take() else {
+            return Ok(None);
+        };
+        let suspension = from_guest::suspension(reads, &port.limits)?;
+        let Some(answers) = port.ask(suspension, self.cost()).await else {
+            return Ok(None);
+        };
+        self.reads = Some(port);
+        Ok(Some(answers.iter().map(to_guest::request_result).collect()))
+    }
+}
 
 impl wit_log::Host for CallState {
     fn log(&mut self, level: wit_log::Level, message: String, fields: Vec<(String, String)>) {

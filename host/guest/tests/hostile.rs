@@ -429,3 +429,17 @@ async fn long_calls_move_off_the_calling_thread() {
         assert!(cost.cpu_time <= cost.wall_time, "{cost:?}");
     }
 }
+
+#[test]
+fn asking_for_no_reads_is_invalid_and_describe_gets_no_answers() {
+    let ask = "(call $try_read (i32.const 0) (i32.const 0) (i32.const 64))";
+    let guest = Guest::new()
+        .items(r#"(import "configurator:handler/cached-reads@0.1.0" "try-read" (func $try_read (param i32 i32 i32)))"#)
+        .describe_body(&format!("{ask} (if (i32.load8_u (i32.const 64)) (then (unreachable)))"))
+        .body(&format!("(loop $again {ask} (br $again))"));
+    let result = call_with(&guest, &limits(), no_log()).result;
+    assert!(
+        matches!(&result, Err(CallFault::InvalidOutput { message }) if message.contains("at least one read")),
+        "{result:?}"
+    );
+}

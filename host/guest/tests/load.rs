@@ -147,7 +147,7 @@ fn an_import_that_is_not_offered_is_refused() {
     check(
         &guest.build(),
         expect![
-            "a.wasm imports wasi:http/outgoing@0.2.0, which the host does not offer: a module may import only logging and WASI 0.2, without file or network access"
+            "a.wasm imports wasi:http/outgoing@0.2.0, which the host does not offer: a module may import only logging, cached reads and WASI 0.2, without file or network access. If it was built with a newer SDK, upgrade the host"
         ],
     );
     check_text(
@@ -156,7 +156,7 @@ fn an_import_that_is_not_offered_is_refused() {
             (instance $i)
             (export "configurator:handler/handler@0.1.0" (instance $i)))"#,
         expect![
-            "a.wasm imports env, which the host does not offer: a module may import only logging and WASI 0.2, without file or network access"
+            "a.wasm imports env, which the host does not offer: a module may import only logging, cached reads and WASI 0.2, without file or network access. If it was built with a newer SDK, upgrade the host"
         ],
     );
 }

@@ -354,6 +354,7 @@ impl<'a> Runner<'a> {
                         permit: None,
                         suspects: None,
                         yields,
+                        open_call: None,
                     };
                     let results = self.executor.preview(&plan, sending, &self.journal).await;
                     refusals = results

@@ -34,6 +34,7 @@ use crate::executor::{GraphPlan, ReadyConditions, SendContext};
 use crate::idempotency::{KeyedPlan, RunEffects};
 use crate::machine::awaited::AwaitedObject;
 use crate::machine::handler_status::HandlerStatus;
+use crate::open_call::OpenCall;
 use crate::recording::RecordingInProgress;
 use crate::redaction::{Reach, Redact as _, Redacted, Redactor, Source};
 use crate::run::turn::{Checkpoint, MachineMemory, SetClaim};
@@ -100,7 +101,9 @@ pub(crate) async fn drive(
     let recorder = context.recorder.as_ref();
     let recording =
         recorder.map(|recorder| recorder.start(&run, run.secrets(), context.clock.now()));
+    let open_call = Arc::new(OpenCall::new(context.series.clone()));
     let driver = Driver {
+        open_call: open_call.clone(),
         started_at: context.clock.now(),
         responses: context.responses.resume(take_reservation(&mut run)),
         context,
@@ -112,13 +115,15 @@ pub(crate) async fn drive(
         has_written: false,
         has_reported: false,
         needs_mark: false,
+        log_lines: Arc::default(),
         suspended_log: None,
         holds_readiness: false,
         permit,
         machine,
         slot,
     };
-    driver.run_steps(step).instrument(span).await
+    let steps = pin!(driver.run_steps(step).instrument(span));
+    open_call.during(steps).await
 }
 
 /// Takes back the memory reservation for the responses that the run kept while paused.
@@ -143,6 +148,9 @@ struct Driver {
     has_reported: bool,
     /// True once the run has had an effect that a restore must not lose or repeat.
     needs_mark: bool,
+    open_call: Arc<OpenCall>,
+    /// The lines that the latest call has logged.
+    log_lines: held_log::Lines,
     /// The log of a suspended call. The host writes it only if no further call follows.
     suspended_log: Option<held_log::HeldLog>,
     holds_readiness: bool,
@@ -163,6 +171,9 @@ impl Driver {
             .collect();
         self.learn(known).await;
         loop {
+            if !matches!(step, Step::Call(_) | Step::Execute(_)) {
+                self.open_call.end();
+            }
             step = match step {
                 Step::Call(call) => {
                     self.learn(Source::of_input(&call.input)).await;
@@ -170,7 +181,7 @@ impl Driver {
                         .writes
                         .loops
                         .on_call(&self.run, &call, &self.redactor);
-                    self.call(&call).await
+                    self.call(*call).await
                 }
                 Step::Execute(plan) if self.context.sets.is_some() && self.run.is_reading() => {
                     Box::pin(self.execute_reads(&plan)).await
@@ -266,6 +277,7 @@ impl Driver {
             permit,
             suspects: self.slot.is_suspect().then_some(&context.suspects),
             yields: matches!(context.call_mode, CallMode::Parallel),
+            open_call: Some(&self.open_call),
         };
         let executing = async {
             match &plan.order {

@@ -263,6 +263,7 @@ impl SetRun<'_> {
                 permit: self.permit,
                 suspects: None,
                 yields: self.yields,
+                open_call: None,
             };
             let executed = self.executor.execute(&plan, sending).await;
             for (step, result) in plan.steps.iter().zip(&executed.results) {

@@ -10,6 +10,7 @@ mod canonical;
 mod case;
 mod ecosystem;
 mod errors;
+mod paused_calls;
 mod scenarios;
 mod secure_random;
 mod templates;
@@ -61,6 +62,9 @@ fn check(language: &str) {
     }
     expect_file![guests::workspace().join("tests/modules/conformance/golden.txt")].assert_eq(&text);
     transcript::check_seeded_rng(&runtime, &module);
+    if language != "c" {
+        paused_calls::check(&runtime, &module);
+    }
     scenarios::check(language, modules(language));
 }
 

@@ -61,3 +61,18 @@ fn a_failed_read_does_not_show_the_secret_in_its_name() -> Result<()> {
     );
     Ok(())
 }
+
+#[test]
+fn cached_reads_log_once_and_replay_without_the_secret() -> Result<()> {
+    // The first phase opens the watches.
+    let edit = "s/limits: .*/cache: {reads: true}/; s/{name: straight-edges}/{name: cold, handler: straight-edges}, &/";
+    let commands = "configurator replay runs
+        grep -rq aHVudGVyMjJodW50ZXIy runs || echo no secret";
+    let output = run(edit, commands)?;
+    assert_eq!(log_lines(&output), [2, 0, 2], "{output}");
+    assert!(
+        output.contains(", 0 different") && output.contains("no secret"),
+        "{output}"
+    );
+    Ok(())
+}

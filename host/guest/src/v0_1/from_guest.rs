@@ -9,6 +9,7 @@ use configurator_core::document::Document;
 use configurator_core::handler as core;
 use configurator_core::handler::CallFault;
 use configurator_core::request as req;
+use configurator_core::rounds::{READ_PREFIX, is_suspension};
 
 use super::bindings::configurator::handler::types as wit_types;
 use super::bindings::exports::configurator::handler::handler as wit;
@@ -28,6 +29,29 @@ pub(super) fn handler_output(
     match output {
         Ok(output) => reader.handler_output(output),
         Err(error) => Err(CallFault::Handler(reader.handler_error(error)?)),
+    }
+}
+
+/// Returns the output of a handler that suspends for the argument of `try-read`.
+pub(super) fn suspension(
+    reads: Vec<wit::ResourceRequest>,
+    limits: &core::CallLimits,
+) -> Result<core::HandlerOutput, CallFault> {
+    let mut reader = Reader {
+        size: 0,
+        limit: limits.output_size,
+        status_limit: 0,
+    };
+    let output = core::HandlerOutput {
+        reads: reader.list(reads, Reader::request)?,
+        outcome: core::Outcome::Again(None),
+        ..core::HandlerOutput::default()
+    };
+    match is_suspension(&output) {
+        true => Ok(output),
+        false => Err(invalid(format!(
+            "try-read needs at least one read, and every name must start with `{READ_PREFIX}`"
+        ))),
     }
 }
 

@@ -103,7 +103,7 @@ fn result_entries(entries: &[(String, ResultEntry)]) -> Vec<(String, wit::Result
         .collect()
 }
 
-fn request_result(result: &RequestResult) -> wit_requests::RequestResult {
+pub(super) fn request_result(result: &RequestResult) -> wit_requests::RequestResult {
     wit_requests::RequestResult {
         request_name: result.request_name.clone(),
         request_sink: match result.sink {

@@ -13,7 +13,7 @@ use crate::state::CallState;
 const MAX_BYTES: u64 = 1 << 20;
 
 /// The secret keys of a call.
-#[derive(Clone, Copy, Default)]
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct CallKeys {
     pub(crate) stable: Option<[u8; 32]>,
     pub(crate) fresh: Option<[u8; 32]>,

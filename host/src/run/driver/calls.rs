@@ -10,19 +10,18 @@ use configurator_core::run::{Call, Step, host_failure};
 use configurator_guest::log::no_log;
 use configurator_guest::module::Module;
 use configurator_guest::origin;
-use configurator_guest::report::CallReport;
-use configurator_guest::runtime::GuestRuntime;
+use configurator_guest::runtime::{GuestRuntime, Invocation};
 use tracing::Instrument as _;
 
 use super::Driver;
 use super::held_log::HeldLog;
 use crate::call_mode::CallMode;
-use crate::call_report::{log_sink, log_trap, outcome_of};
+use crate::call_report::{log_sink, log_trap};
 use crate::random_keys::{self, RunKey};
 use crate::redaction::Source;
 
 impl Driver {
-    pub(super) async fn call(&mut self, call: &Call) -> Step {
+    pub(super) async fn call(&mut self, call: Call) -> Step {
         let context = self.context.clone();
         if !context.observer.may_call(&self.run) {
             std::future::pending::<()>().await;
@@ -32,25 +31,6 @@ impl Driver {
             is_low_priority: self.slot.is_suspect(),
             ..self.run.configurator().limits.with_objects(uids)
         };
-        let span = tracing::info_span!(
-            "call",
-            phase = call.input.context.phase,
-            handler = call.handler,
-            outcome = tracing::field::Empty,
-        );
-        if let Some(repeated) = self.suspended_log.take() {
-            repeated.discard();
-        }
-        let sink_of = |driver: &Self| {
-            log_sink(
-                &driver.run.configurator().key,
-                &call.input.context,
-                driver.redactor.clone(),
-                span.clone(),
-            )
-        };
-        let mut held_log = HeldLog::new(sink_of(self));
-        let log = held_log.sink();
         let module = context.rollout.module_for(self.run.called_module());
         let call = &self.with_origin(call, &module);
         let keyed = match self.keyed_guest(call, &module, limits).await {
@@ -60,19 +40,62 @@ impl Driver {
                 return self.run.on_host_failure(host_failure(fault, reaction));
             }
         };
+        let guest = keyed.as_ref().unwrap_or(&context.guest);
+        let (paused, span) = self
+            .open_call
+            .take_if(|paused| paused.is_continued_by(guest, &module, &call.handler, &call.input))
+            .unzip();
+        let span = span.unwrap_or_else(|| span_of(call));
+        let sink_of = |driver: &Self| {
+            log_sink(
+                &driver.run.configurator().key,
+                &call.input.context,
+                driver.redactor.clone(),
+                span.clone(),
+            )
+        };
+        if paused.is_none() {
+            // A new call logs the lines of a suspended one again.
+            self.log_lines.lock().clear();
+            self.suspended_log = None;
+        }
+        let continued_log = self.suspended_log.take();
+        let mut held_log =
+            continued_log.unwrap_or_else(|| HeldLog::new(self.log_lines.clone(), sink_of(self)));
+        if !self.redactor.is_empty() {
+            // The call may log a secret among its new answers, and the run may be dropped meanwhile.
+            held_log.set_target(sink_of(self));
+        }
         context.observer.before_call(&self.run, call, &module);
         let calling = async {
-            if let CallMode::Charged(calls) = &context.call_mode {
-                calls.charge(call, &limits, &context.clock).await;
-            }
-            let (mode, guest) = (&context.call_mode, keyed.as_ref().unwrap_or(&context.guest));
-            let called = mode.call(guest, &module, &call.handler, &call.input, limits, log);
-            called.instrument(span.clone()).await
+            let input = call.input.clone();
+            let progress = match paused {
+                Some(paused) => paused.resume(input).await,
+                None => {
+                    if let CallMode::Charged(calls) = &context.call_mode {
+                        calls.charge(call, &limits, &context.clock).await;
+                    }
+                    let call = Invocation::new(
+                        guest,
+                        &module,
+                        &call.handler,
+                        input,
+                        limits,
+                        held_log.sink(),
+                    );
+                    context.call_mode.start(call).await
+                }
+            };
+            self.open_call.keep(progress, &span).result
         };
         let has_reserve = || self.responses.has_reserve();
-        let CallReport { mut result, cost } = self
+        let mut result = self
             .slot
-            .call(pin!(calling), &context.clock, has_reserve)
+            .call(
+                pin!(calling.instrument(span.clone())),
+                &context.clock,
+                has_reserve,
+            )
             .await;
         match &result {
             Ok(output) => self.learn(Source::of_output(output)).await,
@@ -111,17 +134,12 @@ impl Driver {
         if !self.redactor.is_empty() {
             result = Box::pin(self.redact_result(result)).await;
         }
-        span.record("outcome", outcome_of(&result));
-        context
-            .series
-            .call(outcome_of(&result), cost.cpu_time, cost.log_dropped);
         context.observer.after_call(&self.run, call, &result);
         self.run.on_call(result, context.clock.now())
     }
 
     /// Returns a call whose input has the parts of the run's origin that the module needs.
-    fn with_origin(&self, call: &Call, module: &Module) -> Call {
-        let mut call = call.clone();
+    fn with_origin(&self, mut call: Call, module: &Module) -> Call {
         origin::add_triggers(&mut call.input, &self.run, module);
         let is_predictable =
             module.imports_secure_random() && !self.context.random_keys.apply_to(module);
@@ -176,12 +194,13 @@ impl Driver {
                 return Ok(Some(guest));
             }
         }
-        let (context, guest) = (&*self.context, &guest);
+        let (context, guest, open_call) = (&*self.context, &guest, &*self.open_call);
         let limits = CallLimits {
             instance_calls: 1,
             ..limits
         };
         let result_with = move |key: [u8; 32]| async move {
+            open_call.end();
             let (mode, guest) = (&context.call_mode, guest.with_random_key(key));
             let called = mode.call(&guest, module, &call.handler, &call.input, limits, no_log());
             called.await.result
@@ -194,4 +213,13 @@ impl Driver {
             .await?;
         Ok(Some(guest.with_random_key(key)))
     }
+}
+
+fn span_of(call: &Call) -> tracing::Span {
+    tracing::info_span!(
+        "call",
+        phase = call.input.context.phase,
+        handler = call.handler,
+        outcome = tracing::field::Empty,
+    )
 }

@@ -5,18 +5,18 @@ use std::sync::Arc;
 use configurator_guest::log::{LogLine, LogSink};
 use parking_lot::Mutex;
 
-/// The lines of one call, which the guest runtime limits. Dropping the log writes them.
+/// The lines of one call, which the guest runtime limits.
+pub(super) type Lines = Arc<Mutex<Vec<LogLine>>>;
+
+/// A guard that writes the lines when it is dropped.
 pub(super) struct HeldLog {
-    lines: Arc<Mutex<Vec<LogLine>>>,
+    lines: Lines,
     target: LogSink,
 }
 
 impl HeldLog {
-    pub(super) fn new(target: LogSink) -> Self {
-        Self {
-            lines: Arc::default(),
-            target,
-        }
+    pub(super) fn new(lines: Lines, target: LogSink) -> Self {
+        Self { lines, target }
     }
 
     /// Returns the sink for the call.
@@ -43,11 +43,6 @@ impl HeldLog {
     pub(super) fn unless_empty(self) -> Option<Self> {
         let has_lines = !self.lines.lock().is_empty();
         has_lines.then_some(self)
-    }
-
-    /// Drops the log without writing it.
-    pub(super) fn discard(self) {
-        self.lines.lock().clear();
     }
 }
 

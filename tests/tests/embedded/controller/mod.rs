@@ -7,6 +7,7 @@ mod finalizers;
 mod fixture;
 mod lost_status;
 mod misbehavior;
+mod open_calls;
 mod parameters;
 mod readiness;
 mod response_memory;

@@ -67,4 +67,5 @@ export default handlers({
   'straight-edges': straight.edges,
   'straight-step': straight.step,
   'straight-origin': straight.origin,
+  'straight-reads': straight.reads,
 });

@@ -74,3 +74,16 @@ export const origin = reconciler((_, cluster) => {
   }
   return new Output().status({ args: cluster.input.args.length, detail, hasData: 'data' in listed[0], kind });
 });
+
+export const reads = reconciler((app, cluster) => {
+  let seen = '';
+  for (const name of app.spec.reads.split(' ')) {
+    if (name === '-') {
+      cluster.config('zone');
+    } else {
+      seen += cluster.get(CONFIG_MAP, 'default', name)?.data.text ?? '';
+    }
+    log.info(`has read ${name}`);
+  }
+  return new Output().status({ number: `${Math.random()} ${crypto.randomUUID()}`, seen });
+});

@@ -1,5 +1,6 @@
 """Straight-line handlers."""
 
+import random
 import secrets
 from contextlib import suppress
 from datetime import timedelta
@@ -76,3 +77,15 @@ def origin(_: Object, cluster: Cluster) -> Output:
     if trigger.time:
         detail = f"{trigger.time} {secrets.token_hex(8)}"
     return Output().status({"args": len(cluster.input.args), "detail": detail, "hasData": "data" in listed[0], "kind": trigger.kind})
+
+
+@reconciler("straight-reads")
+def reads(app: Object, cluster: Cluster) -> Output:
+    seen = ""
+    for name in app.spec["reads"].split(" "):
+        if name == "-":
+            cluster.config("zone")
+        elif found := cluster.get(CONFIG_MAP, "default", name):
+            seen += found["data"]["text"]
+        log.info(f"has read {name}")
+    return Output().status({"number": f"{random.random()} {secrets.token_hex(8)}", "seen": seen})

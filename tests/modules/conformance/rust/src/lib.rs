@@ -71,6 +71,7 @@ configurator_sdk::module! {
         reconciler!("straight-edges", straight::edges),
         reconciler!("straight-step", straight::step),
         reconciler!("straight-origin", straight::origin),
+        reconciler!("straight-reads", straight::reads),
         reconciler!("straight-token", straight::token),
         reconciler!("straight-password", straight::password),
     ],

@@ -127,3 +127,21 @@ pub fn password(map: Value, cluster: &Cluster) -> Result<Output, HandlerError> {
     cluster.send("save", Basic::new("password").put(password.to_string()))?;
     Ok(Output::new())
 }
+
+/// Reads the ConfigMaps that `spec.reads` names, one by one. `-` stands for a read that no cache answers.
+pub fn reads(app: Value, cluster: &Cluster) -> Result<Output, HandlerError> {
+    let mut seen = String::new();
+    for name in app["spec"]["reads"].as_str().unwrap_or_default().split(' ') {
+        if name == "-" {
+            cluster.config("zone")?;
+        } else {
+            let map: Value = cluster
+                .get(CONFIG_MAP, ("default", name))?
+                .unwrap_or_default();
+            seen.push_str(map["data"]["text"].as_str().unwrap_or_default());
+        }
+        log::info(&format!("has read {name}"));
+    }
+    let number = getrandom::u64().map_err(|error| HandlerError::fatal(error.to_string()))?;
+    Ok(Output::new().status(json!({"number": number.to_string(), "seen": seen})))
+}
