@@ -14,6 +14,7 @@ pub mod objects;
 pub mod race;
 pub mod reserved_secrets;
 
+mod coalescing;
 mod connections;
 mod credential;
 mod error;

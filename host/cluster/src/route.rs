@@ -3,13 +3,14 @@
 use std::time::Duration;
 
 use configurator_network::{Trust, proxy_rules, tls};
-use futures::FutureExt as _;
 use futures::future::BoxFuture;
+use futures::{FutureExt as _, TryFutureExt as _};
 use http::Uri;
 use hyper_rustls::{
     FixedServerNameResolver, HttpsConnector, HttpsConnectorBuilder, MaybeHttpsStream,
 };
-use hyper_util::client::legacy::connect::HttpConnector;
+use hyper_util::client::legacy::connect::{Connection as _, HttpConnector};
+use hyper_util::rt::TokioIo;
 use kube::Config;
 use kube::client::ConfigExt as _;
 use rustls::ClientConfig;
@@ -18,6 +19,7 @@ use rustls::pki_types::{CertificateDer, ServerName};
 use tower::util::BoxCloneSyncService;
 use tower::{BoxError, ServiceExt as _};
 
+use crate::coalescing::Coalescing;
 use crate::credential::{Identity, read_file};
 use crate::error::AccessError;
 use crate::proxy::{Proxy, Stream};
@@ -27,7 +29,8 @@ const KEEPALIVE: Duration = Duration::from_secs(30);
 const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(10);
 const KEEPALIVE_RETRIES: u32 = 3;
 
-pub(crate) type Connector = BoxCloneSyncService<Uri, MaybeHttpsStream<Stream>, BoxError>;
+pub(crate) type Connector = BoxCloneSyncService<Uri, Socket, BoxError>;
+type Socket = TokioIo<Coalescing<TokioIo<MaybeHttpsStream<Stream>>>>;
 
 /// The settings that a connection keeps from its start to its end.
 #[derive(PartialEq, Eq)]
@@ -94,7 +97,7 @@ impl Route {
         // The timeout includes the handshakes with the proxy and the server.
         let limit = self.timeout.unwrap_or(Duration::MAX);
         Ok(Connector::new(tower::service_fn(move |server: Uri| {
-            within(limit, https.clone().oneshot(server).boxed())
+            within(limit, https.clone().oneshot(server).map_ok(socket).boxed())
         })))
     }
 
@@ -123,6 +126,11 @@ impl Route {
         }
         Ok(client)
     }
+}
+
+fn socket(stream: MaybeHttpsStream<Stream>) -> Socket {
+    let is_http2 = stream.connected().is_negotiated_h2();
+    TokioIo::new(Coalescing::new(TokioIo::new(stream), is_http2))
 }
 
 /// Returns the certificates of a PEM file, in DER.
