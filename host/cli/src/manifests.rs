@@ -201,21 +201,24 @@ async fn apply_one(client: &Client, manifest: &Manifest) -> anyhow::Result<()> {
 /// # Errors
 /// Fails if a definition is missing and the API refuses to create it.
 pub async fn apply_crds(client: &Client) -> anyhow::Result<()> {
-    for definition in resource::definitions() {
-        apply_crd(client, definition).await?;
+    let api = objects::api(
+        client,
+        "apiextensions.k8s.io/v1",
+        "CustomResourceDefinition",
+        "",
+    )
+    .await?;
+    for definition in resource::each_definition() {
+        apply_crd(client, api.resource_url(), definition).await?;
     }
     Ok(())
 }
 
-async fn apply_crd(client: &Client, object: Value) -> anyhow::Result<()> {
-    let api_version = objects::text(&object, "/apiVersion");
-    let definitions =
-        objects::api(client, api_version, objects::text(&object, "/kind"), "").await?;
+async fn apply_crd(client: &Client, collection: &str, object: Value) -> anyhow::Result<()> {
+    let name = objects::text(&object, "/metadata/name");
+    let get = kube::core::Request::new(collection).get(name, &kube::api::GetParams::default())?;
     // Ignore read errors. If the host lacks read permission, the apply below reports it.
-    let live = definitions
-        .get_opt(objects::text(&object, "/metadata/name"))
-        .await;
-    let live = live.ok().flatten().map(|live| live.data);
+    let live = client.request::<Value>(get).await.ok();
     live.iter()
         .try_for_each(crate::compat::migrate::check_definition)?;
     let is_same = match (&live, object.get("spec")) {

@@ -162,10 +162,11 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
             outln!("{FAINT}metrics and health at http://{bound}/metrics, /livez, /readyz{FAINT:#}");
         }
     }
-    let startup = Startup {
+    let mut startup = Startup {
         client: &client,
         awaited_url,
         probes: &probes,
+        has_definitions: false,
     };
     let stores = tokio::select! {
         stores = startup.select_stores(settings, stores) => stores?,

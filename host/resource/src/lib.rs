@@ -44,7 +44,7 @@ pub use self::capabilities::{
 pub use self::cause::Cause;
 pub use self::chain::{BatchSpec, ChainPhaseSpec, ChainSpec};
 pub use self::cluster::{ClusterConfigurator, ClusterConfiguratorSpec};
-pub use self::definitions::definitions;
+pub use self::definitions::{definitions, each_definition};
 pub use self::deletion::{DeletionBySpec, DeletionSpec, SetsDeletionSpec};
 pub use self::endpoint::{EndpointCaSpec, EndpointHeaderSpec, EndpointSecretSpec, EndpointSpec};
 pub use self::limits::{LimitsSpec, RetrySpec};

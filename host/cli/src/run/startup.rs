@@ -23,16 +23,20 @@ pub(super) struct Startup<'a> {
     /// The URL of the cluster. If it is `None`, the first error is final.
     pub(super) awaited_url: Option<String>,
     pub(super) probes: &'a Probes,
+    pub(super) has_definitions: bool,
 }
 
 impl Startup<'_> {
-    /// Applies the CustomResourceDefinitions.
-    pub(super) async fn apply_definitions(&self) -> anyhow::Result<()> {
+    /// Applies the CustomResourceDefinitions, unless it has done so already.
+    pub(super) async fn apply_definitions(&mut self) -> anyhow::Result<()> {
         let client = cluster::with_retries(self.client);
         let mut backoff = FIRST_BACKOFF;
-        while let Err(error) = manifests::apply_crds(&client).await {
+        while !self.has_definitions
+            && let Err(error) = manifests::apply_crds(&client).await
+        {
             self.wait_if_transient(error, &mut backoff).await?;
         }
+        self.has_definitions = true;
         self.probes.set_startup_error(None);
         Ok(())
     }
@@ -40,7 +44,7 @@ impl Startup<'_> {
     /// Adds the cluster store if the settings select it. Continues without it only if the cluster denies access, and the settings neither
     /// ask for the store nor share it with other hosts.
     pub(super) async fn select_stores(
-        &self,
+        &mut self,
         settings: &Settings,
         stores: Stores,
     ) -> anyhow::Result<Stores> {

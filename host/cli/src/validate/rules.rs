@@ -21,6 +21,10 @@ const API_VERSION: &str = "configurator.dev/v1alpha1";
 /// # Errors
 /// Fails at the first invalid resource, with its file and its invalid fields.
 pub fn check(manifests: &[Manifest]) -> Result<()> {
+    // Most hosts start without manifests, and need not parse the definitions.
+    if !manifests.iter().any(is_own) {
+        return Ok(());
+    }
     let rules = Rules::new(manifests)?;
     for manifest in manifests {
         let errors = rules.errors(manifest);
