@@ -64,11 +64,7 @@ pub enum Stream {
 impl Stream {
     /// Prints text with [styles](style).
     pub fn print(self, text: &str) {
-        let text = style::render(text);
-        match self.has_colors() {
-            true => self.send(text.as_bytes()),
-            false => self.send(anstream::adapter::strip_str(&text).to_string().as_bytes()),
-        }
+        self.send(style::render_with(text, self.has_colors()).as_bytes());
     }
 
     /// Returns whether the stream shows colors.

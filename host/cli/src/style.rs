@@ -34,10 +34,23 @@ impl fmt::Display for Style {
 
 /// Returns the text with ANSI codes for its styles, and with all other control characters escaped, except line breaks and tabs.
 pub fn render(text: &str) -> String {
+    render_with(text, true)
+}
+
+/// Works like [`render`], but drops the styles unless `has_colors` is set.
+pub fn render_with(text: &str, has_colors: bool) -> String {
     let mut parts = text.split(MARKER.as_str());
-    let mut rendered = EscapedLines(parts.next().unwrap_or_default()).to_string();
+    let mut rendered = String::with_capacity(text.len());
+    let _ = write!(
+        rendered,
+        "{}",
+        EscapedLines(parts.next().unwrap_or_default())
+    );
     for (code, rest) in parts.filter_map(|part| part.split_once('m')) {
-        let _ = write!(rendered, "{code}m{}", EscapedLines(rest));
+        if has_colors {
+            rendered.extend([code, "m"]);
+        }
+        let _ = write!(rendered, "{}", EscapedLines(rest));
     }
     rendered
 }
@@ -50,6 +63,7 @@ mod tests {
     fn only_styles_become_colors() {
         let plain = Style::default();
         let text = format!("\r{GOOD}m\x1b[32m{GOOD:#}{plain}\u{9b}m\n\t{plain:#}");
+        assert_eq!(render_with(&text, false), "\\rm\\u{1b}[32m\\u{9b}m\n\t");
         assert_eq!(render(&text), "\\r\x1b[32mm\\u{1b}[32m\x1b[0m\\u{9b}m\n\t");
     }
 }

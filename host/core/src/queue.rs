@@ -191,7 +191,8 @@ pub struct Queue<R> {
     shards: u16,
     /// The fraction of objects that the canary handles, or `None` without a canary.
     canary: Option<Fraction>,
-    objects: BTreeMap<ObjectRef, ObjectState>,
+    /// The states are boxed, because a sorted listing leaves the nodes of the map half empty.
+    objects: BTreeMap<ObjectRef, Box<ObjectState>>,
     open_batches: BTreeMap<Lane, OpenBatch>,
     waiting: WaitQueues,
     running: Running,

@@ -1,6 +1,7 @@
 //! Finds the secrets in what a handler receives and returns.
 
 use std::slice;
+use std::sync::LazyLock;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -9,6 +10,7 @@ use configurator_core::document::Document;
 use configurator_core::handler::{HandlerInput, HandlerOutput, ResourceObject};
 use configurator_core::request::{Operation, Request, SinkName};
 use configurator_core::result::{RequestResult, ResultEntry};
+use memchr::memmem::Finder;
 use serde_json::{Value, json};
 
 use super::presumption::{is_credential, reach_of};
@@ -124,11 +126,13 @@ impl Source {
 
     /// Rules out most objects without parsing them.
     fn of_object(object: &Document) -> Option<Self> {
-        let has = |part: &str| {
-            memchr::memmem::find(object.as_str().as_bytes(), part.as_bytes()).is_some()
-        };
+        static MARKS: LazyLock<[Finder<'static>; 4]> = LazyLock::new(|| {
+            ["\"Secret\"", "\"TokenRequest\"", "\"type\":", "\"data\":"].map(Finder::new)
+        });
+        let [secret, token_request, type_field, data_field] = &*MARKS;
+        let has = |mark: &Finder<'_>| mark.find(object.as_str().as_bytes()).is_some();
         let may_hold_secrets =
-            has("\"Secret\"") || has("\"TokenRequest\"") || has("\"data\":") && has("\"type\":");
+            has(secret) || has(token_request) || has(type_field) && has(data_field);
         may_hold_secrets.then(|| Self::Object(object.clone()))
     }
 

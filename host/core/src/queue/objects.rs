@@ -94,7 +94,7 @@ impl<R> Queue<R> {
             if !self.tracks(&key, &uid) {
                 self.objects
                     .entry(key.clone())
-                    .or_insert_with(ObjectState::empty);
+                    .or_insert_with(|| Box::new(ObjectState::empty()));
                 self.record_deletion(&key, uid, None, now);
                 self.forget_empty(&key);
             }
@@ -274,7 +274,7 @@ impl<R> Queue<R> {
         let state = self
             .objects
             .entry(observed.key)
-            .or_insert_with(ObjectState::empty);
+            .or_insert_with(|| Box::new(ObjectState::empty()));
         match &mut state.live {
             Some(live) => {
                 if live.content != observed.content {
@@ -387,7 +387,7 @@ impl<R> Queue<R> {
         let state = self
             .objects
             .entry(key.clone())
-            .or_insert_with(ObjectState::empty);
+            .or_insert_with(|| Box::new(ObjectState::empty()));
         state.recovery = None;
         state.deleted.push_back(DeletedObject {
             uid,

@@ -29,7 +29,7 @@ impl Run {
         self.learn_secrets(&results);
         self.learn_names(&plan, &results);
         if self.rounds.is_some() {
-            return self.on_answers(std::sync::Arc::unwrap_or_clone(plan), results);
+            return self.on_answers(plan, results);
         }
         if self.pipeline.is_some() {
             return self.on_reads(&plan, results);

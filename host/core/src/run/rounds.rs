@@ -142,15 +142,18 @@ impl Run {
     }
 
     /// Calls the suspended handler again with these results, unless one is an uncaught failure.
-    pub(super) fn on_answers(&mut self, mut plan: Plan, results: Vec<RequestResult>) -> Step {
+    pub(super) fn on_answers(&mut self, mut plan: Arc<Plan>, results: Vec<RequestResult>) -> Step {
         if self.is_reading() {
             // Absence is an answer. Other faults keep their reactions.
-            for (step, result) in plan.steps.iter_mut().zip(&results) {
+            for (index, result) in results.iter().enumerate() {
                 let is_absent = result
                     .error
                     .as_ref()
                     .is_some_and(|fault| fault.kind == FaultKind::ResourceNotFound);
-                if is_absent && step.request.on_error.is_none() {
+                if is_absent
+                    && let Some(step) = Arc::make_mut(&mut plan).steps.get_mut(index)
+                    && step.request.on_error.is_none()
+                {
                     step.on_error = OnError::CatchError;
                 }
             }
