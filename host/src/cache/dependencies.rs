@@ -4,6 +4,7 @@
 //! *readers* saw. A relist, a new watch and a poll use the same comparison, so none of them loses a change.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
+use std::num::NonZeroU64;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -59,12 +60,27 @@ struct Readers {
     seen: HashMap<Arc<ObjectRef>, Seen>,
 }
 
+impl Readers {
+    /// Returns whether a new version of a write's target needs no comparison now: it comes from the last write, or the response to a write
+    /// in flight will tell.
+    fn accounts_for(&mut self, version: NonZeroU64) -> bool {
+        if let Some(writer) = self.seen.values_mut().find(|seen| seen.in_flight > 0) {
+            writer.early_version = writer.early_version.max(Some(version));
+            return true;
+        }
+        self.last_written
+            .is_some_and(|(written, _)| written == version.get())
+    }
+}
+
 #[derive(Default)]
 struct Seen {
     result: Option<Fingerprint>,
     /// The number of requests whose result is outstanding. Comparisons wait for them.
     in_flight: u32,
     has_missed_comparison: bool,
+    /// The newest version of a write's target that a watch has shown before the response.
+    early_version: Option<NonZeroU64>,
     is_from_server: bool,
 }
 
@@ -120,6 +136,10 @@ impl Dependencies {
             }
             Progress::Cached(result) => (Some(result), false),
             Progress::Ended(result) => {
+                let is_foreign = |version: NonZeroU64| {
+                    result.is_none_or(|result| result.newest != version.get())
+                };
+                seen.has_missed_comparison |= seen.early_version.take().is_some_and(is_foreign);
                 // A declarative request can outlast its run, and then nobody has followed its object.
                 let is_marked =
                     std::mem::take(&mut seen.has_missed_comparison) || seen.in_flight == 0;
@@ -257,7 +277,7 @@ impl Dependencies {
             if readers
                 .seen
                 .remove(reader)
-                .is_some_and(|seen| seen.has_missed_comparison)
+                .is_some_and(|seen| seen.has_missed_comparison || seen.early_version.is_some())
             {
                 self.marked.insert(query.clone());
             }
@@ -346,13 +366,29 @@ impl Dependencies {
         self.marked.insert(query);
     }
 
-    /// Marks the queries that select this state of an object. `scope` belongs to the watch that reported it. `other` is the state on the
-    /// other side of the change.
-    pub(super) fn mark_object(
+    /// Marks the queries that a change of an object may affect. `scope` belongs to the watch that reported it.
+    pub(super) fn mark_change(
+        &mut self,
+        scope: &Query,
+        old: Option<&CachedObject>,
+        new: Option<&CachedObject>,
+    ) {
+        let version = new.and_then(|new| NonZeroU64::new(new.version?));
+        for (object, other) in [(old, new), (new, old)] {
+            if let Some(object) = object {
+                self.mark_object(scope, object, other, version);
+            }
+        }
+    }
+
+    /// Marks the queries that select this state of an object. `other` is the state on the other side of the change, and `version` belongs
+    /// to the newer one.
+    fn mark_object(
         &mut self,
         scope: &Query,
         object: &CachedObject,
         other: Option<&CachedObject>,
+        version: Option<NonZeroU64>,
     ) {
         let ObjectRef { namespace, name } = &*object.key;
         let lists = object
@@ -365,6 +401,15 @@ impl Dependencies {
             .filter_map(|anchor| self.index.get(&anchor))
             .flatten();
         for query in candidates.filter(|query| scope.covers(query) && query.selects(object)) {
+            if let Some(version) = version
+                && query.part.is_written()
+                && self
+                    .queries
+                    .get_mut(query)
+                    .is_some_and(|readers| readers.accounts_for(version))
+            {
+                continue;
+            }
             self.marked.insert(query.clone());
             let is_same = |other: &CachedObject| {
                 query.selects(other)
@@ -554,6 +599,44 @@ mod tests {
     }
 
     #[test]
+    fn only_the_event_of_an_own_write_needs_no_comparison() {
+        let request = KubernetesRequest {
+            name: "p".to_owned(),
+            ..KubernetesRequest::new(KubernetesVerb::Apply, "", "v1", "pods")
+        };
+        let target = Arc::new(Query::of(&request, Resources::default().of(&request)));
+        let pod = |version: u64| {
+            let pod = json!({"metadata": {"name": "p", "resourceVersion": version.to_string()}});
+            CachedObject::parse(Document::of(&pod).unwrap()).unwrap()
+        };
+        for (old, new, written, is_marked) in [
+            (None, Some(5), Some(5), false),
+            (Some(4), Some(5), Some(5), false),
+            (Some(5), Some(6), Some(5), true),
+            (Some(5), None, Some(5), true),
+            (Some(4), Some(5), None, true),
+        ] {
+            for is_early in [false, true] {
+                let (mut all, writer, _, now) = fixture();
+                let ended = Progress::Ended(written.map(at));
+                all.record(&writer, &target, Progress::Sent, now);
+                if !is_early {
+                    all.record(&writer, &target, ended, now);
+                }
+                all.mark_change(&list(""), old.map(pod).as_ref(), new.map(pod).as_ref());
+                if is_early {
+                    all.record(&writer, &target, ended, now);
+                }
+                assert_eq!(
+                    all.has_work(),
+                    is_marked,
+                    "{old:?} {new:?} {written:?} {is_early}"
+                );
+            }
+        }
+    }
+
+    #[test]
     fn a_change_during_a_live_read_is_compared_after_it() {
         let (mut all, reader, query, now) = fixture();
         all.record(&reader, &query, Progress::Sent, now);
@@ -584,7 +667,7 @@ mod tests {
             if has_secret {
                 all.describe(&query, "pods");
             }
-            all.mark_object(&query, &pod, None);
+            all.mark_change(&query, Some(&pod), None);
             all.compare(&query, at(2), 2, now);
             assert_eq!(
                 all.pop_due(now).unwrap().2,
@@ -620,9 +703,9 @@ mod tests {
         }
         assert!(all.index.values().all(|bucket| bucket.len() == 1));
         let pod = json!({"metadata": {"namespace": "n", "name": "p", "uid": "u", "resourceVersion": "2", "labels": {"app": "db", "of": "7"}}});
-        all.mark_object(
+        all.mark_change(
             &list(""),
-            &CachedObject::parse(Document::of(&pod).unwrap()).unwrap(),
+            CachedObject::parse(Document::of(&pod).unwrap()).as_ref(),
             None,
         );
         assert_eq!(all.take_marked(), HashSet::from([list("app=db,of=7")]));

@@ -1,6 +1,6 @@
 //! A short summary of a query's result. Comparing two of them shows whether the result has changed.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use configurator_core::document::Document;
@@ -8,10 +8,9 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::APIResource;
 use kube::api::ListParams;
 use kube::{Client, Resource as _};
 use serde::Deserialize;
-use serde_json::Value;
-use serde_json::value::RawValue;
 
 use super::query::{Part, Query};
+use super::written_part::digest_of_part;
 use crate::informers::CachedObject;
 use crate::objects::{self, hash};
 
@@ -170,31 +169,4 @@ async fn discover(query: &Query, client: &Client) -> kube::Result<Vec<APIResourc
         _ => client.list_api_group_resources(version).await?,
     };
     Ok(list.resources)
-}
-
-/// Hashes the status or the content of an object, regardless of the order of its fields.
-fn digest_of_part(part: &Part, json: &str) -> u64 {
-    fn fields(json: &str) -> BTreeMap<&str, &RawValue> {
-        serde_json::from_str(json).unwrap_or_default()
-    }
-    let object = fields(json);
-    let value = |text: &RawValue| serde_json::from_str::<Value>(text.get()).ok();
-    if *part == Part::Status {
-        return hash(object.get("status").copied().map(value));
-    }
-    let metadata = fields(object.get("metadata").copied().map_or("{}", RawValue::get));
-    let metadata = metadata.into_iter().filter(|(name, _)| {
-        matches!(
-            *name,
-            "uid" | "labels" | "annotations" | "ownerReferences" | "finalizers"
-        )
-    });
-    let content = object
-        .into_iter()
-        .filter(|(name, _)| !matches!(*name, "apiVersion" | "kind" | "metadata" | "status"));
-    metadata
-        .chain(content)
-        .fold(0, |digest: u64, (name, text)| {
-            hash((digest, name, value(text)))
-        })
 }
