@@ -7,7 +7,7 @@ from typing import Any
 
 from componentize_py_types import Err  # type: ignore[import-not-found]
 
-from . import _adjacent_code, _cached_reads, _warm_up, handlers, wire
+from . import _cached_reads, _warm_up, handlers, wire
 from .errors import HandlerError
 from .inputs import Input
 
@@ -43,7 +43,6 @@ def prepare() -> None:
 
     Every instance of the module starts with the memory that this function leaves, and pays for each page that it changes.
     """
-    before = _adjacent_code.digests()
     _warm_up.run(Handler().handle)
     if _cached_reads.is_needed:
         _cached_reads.try_read = try_read
@@ -51,8 +50,6 @@ def prepare() -> None:
         _NOTES.append(b"configurator:cached-reads".upper())
     # The current objects never become garbage. An instance rarely lives long enough to collect any.
     gc.collect()
-    _adjacent_code.copy(before)
-    del before
     _record_permanent_objects()
     gc.collect()
     gc.freeze()

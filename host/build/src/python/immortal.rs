@@ -3,8 +3,6 @@
 //! Python stores a reference count in each object. An instance therefore writes to nearly every page that it reads, and each written page
 //! costs a page fault. Objects with a very large count are immortal, and Python no longer updates their count
 //! (<https://peps.python.org/pep-0683/>). The SDK leaves a note in memory that lists all objects that exist at build time.
-//!
-//! Python also writes to the code that it runs. A second note lists the code objects for which the SDK has prepared adjacent copies.
 
 use wasm_encoder::{Component, RawSection};
 use wasmparser::{Parser, Payload};
@@ -13,10 +11,10 @@ use crate::segments::{self, Segment};
 
 /// The minimum gap between segments, which ensures that no word is split across two of them.
 const GAP: usize = 8;
-/// The marker before and after the numbers of the note about immortal objects.
+/// The marker before and after the numbers of a note.
 const MARKER: &[u8] = b"CONFIGURATOR:IMMORTALIZE";
-/// The marker of the note about code objects.
-const MOVE_MARKER: &[u8] = b"CONFIGURATOR:MOVE-CODE";
+/// The count of numbers in a note: the number of objects, the address of their list, and the addresses of the first and last object.
+const NUMBERS: usize = 4;
 /// The reference count that Python gives immortal objects on 32-bit targets: `_Py_IMMORTAL_INITIAL_REFCNT`.
 const IMMORTAL: u32 = 5 << 28;
 /// The lowest reference count of an immortal object on 32-bit targets: `_Py_IMMORTAL_MINIMUM_REFCNT`.
@@ -65,7 +63,7 @@ fn immortalize_module(core: &[u8]) -> Result<Option<Vec<u8>>, String> {
         return Ok(None);
     }
     let mut memory = Memory::read(core)?;
-    let Some([count, list, first, last]) = memory.note(MARKER) else {
+    let Some([count, list, first, last]) = memory.note() else {
         return Ok(None);
     };
     let elements = memory
@@ -87,29 +85,7 @@ fn immortalize_module(core: &[u8]) -> Result<Option<Vec<u8>>, String> {
             memory.write(object, IMMORTAL);
         }
     }
-    if let Some(note) = memory.note(MOVE_MARKER) {
-        move_code(&mut memory, note).ok_or(UNKNOWN_LAYOUT)?;
-    }
     segments::replace(core, &memory.0).map(Some)
-}
-
-/// Completes each copy with the header of its original, and redirects a pointer to it. Each of the moves consists of three addresses: the
-/// pointer, the original and the copy. Returns `None` if the note does not match the memory.
-fn move_code(memory: &mut Memory, [start, end, header]: [u32; 3]) -> Option<()> {
-    for entry in (start..end).step_by(12) {
-        let mut field = |offset| memory.number(entry.checked_add(offset)?);
-        let (pointer, original, copy) = (field(0)?, field(4)?, field(8)?);
-        if memory.number(pointer)? != original {
-            return None;
-        }
-        for offset in (0..header).step_by(4) {
-            let word = memory.number(original.checked_add(offset)?);
-            memory.write(copy.checked_add(offset)?, word.unwrap_or_default())?;
-        }
-        memory.write(copy, IMMORTAL)?;
-        memory.write(pointer, copy)?;
-    }
-    Some(())
 }
 
 fn add_offset(address: u32, offset: u32) -> Result<u32, String> {
@@ -145,13 +121,13 @@ impl Memory {
     }
 
     /// Returns the numbers between two markers. Ignores a partial copy of the note that lacks its closing marker.
-    fn note<const NUMBERS: usize>(&self, marker: &[u8]) -> Option<[u32; NUMBERS]> {
+    fn note(&self) -> Option<[u32; NUMBERS]> {
         let length = NUMBERS * 4;
         for Segment { bytes, .. } in &self.0 {
-            for window in bytes.windows(2 * marker.len() + length) {
+            for window in bytes.windows(2 * MARKER.len() + length) {
                 let inner = window
-                    .strip_prefix(marker)
-                    .and_then(|rest| rest.strip_suffix(marker));
+                    .strip_prefix(MARKER)
+                    .and_then(|rest| rest.strip_suffix(MARKER));
                 let Some(inner) = inner else {
                     continue;
                 };
@@ -179,9 +155,10 @@ impl Memory {
         Some(u32::from_le_bytes((*bytes).try_into().ok()?))
     }
 
-    fn write(&mut self, address: u32, number: u32) -> Option<()> {
-        self.word(address)?.copy_from_slice(&number.to_le_bytes());
-        Some(())
+    fn write(&mut self, address: u32, number: u32) {
+        if let Some(word) = self.word(address) {
+            word.copy_from_slice(&number.to_le_bytes());
+        }
     }
 }
 
@@ -235,20 +212,6 @@ mod tests {
             .unwrap();
         let after = words(&rewritten, [256, 512, 768]);
         assert_eq!(after, [Some(1), Some(IMMORTAL), Some(0x6000_0000)]);
-    }
-
-    #[test]
-    fn code_moves_only_if_the_pointer_refers_to_the_original() {
-        let moved = |pointer: u32| {
-            // The move, the pointer, the original, and the copy with its instructions.
-            let words = [12, 16, 24, pointer, 1, 77, u32::MAX, u32::MAX, 99];
-            let bytes = words.map(u32::to_le_bytes).concat();
-            let mut memory = Memory(vec![Segment { start: 0, bytes }]);
-            move_code(&mut memory, [0, 12, 8])?;
-            Some([12, 24, 28, 32].map(|address| memory.number(address).unwrap()))
-        };
-        assert_eq!(moved(16), Some([24, IMMORTAL, 77, 99]));
-        assert_eq!(moved(20), None);
     }
 
     #[test]
