@@ -39,8 +39,8 @@ use crate::shards::{ConfiguratorClaim, changed};
 use crate::tasks::if_some;
 use crate::worker::leftovers::Leftover;
 
-/// The time for which runs and watches let the result of a read go first. In virtual time, reads always end sooner, so the order of runs in
-/// a golden file does not depend on how often a read yields.
+/// The time for which runs and watches let the result of a read go first in a simulation. In virtual time, reads always end sooner, so the
+/// order of runs in a golden file does not depend on how often a read yields.
 const HEAD_START: Duration = Duration::from_millis(5);
 
 /// The next event for the worker.
@@ -269,8 +269,11 @@ impl Worker {
         event
     }
 
-    /// Returns the end of the [`HEAD_START`], unless it has passed or no read is in progress.
+    /// Returns the end of the [`HEAD_START`], unless it has passed or no read is in progress. A host with parallel calls never waits.
     fn head_start(&mut self) -> Option<Timestamp> {
+        if matches!(self.parts.context.call_mode, CallMode::Parallel) {
+            return None;
+        }
         let is_reading =
             self.listing.is_reading() || self.commands.is_verifying() || !self.lookups.is_empty();
         self.head_start_end =
