@@ -1,5 +1,7 @@
 //! A watched object of any kind, as the server sends it.
 
+mod outline;
+
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::fmt;
@@ -16,8 +18,10 @@ use kube::Resource;
 use kube::api::{ApiResource, ObjectMeta};
 use serde::de::{DeserializeSeed, IgnoredAny, MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
-use serde_json::value::{RawValue, to_raw_value};
+use serde_json::value::RawValue;
 use serde_json::{Map, Value};
+
+use self::outline::{Level, Outline};
 
 /// The annotation that cancels a machine's work in progress when set to `true`.
 const CANCELLED: &str = "cancelled";
@@ -26,18 +30,36 @@ pub(crate) const ORPHAN: &str = "orphan";
 
 /// The name of the metadata field.
 const METADATA: &str = "metadata";
+const MANAGED_FIELDS: &str = "managedFields";
+/// The text that the name of every Configurator's field manager contains.
+const MANAGER_STEM: &str = "cfgr";
 
 /// An object of any kind. At first, the host parses only its namespace, name, uid and resource version. It parses the declared fields when
-/// it observes the object.
+/// it observes the object. Clones and stores share its text.
 #[derive(Debug, Clone)]
 pub struct LazyObject {
     meta: ObjectMeta,
-    /// The raw fields, as received.
-    fields: Vec<(String, Box<RawValue>)>,
-    /// The raw `metadata.labels`, as received.
-    labels: Option<Box<RawValue>>,
+    text: Text,
+    outline: Outline,
     /// The metadata, parsed on first use. Its `managedFields` keeps only the entries of hosts.
     metadata: OnceLock<Value>,
+}
+
+/// The JSON of an object, as received.
+#[derive(Debug, Clone)]
+enum Text {
+    Document(Document),
+    /// The fields that a Configurator declares may still fit into a document.
+    TooDeep(Box<RawValue>),
+}
+
+impl Text {
+    fn as_str(&self) -> &str {
+        match self {
+            Self::Document(document) => document.as_str(),
+            Self::TooDeep(raw) => raw.get(),
+        }
+    }
 }
 
 /// The reason why the host cannot handle an object. The host skips the object and the watch continues.
@@ -65,6 +87,43 @@ pub enum WatchedError {
 }
 
 impl LazyObject {
+    /// Wraps a document without copying it. Returns `None` unless it is a JSON object.
+    pub(crate) fn parse(document: Document) -> Option<Self> {
+        Self::new(Text::Document(document))
+    }
+
+    fn from_raw(raw: Box<RawValue>) -> Option<Self> {
+        Self::new(Document::from_raw(&raw).map_or(Text::TooDeep(raw), Text::Document))
+    }
+
+    fn new(text: Text) -> Option<Self> {
+        let outline = Outline::of(text.as_str())?;
+        let string = |name| {
+            outline::string(outline.get(text.as_str(), Level::Metadata, name)?).map(Cow::into_owned)
+        };
+        let meta = ObjectMeta {
+            name: string("name"),
+            namespace: string("namespace"),
+            uid: string("uid"),
+            resource_version: string("resourceVersion"),
+            ..ObjectMeta::default()
+        };
+        Some(Self {
+            meta,
+            text,
+            outline,
+            metadata: OnceLock::new(),
+        })
+    }
+
+    /// Returns the whole object without copying it, or `None` if it is nested too deeply for a document.
+    pub(crate) fn document(&self) -> Option<Document> {
+        match &self.text {
+            Text::Document(document) => Some(document.clone()),
+            Text::TooDeep(_) => None,
+        }
+    }
+
     /// Returns the object's namespace and name.
     #[must_use]
     pub fn key(&self) -> ObjectRef {
@@ -86,16 +145,18 @@ impl LazyObject {
         self.meta.resource_version.as_deref()?.parse().ok()
     }
 
-    /// Returns the size of the raw fields, in bytes.
+    /// Returns the size of the JSON, in bytes.
     #[must_use]
     pub fn size(&self) -> usize {
-        self.fields.iter().map(|(_, text)| text.get().len()).sum()
+        self.text.as_str().len()
     }
 
     /// Returns the value of a label, or `None` if the object lacks it.
     #[must_use]
     pub fn label(&self, name: &str) -> Option<String> {
-        let labels = self.labels.as_deref()?.get();
+        let labels = self
+            .field(Level::Metadata, "labels")
+            .filter(|labels| labels.contains(name))?;
         // Valid labels contain no escapes, so the parser can borrow them.
         let labels: BTreeMap<&str, &str> = serde_json::from_str(labels).ok()?;
         labels.get(name).copied().map(str::to_owned)
@@ -103,50 +164,43 @@ impl LazyObject {
 
     /// Returns all labels. Returns none if they are malformed.
     pub(crate) fn parse_labels(&self) -> BTreeMap<Box<str>, Box<str>> {
-        let labels = self.labels.as_deref();
-        labels
-            .and_then(|labels| serde_json::from_str(labels.get()).ok())
+        self.field(Level::Metadata, "labels")
+            .and_then(|labels| serde_json::from_str(labels).ok())
             .unwrap_or_default()
     }
 
     /// Returns the owner references. Returns an empty list if they are malformed.
     #[must_use]
     pub fn owners(&self) -> Vec<OwnerReference> {
-        #[derive(Deserialize)]
-        #[serde(rename_all = "camelCase")]
-        struct OwnerMetadata {
-            #[serde(default)]
-            owner_references: Vec<OwnerReference>,
-        }
-        let owned = self
-            .field(METADATA)
-            .and_then(|text| serde_json::from_str::<OwnerMetadata>(text).ok());
-        owned
-            .map(|owned| owned.owner_references)
+        self.field(Level::Metadata, "ownerReferences")
+            .and_then(|owners| serde_json::from_str(owners).ok())
             .unwrap_or_default()
     }
 
     /// Adds `apiVersion` and `kind`, which servers omit from list items.
     pub fn add_type_meta(&mut self, api_version: &str, kind: &str) {
-        for (field, value) in [("apiVersion", api_version), ("kind", kind)] {
-            let exists = self.fields.iter().any(|(name, _)| name == field);
-            if !exists && let Ok(value) = to_raw_value(value) {
-                self.fields.push((field.to_owned(), value));
-            }
+        let missing = [("apiVersion", api_version), ("kind", kind)]
+            .into_iter()
+            .filter(|(name, _)| self.field(Level::Object, name).is_none());
+        let added = String::from_iter(
+            missing.map(|(name, value)| format!(",\"{name}\":{}", Value::from(value))),
+        );
+        if !added.is_empty()
+            && let Some(fields) = self.text.as_str().trim_end().strip_suffix('}')
+            && let Ok(raw) = RawValue::from_string([fields, &added, "}"].concat())
+            && let Some(typed) = Self::from_raw(raw)
+        {
+            *self = typed;
         }
     }
 
     /// Parses the whole object except `managedFields`. A field that is not valid JSON becomes null.
     #[must_use]
     pub fn to_value(&self) -> Value {
-        let fields = self.fields.iter().map(|(name, text)| {
-            let value = match name.as_str() {
-                METADATA => read_metadata(text.get(), Managers::None),
-                _ => serde_json::from_str(text.get()).unwrap_or_default(),
-            };
-            (name.clone(), value)
-        });
-        Value::Object(fields.collect())
+        let mut object = Map::new();
+        object.insert(METADATA.to_owned(), self.parse_metadata().into());
+        object.extend(self.fields(Level::Object).map(parse_field));
+        object.into()
     }
 
     /// Returns the value of an annotation, or an empty string.
@@ -196,15 +250,34 @@ impl LazyObject {
 
     fn metadata(&self) -> &Value {
         self.metadata.get_or_init(|| {
-            let text = self.field(METADATA).unwrap_or("null");
-            read_metadata(text, Managers::HostsOnly)
+            let mut metadata = self.parse_metadata();
+            if let Some(managers) = self
+                .field(Level::Metadata, MANAGED_FIELDS)
+                .and_then(entries_of_hosts)
+            {
+                metadata.insert(MANAGED_FIELDS.to_owned(), managers);
+            }
+            metadata.into()
         })
     }
 
-    fn field(&self, name: &str) -> Option<&str> {
-        let mut fields = self.fields.iter().rev();
-        let found = fields.find(|(field, _)| field == name);
-        found.map(|(_, text)| text.get())
+    /// Parses the metadata except `managedFields`.
+    fn parse_metadata(&self) -> Map<String, Value> {
+        let mut metadata = Map::new();
+        metadata.extend(
+            self.fields(Level::Metadata)
+                .filter(|(name, _)| name != MANAGED_FIELDS)
+                .map(parse_field),
+        );
+        metadata
+    }
+
+    fn fields(&self, level: Level) -> impl Iterator<Item = (Cow<'_, str>, &str)> {
+        self.outline.fields(self.text.as_str(), level)
+    }
+
+    fn field(&self, level: Level, name: &str) -> Option<&str> {
+        self.outline.get(self.text.as_str(), level, name)
     }
 
     /// Extracts the data that the queue needs about the object.
@@ -261,13 +334,11 @@ impl LazyObject {
             let metadata = selection.deserialize(metadata).map_err(unreadable)?;
             fields.insert(METADATA.into(), metadata);
         }
-        for (name, text) in self.fields {
-            if name != METADATA
-                && let Some(selection) = watch.fields.field(&name)
-            {
-                let mut text = serde_json::Deserializer::from_str(text.get());
+        for (name, text) in self.fields(Level::Object) {
+            if let Some(selection) = watch.fields.field(&name) {
+                let mut text = serde_json::Deserializer::from_str(text);
                 let field = selection.deserialize(&mut text).map_err(unreadable)?;
-                fields.insert(name, field);
+                fields.insert(name.into_owned(), field);
             }
         }
         // The cancellation mark affects the digest even if annotations are not among the declared fields.
@@ -308,65 +379,33 @@ pub(crate) fn is_marked_cancelled(metadata: Option<&Value>) -> bool {
 
 impl Serialize for LazyObject {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.collect_map(self.fields.iter().map(|(name, text)| (name, text)))
+        match &self.text {
+            Text::Document(document) => document.serialize(serializer),
+            Text::TooDeep(raw) => raw.serialize(serializer),
+        }
     }
 }
 
 impl<'de> Deserialize<'de> for LazyObject {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        deserializer.deserialize_map(ObjectVisitor)
+        Self::from_raw(Box::deserialize(deserializer)?)
+            .ok_or_else(|| serde::de::Error::custom("expected an object"))
     }
 }
 
-/// A visitor that reads an object. Kubernetes sends an event's type before its object, so the visitor can read the object in place.
-struct ObjectVisitor;
-
-impl<'de> Visitor<'de> for ObjectVisitor {
-    type Value = LazyObject;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("an object")
-    }
-
-    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<LazyObject, A::Error> {
-        let mut fields: Vec<(String, Box<RawValue>)> = Vec::new();
-        while let Some((name, value)) = map.next_entry::<String, Box<RawValue>>()? {
-            fields.push((name, value));
-        }
-        let mut watched = LazyObject {
-            meta: ObjectMeta::default(),
-            fields,
-            labels: None,
-            metadata: OnceLock::new(),
-        };
-        let metadata = watched.field(METADATA);
-        let metadata = metadata.and_then(|text| serde_json::from_str(text).ok());
-        let metadata: RoutingMetadata = metadata.unwrap_or_default();
-        let text = |value: Option<Value>| match value {
-            Some(Value::String(text)) => Some(text),
-            _ => None,
-        };
-        watched.labels = metadata.labels;
-        watched.meta = ObjectMeta {
-            name: text(metadata.name),
-            namespace: text(metadata.namespace),
-            uid: text(metadata.uid),
-            resource_version: text(metadata.resource_version),
-            ..ObjectMeta::default()
-        };
-        Ok(watched)
-    }
+fn parse_field((name, json): (Cow<'_, str>, &str)) -> (String, Value) {
+    (
+        name.into_owned(),
+        serde_json::from_str(json).unwrap_or_default(),
+    )
 }
 
-/// The fields of metadata that the host needs to route an event.
-#[derive(Default, Deserialize)]
-#[serde(rename_all = "camelCase")]
-struct RoutingMetadata {
-    name: Option<Value>,
-    namespace: Option<Value>,
-    uid: Option<Value>,
-    resource_version: Option<Value>,
-    labels: Option<Box<RawValue>>,
+/// Parses the entries of `managedFields` that hosts have written. The others are unused, and often larger than the rest of the object.
+fn entries_of_hosts(json: &str) -> Option<Value> {
+    let json = json.contains(MANAGER_STEM).then_some(json)?;
+    ManagedFields
+        .deserialize(&mut serde_json::Deserializer::from_str(json))
+        .ok()
 }
 
 /// Parses an object from JSON, without `managedFields`.
@@ -377,19 +416,8 @@ pub(crate) fn without_managed_fields(text: &str) -> Result<Value, serde_json::Er
     let mut text = serde_json::Deserializer::from_str(text);
     let fields = Fields {
         depth: Depth::Object,
-        managers: Managers::None,
     };
     fields.deserialize(&mut text)
-}
-
-/// Parses metadata. Invalid JSON becomes null.
-fn read_metadata(text: &str, managers: Managers) -> Value {
-    let mut text = serde_json::Deserializer::from_str(text);
-    let fields = Fields {
-        depth: Depth::Metadata,
-        managers,
-    };
-    fields.deserialize(&mut text).unwrap_or_default()
 }
 
 /// The position of a map within an object.
@@ -401,20 +429,10 @@ enum Depth {
     Manager,
 }
 
-/// The entries of `managedFields` that the parser keeps.
-#[derive(Clone, Copy)]
-enum Managers {
-    /// The parser omits the whole field.
-    None,
-    /// The parser keeps only the entries of hosts. The other entries are unused, and often larger than the rest of the object.
-    HostsOnly,
-}
-
 /// A visitor that reads one map within an object.
 #[derive(Clone, Copy)]
 struct Fields {
     depth: Depth,
-    managers: Managers,
 }
 
 impl<'de> Visitor<'de> for Fields {
@@ -435,15 +453,11 @@ impl<'de> Visitor<'de> for Fields {
                 }
                 (Depth::Object, METADATA) => map.next_value_seed(Self {
                     depth: Depth::Metadata,
-                    ..self
                 })?,
-                (Depth::Metadata, "managedFields") => match self.managers {
-                    Managers::None => {
-                        map.next_value::<IgnoredAny>()?;
-                        continue;
-                    }
-                    Managers::HostsOnly => map.next_value_seed(ManagedFields)?,
-                },
+                (Depth::Metadata, MANAGED_FIELDS) => {
+                    map.next_value::<IgnoredAny>()?;
+                    continue;
+                }
                 _ => map.next_value()?,
             };
             if matches!(self.depth, Depth::Manager) && name == "manager" {
@@ -483,7 +497,6 @@ impl<'de> Visitor<'de> for ManagedFields {
         let mut kept = Vec::new();
         while let Some(entry) = entries.next_element_seed(Fields {
             depth: Depth::Manager,
-            managers: Managers::HostsOnly,
         })? {
             let manager = entry.get("manager").and_then(Value::as_str);
             if manager.is_some_and(field_manager::is_configurator_manager) {
@@ -544,6 +557,28 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    #[test]
+    fn escapes_and_spaces_do_not_hide_fields() {
+        let text = r#" { "a\"b" : [1] , "metadata" : { "name" : "x\u0026y" , "uid" : 7 } } "#;
+        let mut object = LazyObject::parse(Document::parse(text).unwrap()).unwrap();
+        object.add_type_meta("v1", "Pod");
+        assert_eq!((&*object.key().name, object.uid()), ("x&y", ""));
+        let expected = json!({"apiVersion": "v1", "kind": "Pod", "a\"b": [1], "metadata": {"name": "x&y", "uid": 7}});
+        assert_eq!(object.to_value(), expected);
+        assert_eq!(object.document().unwrap().to_value(), expected);
+    }
+
+    #[test]
+    fn a_deep_object_has_a_key_but_no_document() {
+        let text = format!(
+            r#"{{"spec":{}{},"metadata":{{"name":"a"}}}}"#,
+            "[".repeat(500),
+            "]".repeat(500)
+        );
+        let object: LazyObject = serde_json::from_str(&text).unwrap();
+        assert_eq!((&*object.key().name, object.document()), ("a", None));
+    }
 
     #[test]
     fn only_the_managed_fields_of_hosts_are_kept() {

@@ -78,6 +78,8 @@ pub struct WorkerParts {
     pub context: Arc<RunContext>,
     /// True if the watched kind is namespaced.
     pub is_namespaced: bool,
+    /// True until the first listing, if the Configurator has never run.
+    pub(crate) is_new: bool,
     /// Other kinds whose changes start runs.
     pub(crate) related: Vec<RelatedWatch>,
     /// Limits how often runs start in the namespace.

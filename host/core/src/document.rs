@@ -55,6 +55,16 @@ impl Document {
         Ok(Self(text.into()))
     }
 
+    /// Copies JSON that a parser has already validated.
+    ///
+    /// # Errors
+    /// Fails if it is nested too deeply.
+    #[doc(hidden)]
+    pub fn from_raw(raw: &RawValue) -> Result<Self, DocumentError> {
+        check_depth(raw.get())?;
+        Ok(Self(raw.get().into()))
+    }
+
     /// Returns the document `null`.
     #[must_use]
     pub fn null() -> Self {

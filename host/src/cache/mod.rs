@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `sink` | decides whether the cache or the server answers a request |
 //! | `watches` | starts, widens and ends watches |
+//! | `sharing` | joins the informers of other Configurators, and lets them replace the worker's watches |
 //! | `view`, `writes` | add the Configurator's own writes to what a watch shows |
 //! | `fields`, `doubts` | find out that a write does not concern a watch |
 //! | `dependencies`, `monitor` | find the objects that a change affects |
@@ -21,10 +22,12 @@ mod followed;
 mod monitor;
 mod query;
 mod selector;
+mod sharing;
 mod sink;
 mod view;
 mod watches;
 mod writes;
+mod written_part;
 
 use std::sync::{Arc, OnceLock};
 
@@ -35,7 +38,7 @@ use configurator_core::run::RunMember;
 use configurator_core::time::Timestamp;
 use kube::Client;
 use parking_lot::{Mutex, MutexGuard};
-use tokio::sync::Notify;
+use tokio::sync::{Notify, OnceCell};
 use tokio_util::sync::CancellationToken;
 
 use self::absences::Absences;
@@ -46,7 +49,7 @@ use self::query::{Part, Query, Resources};
 pub(crate) use self::sink::{CachingSink, has_answered};
 use self::watches::{Coverage, Watches};
 use crate::clock::SharedClock;
-use crate::informers::{Budget, Informer, Informers, Listener, Subject};
+use crate::informers::{Budget, Informers};
 use crate::metrics::{CacheMetrics, Series};
 use crate::permissions::cache::{GrantedWatches, WatchUse};
 use crate::resource::DegradedStatus;
@@ -74,6 +77,8 @@ struct Cache {
     parts: CacheParts,
     state: OnceLock<Box<Mutex<State>>>,
     budget: OnceLock<Arc<Budget>>,
+    /// The result of [`weigh_cluster_watch`](Self::weigh_cluster_watch).
+    is_cluster_watch_cheap: OnceCell<bool>,
     /// Wakes the monitor.
     has_work: Notify,
     /// Wakes the worker.
@@ -97,6 +102,7 @@ impl ReadCache {
             parts,
             state: OnceLock::new(),
             budget: OnceLock::new(),
+            is_cluster_watch_cheap: OnceCell::new(),
             has_work: Notify::new(),
             has_news: Notify::new(),
             stop: CancellationToken::new(),
@@ -172,6 +178,11 @@ impl ReadCache {
     pub(crate) fn stop(&self) {
         if let Some(cache) = &self.0 {
             cache.stop.cancel();
+            cache
+                .parts
+                .informers
+                .history
+                .record_stop(&cache.parts.configurator.key);
         }
         if let Some(cache) = self.active() {
             let mut state = cache.state();
@@ -223,14 +234,14 @@ impl Cache {
     /// Starts a watch for a query if necessary, and waits for its listing.
     async fn watch(self: &Arc<Self>, query: &Query) {
         // The watches of the cluster, of the namespace and of the query itself may fail in turn.
-        for _ in 0..4 {
+        for _ in 0..5 {
             if self.stop.is_cancelled() || query.part == Part::Kind {
                 break;
             }
             let coverage = self
                 .state()
                 .watches
-                .cover(query, self.parts.clock.now(), |scope| self.open(scope));
+                .cover(query, self.parts.clock.now(), self, true);
             match coverage {
                 Coverage::Synced => return,
                 Coverage::Starting(informer, timeout) => tokio::select! {
@@ -238,46 +249,11 @@ impl Cache {
                     () = informer.started() => {}
                     () = self.parts.clock.sleep(timeout) => {}
                 },
+                Coverage::Undecided => Box::pin(self.weigh_cluster_watch(query)).await,
                 Coverage::Unavailable => break,
             }
         }
         self.has_work.notify_one();
-    }
-
-    fn open(self: &Arc<Self>, scope: &Arc<Query>) -> (Arc<Informer>, Listener) {
-        let CacheParts {
-            configurator,
-            client,
-            informers,
-            tasks,
-            seed,
-            ..
-        } = &self.parts;
-        let mut all = Subject::new(
-            configurator.service_account.clone(),
-            (*scope.resource).clone(),
-            &scope.key.namespace,
-        );
-        all.metadata_only = scope.metadata_only;
-        let subject = match scope.is_list() {
-            true => Subject {
-                label_selector: scope.labels().to_owned(),
-                field_selector: scope.fields().to_owned(),
-                ..all
-            },
-            false => all.named(&scope.key.name),
-        };
-        let informer = informers.informer(subject, client, self.budget(), tasks, *seed);
-        let (cache, scope) = (Arc::downgrade(self), scope.clone());
-        let listener = informer.listen(move |change| {
-            if let Some(cache) = cache.upgrade() {
-                cache.on_change(&scope, change);
-            }
-        });
-        // An informer that another Configurator has started may not show the earlier writes of this one.
-        informer.relist();
-        self.has_work.notify_one();
-        (informer, listener)
     }
 
     fn track(

@@ -73,16 +73,12 @@ impl Cache {
                 {
                     view.on_event(&object.key, new.is_none().then_some(&*object.uid));
                 }
-                for (object, other) in [(old, new), (new, old)] {
-                    if let Some(object) = object {
-                        state.dependencies.mark_object(scope, object, other);
-                    }
-                }
+                state.dependencies.mark_change(scope, old, new);
                 if !state.dependencies.has_work() {
                     return;
                 }
             }
-            Change::Unstored(object) => state.dependencies.mark_object(scope, object, None),
+            Change::Unstored(object) => state.dependencies.mark_change(scope, Some(object), None),
             Change::Missed | Change::State(SyncState::OverBudget | SyncState::NotServed) => {
                 state.dependencies.mark_scope(scope)
             }
@@ -101,6 +97,10 @@ impl Cache {
             let mut polling: Option<BoxFuture<'static, Polled>> = None;
             let mut resolving: Option<BoxFuture<'static, ()>> = None;
             loop {
+                let joined = self.state().watches.take_joined();
+                for scope in joined {
+                    self.on_change(&scope, &Change::State(&SyncState::Synced));
+                }
                 let marked = self.state().dependencies.take_marked();
                 for (number, query) in marked.into_iter().enumerate() {
                     if !self.compare_with_store(&query) {
@@ -224,7 +224,7 @@ impl Cache {
                     .queries()
                     .filter(|query| query.part != Part::Kind)
                 {
-                    watches.cover(query, now, |scope| self.open(scope));
+                    watches.cover(query, now, self, false);
                     if !watches.reports(query) {
                         polls.push(query.clone());
                     }

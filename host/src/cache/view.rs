@@ -42,6 +42,16 @@ pub(super) enum KnownChange {
     Observed(u64),
 }
 
+impl KnownChange {
+    pub(super) fn version(&self) -> Option<u64> {
+        match self {
+            Self::Written(object) => object.version,
+            Self::WrittenAt(version) | Self::Observed(version) => Some(*version),
+            Self::Unversioned | Self::Deleted(_) | Self::Absent | Self::Unknown => None,
+        }
+    }
+}
+
 /// The result of a query.
 pub(super) struct Answer {
     /// The objects, ordered as a server orders them.
@@ -201,7 +211,7 @@ impl View {
             objects.extend(ahead.current(key, store)?.cloned());
         }
         objects.retain(|object| query.selects(object));
-        objects.sort_by(|object, other| storage_key(&object.key).cmp(storage_key(&other.key)));
+        objects.sort_by(|object, other| object.storage_key().cmp(other.storage_key()));
         Ok(objects)
     }
 
@@ -389,12 +399,4 @@ impl View {
         self.ahead.clear();
         self.shed = None;
     }
-}
-
-/// Returns the text by which a server orders an object.
-fn storage_key(key: &ObjectRef) -> impl Iterator<Item = u8> {
-    key.namespace
-        .bytes()
-        .chain(std::iter::once(b'/'))
-        .chain(key.name.bytes())
 }

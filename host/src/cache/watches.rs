@@ -1,16 +1,18 @@
 //! Decides which watches a Configurator's cache has.
 //!
 //! The first read of an object or a list watches only that. Many watches of a resource give way to one watch of their namespace, and then to
-//! one of the cluster. They stay if the printed roles or the server forbid the wider watch, or if it does not fit into memory.
+//! one of the cluster. They stay if the printed roles or the server forbid the wider watch, or if it does not fit into memory. A wider
+//! watch comes earlier if it is already running, or if it costs little and replaces the worker's watch.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use configurator_core::time::Timestamp;
 
+use super::Cache;
 use super::query::{Part, Query};
 use super::view::{Answer, View};
-use crate::informers::{Informer, Listener, SyncState};
+use crate::informers::{Informer, Listener, Mark, SyncState};
 use crate::permissions::cache::GrantedWatches;
 use crate::resource::DegradedStatus;
 
@@ -36,6 +38,8 @@ pub(super) struct Watches {
     granted: GrantedWatches,
     /// The last time at which a read got no watch because of a limit.
     refused_at: Option<Timestamp>,
+    /// The scopes of new watches whose informers were already synced, and so do not announce it.
+    joined: Vec<Arc<Query>>,
 }
 
 struct Watch {
@@ -53,6 +57,8 @@ pub(super) enum Coverage {
     Synced,
     /// The watch is listing. Wait for at most this time, and ask again.
     Starting(Arc<Informer>, Duration),
+    /// Call [`Cache::weigh_cluster_watch`], and ask again.
+    Undecided,
     Unavailable,
 }
 
@@ -74,12 +80,13 @@ impl Watches {
         }
     }
 
-    /// Finds a watch for a query, or calls `open` to start one.
+    /// Finds a watch for a query, or starts one. Returns [`Coverage::Undecided`] only if the caller `can_wait`.
     pub(super) fn cover(
         &mut self,
         query: &Query,
         now: Timestamp,
-        open: impl FnOnce(&Arc<Query>) -> (Arc<Informer>, Listener),
+        cache: &Arc<Cache>,
+        can_wait: bool,
     ) -> Coverage {
         let covering = self
             .all
@@ -97,10 +104,28 @@ impl Watches {
         if matches!(
             best,
             None | Some((_, SyncState::Forbidden(_) | SyncState::OverBudget))
-        ) && let Some(scope) = self.next_scope(query)
+        ) && let Some(mut scope) = self.next_scope(query, |scope| cache.can_join(scope))
         {
+            if cache.could_serve_worker(&scope) && !cache.can_join(&scope) {
+                let cluster = scope.widened("");
+                match cache.is_cluster_watch_cheap.get() {
+                    None if can_wait => return Coverage::Undecided,
+                    Some(true) if self.covering(&cluster).next().is_none() => scope = cluster,
+                    _ => {}
+                }
+            }
             let scope = Arc::new(scope);
-            let (informer, listener) = open(&scope);
+            let replaced = self
+                .all
+                .iter()
+                .filter(|watch| scope.covers(&watch.view.scope));
+            let seen = replaced
+                .map(|watch| watch.view.informer.shown())
+                .fold(Mark::default(), Mark::and);
+            let (informer, listener) = cache.open(&scope, seen);
+            if informer.state() == SyncState::Synced {
+                self.joined.push(scope.clone());
+            }
             let view = View::new(scope, informer.clone());
             self.all.push(Watch {
                 view,
@@ -134,7 +159,7 @@ impl Watches {
     }
 
     /// Returns the widest scope for a query that is worth a watch and has none.
-    fn next_scope(&self, query: &Query) -> Option<Query> {
+    fn next_scope(&self, query: &Query, can_join: impl Fn(&Query) -> bool) -> Option<Query> {
         let siblings = || {
             self.all
                 .iter()
@@ -191,10 +216,11 @@ impl Watches {
             scope.covers(query)
                 && (query.covers(scope) || self.granted.contains(&scope.resource, &scope.key))
                 && siblings().all(|watch| *watch.view.scope != *scope)
-                && siblings()
+                && (siblings()
                     .filter(|watch| scope.covers(&watch.view.scope))
                     .count()
                     >= *threshold
+                    || can_join(scope))
         };
         candidates.into_iter().find(is_due).map(|(scope, _)| scope)
     }
@@ -240,6 +266,10 @@ impl Watches {
 
     pub(super) fn views(&mut self) -> impl Iterator<Item = &mut View> {
         self.all.iter_mut().map(|watch| &mut watch.view)
+    }
+
+    pub(super) fn take_joined(&mut self) -> Vec<Arc<Query>> {
+        std::mem::take(&mut self.joined)
     }
 
     /// Ends the watches that a wider one has made redundant.

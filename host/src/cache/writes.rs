@@ -117,12 +117,24 @@ impl ReadCache {
     /// Records that another watch has shown this version of an object, so that the run which the event starts reads nothing older.
     /// `resource` holds the group, the version and the plural.
     pub(crate) fn observe(&self, resource: [&str; 3], object: &kube::api::ObjectMeta) {
-        // In a chain with dependencies, the late event starts another run instead.
-        if let Some(cache) = self.active()
-            && (!cache.parts.configurator.cache.dependencies
-                || cache.parts.configurator.machine.is_some())
-            && let Some(Ok(version)) = object.resource_version.as_deref().map(str::parse)
-        {
+        let Some(cache) = self
+            .0
+            .as_ref()
+            .filter(|cache| !cache.corrects_stale_reads())
+        else {
+            return;
+        };
+        let version = object
+            .resource_version
+            .as_deref()
+            .and_then(|version| version.parse().ok());
+        let [group, _, plural] = resource;
+        cache.note(
+            [group, plural],
+            object.namespace.as_deref().unwrap_or_default(),
+            version,
+        );
+        if let Some(version) = version.filter(|_| cache.is_active()) {
             let key = ObjectRef {
                 namespace: object.namespace.clone().unwrap_or_default(),
                 name: object.name.clone().unwrap_or_default(),
@@ -141,6 +153,14 @@ impl ReadCache {
         &self,
         seen: &configurator_core::machine::state::ObservedVersion,
     ) {
+        if let Some(cache) = &self.0 {
+            let object = &seen.object;
+            cache.note(
+                [&object.group, &object.plural],
+                &object.namespace,
+                seen.version.parse().ok(),
+            );
+        }
         if let Some(cache) = self.active() {
             let object = seen.object.clone();
             let key = ObjectRef {
@@ -313,7 +333,7 @@ impl<'a> Write<'a> {
             return;
         };
         self.report_version(Writer::Requests, || {
-            object.read::<LazyObject>().ok()?.version()
+            LazyObject::parse(object.clone())?.version()
         });
         if response.changed {
             let (namespace, name) = scope.object.split_once('/').unwrap_or(("", &scope.object));
@@ -351,11 +371,23 @@ impl<'a> Write<'a> {
     }
 
     fn record(&mut self, change: impl Fn() -> KnownChange) {
-        // A watch that starts later lists after this write.
-        let Some(cache) = self.cache.take().filter(|cache| cache.is_active()) else {
+        let Some(cache) = self.cache.take() else {
             return;
         };
-        let known = cache.record(self.target.resource(), &self.target.key(), change);
+        let (resource @ [group, _, plural], key) = (self.target.resource(), self.target.key());
+        let change = std::cell::LazyCell::new(change);
+        // Without `spec.cache`, joining an informer is too rare to parse each response for it.
+        let version = cache
+            .parts
+            .configurator
+            .cache
+            .is_enabled()
+            .then(|| change.version());
+        cache.note([group, plural], &key.namespace, version.flatten());
+        if !cache.is_active() {
+            return;
+        }
+        let known = cache.record(resource, &key, || KnownChange::clone(&change));
         if let (Some(dependency), Some(KnownChange::Written(object))) =
             (&mut self.dependency, known)
         {

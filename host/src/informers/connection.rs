@@ -137,7 +137,7 @@ impl Connection {
     }
 }
 
-fn parameter<'a>(request: &'a Request<Body>, prefix: &str) -> Option<&'a str> {
+pub(super) fn parameter<'a>(request: &'a Request<Body>, prefix: &str) -> Option<&'a str> {
     let mut parameters = request.uri().query()?.split('&');
     parameters.find_map(|parameter| parameter.strip_prefix(prefix))
 }

@@ -14,15 +14,20 @@ use tokio::sync::Notify;
 use tokio_util::sync::{CancellationToken, DropGuard};
 
 use super::connection::{Progress, observed};
+use super::followers::{Feed, Followers, Selection};
+use super::history::{Lack, Mark, Moment};
 use super::{Budget, CachedObject, ObjectEvent, RBAC_DELAY, Registration, Store, WatchError};
 use crate::sinks::kubernetes::with_small_pages;
 use crate::tasks::{TaskKind, Tasks};
+use crate::watched::LazyObject;
 
 /// The number of denials after which an informer retries less often. An account may lack the permission for good, because reads work
 /// without it.
 const QUICK_RETRIES: u32 = 6;
 /// The longest pause after a denial. A change of roles ends it.
 const MAX_DENIAL_PAUSE: Duration = Duration::from_secs(300);
+/// The time for which an informer waits for the event of a known change, before it lists again.
+const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// A watch with a store. It ends with the last reference to it.
 pub(crate) struct Informer {
@@ -42,7 +47,7 @@ pub(crate) struct Informer {
 /// The condition of an informer's store. The informer recovers from each failure by itself.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) enum SyncState {
-    /// The first listing, or one that [`Informer::relist`] requested, is in progress.
+    /// The first listing, or one that [`Informer::relist`] requested, is in progress. Or the store is [catching up](Informer::catch_up).
     #[default]
     Starting,
     /// The store is complete, the watch is open, and the server has authorized it within the last five minutes.
@@ -96,12 +101,20 @@ struct State {
     /// True if the store may not count as synced before another listing starts.
     needs_listing: bool,
     is_watch_open: bool,
+    /// The moment just before the request for the latest listing.
+    listed_at: Moment,
+    /// The version that the store must reach before it counts as synced.
+    awaited: Option<u64>,
+    /// Covers the changes that the store has shown.
+    shown: Mark,
+    followers: Followers,
 }
 
 impl State {
     fn drop_store(&mut self) {
         self.needed_bytes = self.store.take().map_or(0, |store| store.bytes());
         self.is_comparable = false;
+        self.followers.clear();
     }
 }
 
@@ -204,10 +217,90 @@ impl Informer {
     pub(crate) fn relist(&self) {
         let mut state = self.state.write();
         state.needs_listing = true;
-        if state.sync == SyncState::Synced {
+        let is_catching_up = state.awaited.take().is_some()
+            && state.is_watch_open
+            && state.sync == SyncState::Starting;
+        if state.sync == SyncState::Synced || is_catching_up {
             state.sync = SyncState::Starting;
             self.restart.notify_one();
         }
+    }
+
+    /// Keeps the store from answering until it shows the changes of a mark. Lists again only if no event can prove that.
+    pub(crate) fn catch_up(self: &Arc<Self>, mark: Mark, tasks: &Tasks) {
+        let mut state = self.state.write();
+        let version = match self.lack(&state, mark) {
+            Lack::Nothing => return,
+            Lack::Events(version) => Some(version),
+            Lack::Listing => {
+                drop(state);
+                return self.relist();
+            }
+        };
+        state.awaited = state.awaited.max(version);
+        if state.sync == SyncState::Synced {
+            state.sync = SyncState::Starting;
+        }
+        let informer = Arc::downgrade(self);
+        tasks.spawn_until_drained(TaskKind::Watch, async move {
+            loop {
+                tokio::time::sleep(CATCH_UP_TIMEOUT).await;
+                let Some(informer) = informer.upgrade() else {
+                    return;
+                };
+                let state = informer.state.read();
+                if informer.lack(&state, mark) == Lack::Nothing {
+                    return;
+                }
+                // The event cannot arrive before a listing has ended.
+                if state.unlisted.is_none() {
+                    drop(state);
+                    return informer.relist();
+                }
+            }
+        });
+    }
+
+    /// Returns whether the store is complete, and can [catch up](Self::catch_up) without a listing.
+    pub(crate) fn can_show(&self, mark: Mark) -> bool {
+        let state = self.state.read();
+        state.sync == SyncState::Synced && self.lack(&state, mark) != Lack::Listing
+    }
+
+    /// Returns a mark of the changes that the store has shown.
+    pub(crate) fn shown(&self) -> Mark {
+        self.state.read().shown
+    }
+
+    fn lack(&self, state: &State, mark: Mark) -> Lack {
+        let subject = &self.registration.subject;
+        let gets_all_events =
+            subject.label_selector.is_empty() && subject.field_selector.is_empty();
+        match state
+            .store
+            .as_ref()
+            .map(|store| mark.lack(state.listed_at, store.version()))
+        {
+            Some(Lack::Events(_)) if !gets_all_events => Lack::Listing,
+            Some(lack) => lack,
+            // The next store comes from a later listing.
+            None => Lack::Nothing,
+        }
+    }
+
+    /// Returns the selected objects and their later changes, if the store is synced, shows the mark, and `accepts` takes the objects.
+    pub(super) fn follow(
+        &self,
+        selection: &Selection,
+        mark: Mark,
+        accepts: impl FnOnce(&[Arc<CachedObject>]) -> bool,
+    ) -> Option<(Vec<Arc<CachedObject>>, Feed)> {
+        let mut state = self.state.write();
+        if state.sync != SyncState::Synced || self.lack(&state, mark) != Lack::Nothing {
+            return None;
+        }
+        let objects = selection.objects_in(state.store.as_ref()?);
+        accepts(&objects).then(|| (objects, state.followers.add(selection.clone())))
     }
 
     /// Tells the informer that the server has answered another request for its resource.
@@ -266,6 +359,9 @@ impl Informer {
                 let unlisted = store.start_listing();
                 state.unlisted = Some(unlisted);
                 state.needs_listing = false;
+                (state.listed_at, state.awaited, state.shown) =
+                    (Moment::now(), None, Mark::default());
+                state.followers.clear();
                 state.is_watch_open = false;
             }
             Progress::Stalled => {
@@ -279,6 +375,7 @@ impl Informer {
                     return self.restart.notify_one();
                 }
                 state.is_watch_open = true;
+                state.followers.advance(version);
                 drop(state);
                 self.update_sync();
             }
@@ -287,8 +384,9 @@ impl Informer {
 
     fn on_event(&self, event: ObjectEvent) {
         let subject = &self.registration.subject;
-        let cached = |object| {
-            let object = CachedObject::new(object, &subject.resource);
+        let cached = |object: &mut LazyObject| {
+            object.add_type_meta(&subject.resource.api_version, &subject.resource.kind);
+            let object = CachedObject::of(object);
             match subject.metadata_only {
                 true => object.to_metadata(&subject.resource),
                 false => object,
@@ -297,16 +395,19 @@ impl Informer {
         match event {
             // `Progress::Listing` marks the start, because it precedes the request.
             Ok(Event::Init) => {}
-            Ok(Event::InitApply(object) | Event::Apply(object)) => {
-                self.on_applied(Arc::new(cached(object)))
+            Ok(Event::InitApply(mut object) | Event::Apply(mut object)) => {
+                self.on_applied(Arc::new(cached(&mut object)), &object)
             }
-            Ok(Event::Delete(object)) => self.on_deleted(&cached(object)),
+            Ok(Event::Delete(mut object)) => self.on_deleted(&cached(&mut object), &object),
             Ok(Event::InitDone) => self.on_listed(),
             Err(error) => self.on_error(error),
         }
+        if self.state.read().awaited.is_some() {
+            self.update_sync();
+        }
     }
 
-    fn on_applied(&self, new: Arc<CachedObject>) {
+    fn on_applied(&self, new: Arc<CachedObject>, event: &LazyObject) {
         let mut state = self.state.write();
         let (is_listing, is_comparable) = (state.unlisted.is_some(), state.is_comparable);
         if let Some(unlisted) = &mut state.unlisted {
@@ -331,6 +432,10 @@ impl Informer {
             state.needed_bytes += growth;
         } else {
             store.insert(new.clone());
+            state.shown = state.shown.and(Mark::of(new.version));
+            if !is_listing {
+                state.followers.publish(event, old.as_deref(), Some(&new));
+            }
         }
         drop(state);
         let old = old.as_deref();
@@ -348,7 +453,7 @@ impl Informer {
         }
     }
 
-    fn on_deleted(&self, last: &CachedObject) {
+    fn on_deleted(&self, last: &CachedObject, event: &LazyObject) {
         let mut state = self.state.write();
         let Some(store) = &mut state.store else {
             state.needed_bytes = state.needed_bytes.saturating_sub(last.size());
@@ -357,6 +462,8 @@ impl Informer {
         };
         store.record_version(last.version);
         let old = store.remove(&last.key);
+        state.shown = state.shown.and(Mark::of(last.version));
+        state.followers.publish(event, old.as_deref(), None);
         drop(state);
         self.notify(&Change::Object {
             old: old.as_deref().or(Some(last)),
@@ -405,13 +512,15 @@ impl Informer {
 
     /// Enters `Synced` or `OverBudget` if the listing is complete and the watch is open.
     fn update_sync(&self) {
-        let state = self.state.write();
-        let sync = match state.store {
+        let mut state = self.state.write();
+        let sync = match &state.store {
             _ if state.unlisted.is_some() || !state.is_watch_open => return,
             Some(_) if state.needs_listing => return self.restart.notify_one(),
+            Some(store) if store.version() < state.awaited => return,
             Some(_) => SyncState::Synced,
             None => SyncState::OverBudget,
         };
+        state.awaited = None;
         self.enter_and_unlock(state, sync);
     }
 
@@ -421,10 +530,19 @@ impl Informer {
 
     fn enter_and_unlock(&self, mut state: RwLockWriteGuard<'_, State>, sync: SyncState) {
         let before = std::mem::replace(&mut state.sync, sync.clone());
+        if sync != SyncState::Synced {
+            state.followers.clear();
+        }
         drop(state);
         if before != sync {
             self.notify(&Change::State(&sync));
             self.state_changed.notify_waiters();
+            let Registration {
+                informers, subject, ..
+            } = &self.registration;
+            if sync == SyncState::Synced && !subject.field_selector.starts_with("metadata.name=") {
+                informers.synced.send_replace(());
+            }
         }
     }
 

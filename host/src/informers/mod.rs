@@ -5,17 +5,22 @@
 //! | follow objects that nobody else needs | [`Watch::events`] |
 //! | follow objects that other Configurators may follow too | [`Informers::subscribe`] |
 //! | look objects up without a request | [`Informers::informer`] |
+//! | let an informer replace a watch | [`Informers::share`] |
 //! | learn what each listing contained | [`updates`] |
 //!
 //! Only an [`Informer`] keeps objects in memory. The account is part of a [`Subject`], so accounts share nothing. The server ends each watch
 //! request within five minutes, and authorizes the next one again. [`Revocations`] shortens that time to seconds.
 
 mod connection;
+mod followers;
+mod history;
 mod informer;
 pub(crate) mod namespace_changes;
 mod revocations;
 mod shared;
 mod store;
+mod subscription;
+mod unlisted;
 pub(crate) mod updates;
 mod watch;
 
@@ -30,10 +35,12 @@ use kube::{Client, Resource};
 use parking_lot::Mutex;
 
 pub(crate) use self::connection::{relisting_after_denial, reporting_acceptance};
+pub(crate) use self::history::{History, Mark};
 pub(crate) use self::informer::{Change, Informer, Listener, SyncState};
 pub(crate) use self::revocations::{RBAC_DELAY, Revocations};
 use self::shared::SharedWatch;
 pub(crate) use self::store::{Budget, CachedObject, Store};
+pub(crate) use self::subscription::Sharing;
 pub(crate) use self::watch::{Events, RESTARTS, Watch, WatchError, WatchEvent, try_map};
 use crate::objects;
 use crate::sinks::kubernetes::metadata;
@@ -120,7 +127,10 @@ pub fn list_and_watch(
 #[derive(Clone, Default)]
 pub(crate) struct Informers {
     users: Arc<Mutex<HashMap<Subject, Users>>>,
+    /// Signals that an informer of more than one name has synced.
+    synced: tokio::sync::watch::Sender<()>,
     pub(crate) revocations: Revocations,
+    pub(crate) history: Arc<History>,
 }
 
 /// The users of one subject.
@@ -136,7 +146,7 @@ impl Informers {
     pub(crate) fn separate(&self) -> Self {
         Self {
             users: Arc::default(),
-            revocations: self.revocations.clone(),
+            ..self.clone()
         }
     }
 
@@ -157,7 +167,12 @@ impl Informers {
         let events = if users.subscribers == 1 {
             watch.events(seed)
         } else {
-            let start = || SharedWatch::start(watch.events(seed), tasks);
+            let start = || {
+                SharedWatch::start(
+                    unlisted::from_now(&subject, client, &self.revocations, seed),
+                    tasks,
+                )
+            };
             get_or_start(&mut users.shared, start).subscribe(watch, seed)
         };
         let registration = self.registration(subject, true);
@@ -188,6 +203,11 @@ impl Informers {
                 seed,
             )
         })
+    }
+
+    /// Returns the informer of these objects, if one is running.
+    pub(crate) fn running(&self, subject: &Subject) -> Option<Arc<Informer>> {
+        self.users.lock().get(subject)?.informer.upgrade()
     }
 
     fn registration(&self, subject: Subject, is_subscriber: bool) -> Registration {

@@ -174,25 +174,41 @@ pub(crate) struct CachedObject {
 impl CachedObject {
     pub(crate) fn new(mut object: LazyObject, resource: &ApiResource) -> Self {
         object.add_type_meta(&resource.api_version, &resource.kind);
-        Self::with_json(&object, Document::of(&object).ok())
+        Self::of(&object)
     }
 
     /// Reads an object from a response. Returns `None` if the document is not an object with a name.
     pub(crate) fn parse(json: Document) -> Option<Self> {
-        let object: LazyObject = json.read().ok()?;
-        Some(Self::with_json(&object, Some(json))).filter(|object| !object.key.name.is_empty())
+        Some(Self::of(&LazyObject::parse(json)?)).filter(|object| !object.key.name.is_empty())
     }
 
-    fn with_json(object: &LazyObject, json: Option<Document>) -> Self {
-        let labels = object.parse_labels().into_iter();
+    /// Shares the text of an object that has its type.
+    pub(crate) fn of(object: &LazyObject) -> Self {
+        let parsed = object.parse_labels();
+        // `collect` would reserve room for at least four.
+        let mut labels = Vec::with_capacity(parsed.len());
+        labels.extend(parsed);
         Self {
-            labels: Labels(labels.collect()),
+            labels: Labels(labels),
             key: Arc::new(object.key()),
             uid: object.uid().into(),
             version: object.version(),
-            json,
+            json: object.document(),
             digests: Mutex::default(),
         }
+    }
+
+    pub(super) fn to_lazy(&self) -> Option<LazyObject> {
+        LazyObject::parse(self.json.clone()?)
+    }
+
+    /// Returns the text by which a server orders the object.
+    pub(crate) fn storage_key(&self) -> impl Iterator<Item = u8> {
+        self.key
+            .namespace
+            .bytes()
+            .chain(*b"/")
+            .chain(self.key.name.bytes())
     }
 
     /// Returns a copy that has only the type and the metadata.
@@ -220,6 +236,7 @@ impl CachedObject {
             .as_ref()
             .map_or(self.version.unwrap_or_default(), compute);
         digests.truncate(MAX_DIGESTS - 1);
+        digests.reserve_exact(1);
         digests.push((id, digest));
         digest
     }

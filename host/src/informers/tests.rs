@@ -1,5 +1,6 @@
 #![cfg(feature = "apiserver")]
 
+mod sharing;
 mod stores;
 
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -14,6 +15,7 @@ use kube::api::{Api, ApiResource, DeleteParams, DynamicObject, PostParams};
 use kube::client::Body;
 use kube::runtime::watcher::Event;
 use serde_json::json;
+use tokio::sync::{OwnedRwLockWriteGuard, RwLock};
 use tokio_util::sync::CancellationToken;
 
 use super::*;
@@ -38,6 +40,12 @@ struct Gateway {
     fault: Option<Fault>,
     /// Ends the open watches.
     cut: CancellationToken,
+    /// A writer holds up the watches that have this lock.
+    lag: Arc<RwLock<()>>,
+    /// Each open watch has a clone.
+    open: Arc<()>,
+    /// The number of listings, streamed or not.
+    listings: usize,
 }
 
 #[derive(Clone, Copy)]
@@ -86,7 +94,11 @@ impl Fixture {
         let service = tower::service_fn(move |request: Request<Body>| {
             let is_watch = request.uri().to_string().contains("watch=");
             counter.fetch_add(usize::from(is_watch), Ordering::Relaxed);
-            let faults = faults.lock();
+            let mut faults = faults.lock();
+            let query = request.uri().query().unwrap_or_default();
+            faults.listings +=
+                usize::from(query.contains("sendInitialEvents") || query.contains("limit=500"));
+            let (lag, open) = (faults.lag.clone(), is_watch.then(|| faults.open.clone()));
             let (server, fault, cut) = (server.clone(), faults.fault, faults.cut.clone());
             async move {
                 let response = match is_watch {
@@ -94,7 +106,14 @@ impl Fixture {
                     false => server.send(request).await?,
                 };
                 let (head, body) = response.into_parts();
-                let body = StreamBody::new(BodyStream::new(body).take_until(cut.cancelled_owned()));
+                let frames = BodyStream::new(body).then(move |frame| {
+                    let (lag, _open) = (lag.clone(), &open);
+                    async move {
+                        drop(lag.read().await);
+                        frame
+                    }
+                });
+                let body = StreamBody::new(frames.take_until(cut.cancelled_owned()));
                 Ok::<_, kube::Error>(Response::from_parts(head, body))
             }
         });
@@ -121,6 +140,12 @@ impl Fixture {
         let mut gateway = self.gateway.lock();
         gateway.fault = fault;
         std::mem::take(&mut gateway.cut).cancel();
+    }
+
+    /// Holds up the events of the open watches, but not of later ones.
+    async fn hold_open_watches(&self) -> OwnedRwLockWriteGuard<()> {
+        let lag = std::mem::take(&mut self.gateway.lock().lag);
+        lag.write_owned().await
     }
 
     async fn get(&self, name: &str) -> LazyObject {
@@ -213,6 +238,9 @@ async fn later_watchers_share_one_watch() {
         assert_eq!(next(events).await, "deleted a");
     }
     assert_eq!(fixture.opened.load(Ordering::Relaxed), 2);
+
+    // The shared watch adds no listing to those of the subscribers.
+    assert_eq!(fixture.gateway.lock().listings, 5);
 
     // A late subscriber gets the current objects, each once.
     let mut late = fixture.watch(None);

@@ -19,7 +19,7 @@ use crate::cluster::{WatchBackoff, streaming_watcher};
 use crate::objects;
 
 /// The number of objects per page of a listing that is not streamed.
-const PAGE_SIZE: u32 = 500;
+pub(super) const PAGE_SIZE: u32 = 500;
 
 /// The number of errors after which a watch of this process started again.
 pub(crate) static RESTARTS: LazyLock<Counter> = LazyLock::new(Counter::default);
@@ -63,6 +63,12 @@ impl<K: Resource + Clone + DeserializeOwned + Debug + Send + 'static> Watch<K> {
     /// Asks the server to stream each listing as watch events. Neither side then buffers a page, and one request is enough.
     pub(super) fn streamed(mut self) -> Self {
         self.is_streamed = true;
+        self
+    }
+
+    /// Makes [`events`](Self::events) list in pages of this size.
+    pub(super) fn paged(mut self, size: u32) -> Self {
+        (self.is_streamed, self.config.page_size) = (false, Some(size));
         self
     }
 

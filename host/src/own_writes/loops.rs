@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use configurator_core::document::Document;
 use configurator_core::loop_guard::{Lineage, LoopDetector, Repeats, TracedWrite};
 use configurator_core::queue::RunCause;
 use configurator_core::request::ObjectRef;
@@ -97,7 +96,7 @@ impl Loops {
                 object.uid(),
                 version,
                 starts_runs,
-                || Document::of(object).ok(),
+                || object.document(),
                 self.clock.now(),
             );
         }

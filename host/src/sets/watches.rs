@@ -27,7 +27,7 @@ use super::watched_kinds::WatchedKind;
 use crate::cache::ReadCache;
 use crate::clock::SharedClock;
 use crate::informers::updates::{self, Update, Updates};
-use crate::informers::{self, Events, Revocations, Watch, WatchError};
+use crate::informers::{self, Events, Revocations, Sharing, Subject, Watch, WatchError};
 use crate::watched::LazyObject;
 
 /// The number of namespaces at which the host watches a kind cluster-wide. The cluster-wide watch stays until the number drops to half of
@@ -205,7 +205,15 @@ impl MemberWatches {
                 .labels(&selector)
                 .revocable(&self.options.revocations, &resource, &watched.namespace);
         let events = match source {
-            EventSource::Watch => watch.events(self.options.seed),
+            EventSource::Watch => {
+                let subject = Subject {
+                    label_selector: selector,
+                    ..Subject::new(None, resource, &watched.namespace)
+                };
+                self.cache.share(subject, Sharing::AfterListing, || {
+                    watch.events(self.options.seed)
+                })
+            }
             EventSource::Listings => listings(watch, &self.options, u32::MAX),
             EventSource::Refused => listings(watch, &self.options, LISTINGS_BEFORE_RETRY),
         };

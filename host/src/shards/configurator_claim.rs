@@ -24,11 +24,14 @@ pub(super) const FIRST_TENURE: u64 = 3;
 pub(crate) struct ConfiguratorClaim {
     shards: Arc<Shards>,
     state: Arc<AtomicU64>,
+    /// The gains of the host when it first saw the Configurator, or `u64::MAX` once another group has claimed it.
+    first_gains: Arc<AtomicU64>,
 }
 
 impl ConfiguratorClaim {
     pub(super) fn new(shards: Arc<Shards>) -> Self {
         Self {
+            first_gains: Arc::new(shards.gains.load(Ordering::SeqCst).into()),
             shards,
             state: Arc::new(AtomicU64::new(UNKNOWN)),
         }
@@ -37,6 +40,11 @@ impl ConfiguratorClaim {
     /// Returns whether this host may run the Configurator.
     pub(crate) fn is_held(&self) -> bool {
         self.state.load(Ordering::SeqCst) == self.shards.tenure()
+    }
+
+    /// Returns whether this host may have taken objects of the Configurator over from another host.
+    pub(crate) fn has_taken_over(&self) -> bool {
+        self.first_gains.load(Ordering::SeqCst) != self.shards.gains.load(Ordering::SeqCst)
     }
 
     /// Returns whether no other group has claimed the Configurator. Returns `false` until this host has read the claim.
@@ -66,6 +74,7 @@ impl ConfiguratorClaim {
 
     /// Records that another group has claimed the Configurator.
     pub(super) fn mark_lost(&self) {
+        self.first_gains.store(u64::MAX, Ordering::SeqCst);
         self.set(HELD_BY_OTHER_GROUP);
     }
 

@@ -168,6 +168,8 @@ pub(crate) struct Shards {
     /// The tenure: a counter that increases when this host gains a shard while holding no other. Before each such gain, another group may
     /// have considered this host dead and claimed its Configurators. The counter changes only while `shards` is locked.
     tenure: AtomicU64,
+    /// The number of times that this host has gained a shard.
+    gains: AtomicU64,
     /// Signals that this host gained or lost a shard, or that a host joined or left.
     changed: watch::Sender<()>,
     /// Signals that this host renewed a lease.
@@ -204,6 +206,7 @@ impl Shards {
             is_starting: AtomicBool::new(true),
             stands_aside: AtomicBool::new(false),
             tenure: AtomicU64::new(FIRST_TENURE),
+            gains: AtomicU64::new(0),
             changed: watch::Sender::default(),
             renewed: watch::Sender::default(),
             quiet: Notify::new(),
@@ -378,6 +381,7 @@ impl Shards {
 
     /// Marks the shard as held, so that runs may start.
     fn acquire(&self, number: u16, fence: Fence) {
+        self.gains.fetch_add(1, Ordering::SeqCst);
         let mut shards = self.shards();
         // A draining shard does not count, because the host may already have released it, and a host may have claimed its Lease again.
         let is_live = |shard: &Shard| {

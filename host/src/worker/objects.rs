@@ -11,7 +11,7 @@ use kube::runtime::watcher::Event;
 use super::related::RelatedChanges;
 use super::{ObjectStream, RelatedStream, Worker};
 use crate::deletion::finalizer::finalizer_name;
-use crate::informers::{Subject, Watch};
+use crate::informers::{Sharing, Subject, Watch};
 use crate::machine::inbox::InboxEvent;
 use crate::run::driver::PausedWork;
 use crate::shards::ConfiguratorClaim;
@@ -22,15 +22,30 @@ impl Worker {
     pub(super) fn watch_objects(&mut self) {
         // Stop the old watches first. Otherwise they still count as watchers, and the worker would subscribe to shared watches.
         self.watches.stop_objects();
+        let sharing = self.take_sharing();
         let watch = &self.parts.configurator.watch;
         let selectors = (&*watch.label_selector, &*watch.field_selector);
         let streams = self.streams(
             &self.parts.context.resource,
             self.parts.is_namespaced,
             selectors,
+            sharing,
         );
         let related = self.related_changes();
         self.watches.set_objects(streams, related);
+    }
+
+    /// Decides whether the next listing may come from a store. A store may lag, so no worker may have handled a later state of the objects.
+    fn take_sharing(&mut self) -> Sharing {
+        let parts = &mut self.parts;
+        let has_taken_over = parts
+            .claim
+            .as_ref()
+            .is_some_and(ConfiguratorClaim::has_taken_over);
+        match std::mem::take(&mut parts.is_new) && !has_taken_over {
+            true => Sharing::FromStart(parts.informers.history.last_stop(&parts.configurator.key)),
+            false => Sharing::AfterListing,
+        }
     }
 
     /// Takes over the objects of gained shards, and releases the objects of lost shards.
@@ -116,6 +131,8 @@ impl Worker {
                 &related.resource,
                 related.is_namespaced,
                 (&related.kind.label_selector, ""),
+                // Each listing of a related kind runs all objects.
+                Sharing::AfterChange,
             );
             let clock = self.parts.context.clock.clone();
             let configurator = self.parts.configurator.clone();
@@ -169,15 +186,17 @@ impl Worker {
         resource: &ApiResource,
         is_namespaced: bool,
         selectors: (&str, &str),
+        sharing: Sharing,
     ) -> SelectAll<ObjectStream> {
         let mut streams = SelectAll::new();
         for namespace in self.watched_namespaces(is_namespaced) {
             let subject = self.subject(resource, &namespace, selectors);
             let parts = &self.parts;
-            let events =
+            let events = parts.context.cache.share(subject.clone(), sharing, || {
                 parts
                     .informers
-                    .subscribe(subject, &parts.context.client, &parts.tasks, parts.seed);
+                    .subscribe(subject, &parts.context.client, &parts.tasks, parts.seed)
+            });
             let (cache, kind) = (parts.context.cache.clone(), resource.clone());
             let events = events.inspect(move |event| {
                 if let Ok(Event::Apply(object) | Event::Delete(object)) = event {

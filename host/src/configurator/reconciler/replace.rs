@@ -200,6 +200,7 @@ impl Reconciler {
             series: self.series.clone(),
         });
         let before = self.observed.stable.replace(digest.clone());
+        let is_new = before.is_none() && configurator.generation == 1;
         if before.as_ref().is_some_and(|before| *before != digest) {
             self.observed.previous = before;
         }
@@ -222,6 +223,7 @@ impl Reconciler {
             run_rates: host.tenancy.run_rates.clone(),
             context,
             is_namespaced,
+            is_new,
             related,
             namespaces: namespaces.map(Box::new),
             informers,

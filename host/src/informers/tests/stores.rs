@@ -70,7 +70,7 @@ fn describe(object: Option<&CachedObject>) -> String {
     })
 }
 
-async fn set_tier(fixture: &Fixture, name: &str, tier: &str) {
+pub(super) async fn set_tier(fixture: &Fixture, name: &str, tier: &str) {
     let patch = Patch::Merge(json!({"metadata": {"labels": {"tier": tier}}}));
     fixture
         .objects()

@@ -1,7 +1,7 @@
 //! A host whose Configurator runs a script for each ServiceAccount. The test sees its requests for ConfigMaps and Secrets, and can disturb
 //! their watches.
 
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
 use anyhow::{Result, anyhow};
@@ -60,6 +60,19 @@ pub struct Log {
     pub runs: Lines,
     /// The result of each read, such as `a=1 b=2` or `ResourceNotFound`.
     pub reads: Lines,
+    /// The path of each watch. Its response keeps it alive.
+    open: Arc<Mutex<Vec<Weak<String>>>>,
+}
+
+impl Log {
+    /// Returns the paths of the open watches, from the oldest to the newest.
+    pub fn open_watches(&self) -> Vec<String> {
+        let open = self.open.lock().unwrap();
+        Vec::from_iter(
+            open.iter()
+                .filter_map(|path| Some(path.upgrade()?.to_string())),
+        )
+    }
 }
 
 impl RunObserver for Log {
@@ -273,7 +286,9 @@ async fn send(
     let query = request.uri().query().unwrap_or_default().to_owned();
     let is_tapped = path.contains("configmaps") || path.contains("secrets");
     let is_watch = is_tapped && query.contains("watch=true");
+    let path = Arc::new(path);
     if is_watch {
+        log.open.lock().unwrap().push(Arc::downgrade(&path));
         log.watches.push(format!("{path}?{query}"));
     } else if is_tapped {
         log.requests.push(format!("{} {path}", request.method()));
@@ -313,6 +328,9 @@ async fn send(
                 };
                 return Some((frame.map_err(anyhow::Error::from), Some((body, api))));
             }
+        });
+        let frames = frames.inspect(move |_| {
+            let _open = &path;
         });
         StreamBody::new(frames.fuse().boxed())
     }))

@@ -6,4 +6,5 @@ mod kinds;
 mod loops;
 mod options;
 mod reads;
+mod sharing;
 mod watches;
