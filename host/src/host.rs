@@ -225,6 +225,7 @@ impl Host {
             readiness.run(reports.subscribe(), context.metrics.clone(), write_entry),
         );
         tasks.spawn_until_drained(watch, partitions::run(context.clone()));
+        tasks.spawn_until_drained(watch, crate::store_watches::run(context.clone()));
         tasks.spawn_until_drained(watch, crate::key_monitor::run(context.clone()));
         tasks.spawn(
             TaskKind::Worker,

@@ -133,6 +133,7 @@ impl HostContext {
             key: self.stores.state_key.clone(),
             namespace: configurator.key.namespace.clone(),
             partition: configurator.partition.clone(),
+            last_reads: Default::default(),
         }
     }
 }

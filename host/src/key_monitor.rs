@@ -9,10 +9,11 @@ use configurator_core::request::ObjectRef;
 use crate::events::{HostEvent, Subject};
 use crate::host_context::HostContext;
 use crate::seal::HostKey;
+use crate::sinks::WatchedVersion;
 use crate::sinks::secretstore::{STATE_KEY, SecretStore};
 
 const INTERVAL: Duration = Duration::from_secs(15);
-/// The number of checks after which the host repeats a warning, and checks the copy of the key again.
+/// The number of checks after which the host repeats a warning, and reads the key and its copy even if a watch shows no change.
 const REPEAT_AFTER: u32 = 20;
 
 #[derive(Debug, PartialEq)]
@@ -30,9 +31,15 @@ pub(crate) async fn run(host: Arc<HostContext>) {
         return;
     }
     let mut previous = Finding::Intact;
+    let mut intact = None;
     for is_due in (0..REPEAT_AFTER).cycle().map(|round| round == 0) {
+        let versions = watched_versions(key, store);
+        let is_unchanged = versions.is_some() && versions == intact;
         // The probes of servers report an outage.
-        if let Ok(finding) = check(key, store).await {
+        if (is_due || !is_unchanged)
+            && let Ok(finding) = check(key, store).await
+        {
+            intact = versions.filter(|_| finding == Finding::Intact);
             let is_at_risk = matches!(finding, Finding::Replaced | Finding::Lost(_));
             host.metrics.state_key_at_risk(is_at_risk);
             let risk = describe(&finding).filter(|_| is_at_risk);
@@ -49,6 +56,14 @@ pub(crate) async fn run(host: Arc<HostContext>) {
         }
         host.clock.sleep(INTERVAL).await;
     }
+}
+
+/// Returns the versions of the stored key and of the keys that it accepts, if a watch shows the key.
+fn watched_versions(key: &HostKey, store: &dyn SecretStore) -> Option<[WatchedVersion; 2]> {
+    let watch = store.cluster_watch()?;
+    let stored = watch.version(STATE_KEY)?;
+    let accepted = watch.version(&key.cached()?.accepted_name())?;
+    (stored != WatchedVersion::ABSENT).then_some([stored, accepted])
 }
 
 /// Compares the keys, and writes a missing one back. Never overwrites a key, because somebody may have replaced it on purpose.

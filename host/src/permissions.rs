@@ -223,7 +223,7 @@ impl Permissions {
 
     /// Grants the permissions for the cluster store, which keeps the host's records and secrets in Secrets of this namespace.
     pub fn grant_cluster_store(&mut self, namespace: &str) {
-        let verbs = ["create", "delete", "get", "list", "update"];
+        let verbs = ["create", "delete", "get", "list", "update", "watch"];
         self.grant(
             &Scope::Namespace(namespace.to_owned()),
             "",

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use configurator_core::fault::Fault;
 use configurator_core::layers::Write;
+use configurator_host::sinks::StoreWatch;
 use configurator_host::sinks::configstore::{
     Condition, ConfigStore, ConfigTransaction, Fence, TransactionOutcome,
 };
@@ -79,6 +80,10 @@ impl<I: Interceptor> ConfigStore for InterceptedStore<I> {
 
     fn is_in_cluster(&self) -> bool {
         self.inner.is_in_cluster()
+    }
+
+    fn cluster_watch(&self) -> Option<&StoreWatch> {
+        self.inner.cluster_watch()
     }
 
     async fn probe(&self) -> Result<(), Fault> {

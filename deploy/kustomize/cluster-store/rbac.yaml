@@ -77,6 +77,7 @@ rules:
   - get
   - list
   - update
+  - watch
 - apiGroups:
   - coordination.k8s.io
   resources:

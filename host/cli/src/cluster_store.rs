@@ -60,9 +60,11 @@ pub async fn prepare(client: &Client, namespace: &str) -> anyhow::Result<Access>
     needed.grant_cluster_store(namespace);
     let mut denied = Vec::new();
     for permission in needed.to_list() {
-        if !is_allowed(client, &permission)
-            .await
-            .context("cannot check the permissions for the cluster store")?
+        // Without `watch`, the host polls and names the missing rule.
+        if permission.verb != "watch"
+            && !is_allowed(client, &permission)
+                .await
+                .context("cannot check the permissions for the cluster store")?
         {
             denied.push(permission.verb);
         }

@@ -5,7 +5,10 @@
 
 mod chunks;
 mod head;
+mod listing;
+mod recent;
 mod requests;
+mod watch;
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -21,7 +24,9 @@ use kube::{Client, ResourceExt as _};
 use self::chunks::CHUNK_SIZE;
 pub(crate) use self::head::Head;
 use self::head::folder_labels;
+pub use self::listing::WatchedVersion;
 use self::requests::Requests;
+pub use self::watch::{StoreWatch, WatchFeed};
 
 /// The label that states what a Secret holds.
 const CLASS: &str = "configurator.dev/store";
@@ -34,6 +39,8 @@ pub(crate) const MAX_ATTEMPTS: usize = 100;
 pub(crate) struct Blobs {
     requests: Requests,
     class: Class,
+    /// No host runs this watch for markers, because the watch of secrets covers them.
+    pub(crate) watch: StoreWatch,
     /// True once this process has looked for chunks that a crash left behind.
     has_swept: AtomicBool,
 }
@@ -48,6 +55,19 @@ pub(crate) enum Class {
 }
 
 impl Class {
+    /// Returns the name of a blob's head. The Secrets that an administrator may need to find have readable names.
+    fn name_of(self, id: &str) -> String {
+        match (self, id) {
+            (Self::Marker, _) => format!("{NAME_PREFIX}{id}"),
+            (Self::Secret, "configurator.dev/state-key") => format!("{NAME_PREFIX}state-key"),
+            _ => format!(
+                "{NAME_PREFIX}{}-{}",
+                self.label(),
+                digest_of([id.as_bytes()])
+            ),
+        }
+    }
+
     const fn label(self) -> &'static str {
         match self {
             Self::Record => "record",
@@ -58,6 +78,7 @@ impl Class {
 }
 
 /// One version of a blob.
+#[derive(Clone)]
 pub(crate) struct Blob {
     pub(crate) head: Head,
     /// Empty if a writer has only [reserved](Blobs::reserve) the id.
@@ -71,23 +92,15 @@ impl Blobs {
             Class::Secret | Class::Marker => FaultKind::SecretstoreUnavailable,
         };
         Self {
+            watch: StoreWatch::new(client.clone(), namespace, class),
             requests: Requests::new(client, namespace, outage),
             class,
             has_swept: AtomicBool::new(false),
         }
     }
 
-    /// Returns the name of a blob's head. The Secrets that an administrator may need to find have readable names.
-    pub(crate) fn name_of(&self, id: &str) -> String {
-        match (self.class, id) {
-            (Class::Marker, _) => format!("{NAME_PREFIX}{id}"),
-            (Class::Secret, "configurator.dev/state-key") => format!("{NAME_PREFIX}state-key"),
-            (class, _) => format!(
-                "{NAME_PREFIX}{}-{}",
-                class.label(),
-                digest_of([id.as_bytes()])
-            ),
-        }
+    fn name_of(&self, id: &str) -> String {
+        self.class.name_of(id)
     }
 
     /// Returns the head of a blob, even if its content is damaged.
@@ -97,9 +110,10 @@ impl Blobs {
     }
 
     pub(crate) async fn read(&self, id: &str) -> Result<Option<Blob>, Fault> {
-        let mut incomplete = None;
+        let (name, mut incomplete) = (self.name_of(id), None);
         for _ in 0..MAX_ATTEMPTS {
-            let Some(secret) = self.requests.get(&self.name_of(id)).await? else {
+            let Some(secret) = self.requests.get(&name).await? else {
+                self.watch.remember(&name, None);
                 return Ok(None);
             };
             let version = secret.resource_version();
@@ -109,7 +123,10 @@ impl Blobs {
                 return Err(fault);
             }
             match self.assemble(id, secret).await? {
-                Some(blob) => return Ok(Some(blob)),
+                Some(blob) => {
+                    self.watch.remember(&name, Some(&blob));
+                    return Ok(Some(blob));
+                }
                 // A writer may have replaced the blob and removed its chunks.
                 None => incomplete = Some(version),
             }
@@ -118,7 +135,14 @@ impl Blobs {
     }
 
     /// Returns the blob with this head, or `None` if a chunk is missing.
-    async fn assemble(&self, id: &str, mut secret: Secret) -> Result<Option<Blob>, Fault> {
+    async fn assemble(&self, id: &str, secret: Secret) -> Result<Option<Blob>, Fault> {
+        let Blob { head, content } = self.parse(id, secret)?;
+        let content = chunks::append(&self.requests, &head, content).await?;
+        Ok(content.map(|content| Blob { head, content }))
+    }
+
+    /// Checks a head, and returns its blob without the chunks.
+    fn parse(&self, id: &str, mut secret: Secret) -> Result<Blob, Fault> {
         let content = take_content(&mut secret);
         let head = Head::new(secret.metadata);
         if secret.type_.as_deref() != Some(TYPE) || head.id() != id {
@@ -133,8 +157,7 @@ impl Blobs {
         if content.len() != head.size().min(CHUNK_SIZE) {
             return Err(self.damaged(id, "was changed by something other than a host"));
         }
-        let content = chunks::append(&self.requests, &head, content).await?;
-        Ok(content.map(|content| Blob { head, content }))
+        Ok(Blob { head, content })
     }
 
     /// Returns the heads of the blobs whose ids start with `prefix`.
@@ -178,7 +201,7 @@ impl Blobs {
             .requests
             .put(&secret_of(head.successor("", 0, ""), &[]))
             .await?;
-        Ok(written.map(Head::new))
+        Ok(written.map(|secret| Head::new(secret.metadata)))
     }
 
     /// Replaces the version `previous` of a blob, or creates the blob. Returns `false` if another writer came first.
@@ -202,14 +225,21 @@ impl Blobs {
         let generation = chunks::write(&self.requests, &previous, rest).await?;
         let head = secret_of(previous.successor(tag, content.len(), &generation), first);
         let written = self.requests.put(&head).await?;
-        let written_at = written.as_ref().and_then(chunks::changed_at);
+        let written_at = written
+            .as_ref()
+            .and_then(|secret| chunks::changed_at(&secret.metadata));
+        let is_written = written.is_some();
+        let whole = written.filter(|_| rest.is_empty());
+        let blob = whole.and_then(|secret| self.parse(id, secret).ok());
+        self.watch.remember(previous.name(), blob.as_ref());
         self.sweep(&previous, !rest.is_empty(), written_at).await;
-        Ok(written.is_some())
+        Ok(is_written)
     }
 
     /// Removes this version of a blob. Returns `false` if another writer came first.
     pub(crate) async fn remove(&self, head: &Head) -> Result<bool, Fault> {
         let is_removed = self.requests.delete(head.metadata()).await?;
+        self.watch.remember(head.name(), None);
         self.sweep(head, false, None).await;
         Ok(is_removed)
     }

@@ -29,6 +29,9 @@ use configurator_core::request::{ObjectRef, SinkName};
 use configurator_core::result::SinkResponse;
 use configurator_core::service_account::ServiceAccount;
 
+pub use self::blobs::StoreWatch;
+#[doc(hidden)]
+pub use self::blobs::{WatchFeed, WatchedVersion};
 use self::configstore::{Companion, Fence};
 use crate::response_budget::ResponseReservation;
 

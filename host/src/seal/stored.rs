@@ -52,7 +52,7 @@ impl StateKey {
     }
 
     /// The name depends on the key, so a restore never skips the list, and a new key starts without one.
-    fn accepted_name(&self) -> String {
+    pub(crate) fn accepted_name(&self) -> String {
         format!(
             "configurator.dev/accepted-keys/{}",
             digest_of([self.derive(b"accepted keys").as_slice()])

@@ -84,34 +84,37 @@ impl Sets {
         configurator: &Configurator,
         owner: &str,
     ) -> Result<StoredHistory, Fault> {
+        let mut stored = self.empty_history(configurator, owner);
+        let name = &stored.name;
+        let Some(secret) = self.stores.secrets.get(name).await? else {
+            return Ok(stored);
+        };
+        match open_history(self.key.get().await?, &stored.purpose, &secret) {
+            Some(history) => stored.history = history,
+            None => {
+                tracing::warn!(
+                    secret = name,
+                    "the history of a set is damaged; the host starts a new one"
+                );
+            }
+        }
+        stored.version = secret.version;
+        Ok(stored)
+    }
+
+    fn empty_history(&self, configurator: &Configurator, owner: &str) -> StoredHistory {
         let name = self.secret_name(configurator, owner);
         let moved = self
             .inventories
             .origins
             .get(owner)
             .and_then(|record| record.history);
-        let purpose = moved.unwrap_or_else(|| name.clone());
-        let Some(secret) = self.stores.secrets.get(&name).await? else {
-            return Ok(StoredHistory {
-                history: History::default(),
-                name,
-                purpose,
-                version: 0,
-            });
-        };
-        let history = open_history(self.key.get().await?, &purpose, &secret);
-        if history.is_none() {
-            tracing::warn!(
-                secret = name,
-                "the history of a set is damaged; the host starts a new one"
-            );
-        }
-        Ok(StoredHistory {
-            history: history.unwrap_or_default(),
+        StoredHistory {
+            history: History::default(),
+            purpose: moved.unwrap_or_else(|| name.clone()),
             name,
-            purpose,
-            version: secret.version,
-        })
+            version: 0,
+        }
     }
 
     fn secret_name(&self, configurator: &Configurator, owner: &str) -> String {
@@ -146,10 +149,12 @@ impl SetRun<'_> {
         let Some(options) = options else {
             return Ok(None);
         };
-        let mut stored = self
-            .sets
-            .history(configurator, &set.stored.owner.uid)
-            .await?;
+        let uid = &set.stored.owner.uid;
+        let mut stored = self.sets.empty_history(configurator, uid);
+        // The first revision creates the history. If one exists after all, the conflict repeats the attempt without `is_new`.
+        if !self.is_new || request.is_partial || !self.sets.stores.seems_absent(&stored.name) {
+            stored = self.sets.history(configurator, uid).await?;
+        }
         let requests = self
             .run
             .writes()

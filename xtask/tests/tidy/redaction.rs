@@ -31,6 +31,7 @@ fn only_the_listed_files_publish_without_a_redactor() {
             host/src/run/progress.rs
             host/src/run/turn/actions.rs
             host/src/shards/election.rs
+            host/src/store_watches.rs
             host/src/webhooks/conversions.rs
             host/src/worker/failures.rs
             host/src/worker/report.rs"#]],

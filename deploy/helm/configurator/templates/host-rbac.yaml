@@ -20,7 +20,7 @@
 - name: store
   namespace: {{ include "configurator.storeNamespace" . | quote }}
   rules:
-    - {apiGroups: [""], resources: [secrets], verbs: [create, delete, get, list, update]}
+    - {apiGroups: [""], resources: [secrets], verbs: [create, delete, get, list, update, watch]}
 - name: leases
   namespace: {{ (.Values.settings.sharding).namespace | default .Release.Namespace | quote }}
   rules:

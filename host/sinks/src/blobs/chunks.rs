@@ -82,8 +82,8 @@ pub(super) async fn write(
 
 /// Creates a chunk, and succeeds only when the server has shown it.
 async fn create(requests: &Requests, chunk: &Secret) -> Result<ObjectMeta, Fault> {
-    if let Some(metadata) = requests.put(chunk).await? {
-        return Ok(metadata);
+    if let Some(created) = requests.put(chunk).await? {
+        return Ok(created.metadata);
     }
     // The name is random, so only an earlier delivery of this request can have taken it.
     let name = chunk.name_any();

@@ -64,6 +64,14 @@ impl Head {
         annotation(&self.0, SIZE).parse().unwrap_or_default()
     }
 
+    /// Estimates the memory of this value, in bytes.
+    pub(super) fn memory_size(&self) -> usize {
+        let texts = self.0.labels.iter().chain(&self.0.annotations).flatten();
+        2048 + texts
+            .map(|(name, value)| name.len() + value.len())
+            .sum::<usize>()
+    }
+
     pub(crate) fn resource_version(&self) -> &str {
         self.0.resource_version.as_deref().unwrap_or_default()
     }

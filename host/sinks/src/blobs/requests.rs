@@ -78,7 +78,7 @@ impl Requests {
     }
 
     /// Replaces the version that a Secret names, or creates a Secret without a version. Returns `None` if another write came first.
-    pub(super) async fn put(&self, secret: &Secret) -> Result<Option<ObjectMeta>, Fault> {
+    pub(super) async fn put(&self, secret: &Secret) -> Result<Option<Secret>, Fault> {
         let (name, params) = (secret.name_any(), PostParams::default());
         let is_new = secret.metadata.resource_version.is_none();
         let request = async {
@@ -95,14 +95,19 @@ impl Requests {
                     {
                         resends += 1
                     }
+                    // Admission, such as a full quota, refuses a creation before the server checks the name.
+                    Err(kube::Error::Api(status))
+                        if is_new && matches!(status.code, 400 | 403 | 409 | 422) =>
+                    {
+                        let found = self.api.get_metadata(&name).await;
+                        return found.map(|_| None).or(Err(kube::Error::Api(status)));
+                    }
                     response => return response,
                 }
             }
         };
-        let written = self
-            .send(if is_new { "create" } else { "update" }, request.boxed())
-            .await?;
-        Ok(written.map(|secret| secret.metadata))
+        self.send(if is_new { "create" } else { "update" }, request.boxed())
+            .await
     }
 
     /// Deletes this version of a Secret. Returns `false` after a conflict.

@@ -11,6 +11,7 @@ use kube::{Api, Client, ResourceExt as _};
 use tokio::sync::OnceCell;
 
 use super::{Condition, ConfigStore, ConfigTransaction, Fence, TransactionOutcome};
+use crate::blobs::StoreWatch;
 
 /// The namespace whose uid identifies a cluster. Kubernetes creates it with the cluster and refuses to delete it.
 const IDENTITY_NAMESPACE: &str = "kube-system";
@@ -86,6 +87,10 @@ impl ConfigStore for ClaimedStore {
 
     fn is_in_cluster(&self) -> bool {
         self.store.is_in_cluster()
+    }
+
+    fn cluster_watch(&self) -> Option<&StoreWatch> {
+        self.store.cluster_watch()
     }
 
     async fn probe(&self) -> Result<(), Fault> {

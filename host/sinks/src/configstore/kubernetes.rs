@@ -19,7 +19,7 @@ use kube::Client;
 use self::layout::{Span, is_fence, reaches_handlers, record_of, span_of};
 use self::record::Record;
 use super::{Condition, ConfigStore, ConfigTransaction, Fence, TransactionOutcome, is_host_record};
-use crate::blobs::{Blobs, Class, MAX_ATTEMPTS};
+use crate::blobs::{Blobs, Class, MAX_ATTEMPTS, StoreWatch};
 
 /// The number of records that one call writes concurrently.
 const CONCURRENT_WRITES: usize = 8;
@@ -54,7 +54,7 @@ struct RecordWrites {
 
 impl KubernetesRecordStore {
     /// Creates a store in an existing namespace, without sending a request. The client needs `get`, `list`, `create`, `update` and `delete`
-    /// on its Secrets. No tenant may have access to the namespace.
+    /// on its Secrets, and `watch` saves most reads. No tenant may have access to the namespace.
     #[must_use]
     pub fn new(client: Client, namespace: &str, handlers: Arc<dyn ConfigStore>) -> Self {
         Self {
@@ -134,6 +134,16 @@ impl KubernetesRecordStore {
         conditions: &[Condition],
         fences: &[Fence],
     ) -> Result<bool, Fault> {
+        // Only a write confirms a guess. Every other outcome needs a read.
+        if let Some(record) = Record::guess(&self.blobs, id)
+            && all_hold(conditions, &record)
+            && record.is_changed_by(writes)
+        {
+            self.check_term(&record, fences).await?;
+            if record.commit(&self.blobs, id, writes, fences).await? {
+                return Ok(true);
+            }
+        }
         for _ in 0..MAX_ATTEMPTS {
             let record = Record::read(&self.blobs, id).await?;
             self.check_term(&record, fences).await?;
@@ -302,6 +312,10 @@ impl ConfigStore for KubernetesRecordStore {
 
     async fn claim(&self, cluster: &str) -> Result<(), Fault> {
         self.handlers.claim(cluster).await
+    }
+
+    fn cluster_watch(&self) -> Option<&StoreWatch> {
+        Some(&self.blobs.watch)
     }
 
     async fn probe(&self) -> Result<(), Fault> {

@@ -29,6 +29,7 @@ pub use self::kubernetes::KubernetesRecordStore;
 pub use self::transaction::{Companion, ConfigTransaction};
 use super::partitions::{NoPartitions, Partitions, partition};
 use super::{Scope, Sink, misrouted};
+use crate::blobs::StoreWatch;
 
 /// The key in which a [shared](ConfigStore::is_shared) store records the cluster that has claimed it.
 pub const OWNER_KEY: &str = "owner";
@@ -100,6 +101,11 @@ pub trait ConfigStore: Send + Sync + 'static {
         false
     }
 
+    /// Returns the watch of a store in the cluster. If a wrapper does not forward this method, the host polls the store.
+    fn cluster_watch(&self) -> Option<&StoreWatch> {
+        None
+    }
+
     /// Checks that the store is reachable.
     async fn probe(&self) -> Result<(), Fault>;
 }
@@ -146,6 +152,10 @@ impl ConfigStore for Arc<dyn ConfigStore> {
 
     fn is_in_cluster(&self) -> bool {
         (**self).is_in_cluster()
+    }
+
+    fn cluster_watch(&self) -> Option<&StoreWatch> {
+        (**self).cluster_watch()
     }
 
     async fn probe(&self) -> Result<(), Fault> {

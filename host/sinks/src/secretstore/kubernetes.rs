@@ -8,9 +8,10 @@ use async_trait::async_trait;
 use configurator_core::document::Document;
 use configurator_core::fault::Fault;
 use kube::Client;
+use serde_json::Value;
 
 use super::{STATE_KEY, Secret, SecretStore, version_conflict};
-use crate::blobs::{Blob, Blobs, Class, Head, MAX_ATTEMPTS};
+use crate::blobs::{Blob, Blobs, Class, Head, MAX_ATTEMPTS, StoreWatch, WatchedVersion};
 
 /// The marker with the highest version of any deleted secret. A new secret starts above it, so a deleted name leaves no object behind.
 const DELETED: &str = "highest-deleted-version";
@@ -25,7 +26,7 @@ pub struct KubernetesSecretStore {
 
 impl KubernetesSecretStore {
     /// Creates a store in an existing namespace, without sending a request. The client needs `get`, `list`, `create`, `update` and `delete`
-    /// on its Secrets. No tenant may have access to the namespace.
+    /// on its Secrets, and `watch` saves most reads. No tenant may have access to the namespace.
     #[must_use]
     pub fn new(client: Client, namespace: &str) -> Self {
         Self {
@@ -36,7 +37,15 @@ impl KubernetesSecretStore {
 
     /// Reads a secret. A head without a secret is a reserved name.
     async fn read(&self, name: &str) -> Result<(Option<Head>, Option<Secret>), Fault> {
-        let Some(Blob { head, content }) = self.secrets.read(name).await? else {
+        self.parse(name, self.secrets.read(name).await?)
+    }
+
+    fn parse(
+        &self,
+        name: &str,
+        blob: Option<Blob>,
+    ) -> Result<(Option<Head>, Option<Secret>), Fault> {
+        let Some(Blob { head, content }) = blob else {
             return Ok((None, None));
         };
         if content.is_empty() {
@@ -58,8 +67,16 @@ impl KubernetesSecretStore {
         new: Secret,
         keep: impl Fn(Option<Secret>) -> Result<Option<Secret>, Fault> + Send,
     ) -> Result<(Secret, bool), Fault> {
+        // Only a write confirms a guess. Every other outcome needs a read.
+        let guess = self.secrets.watch.guess(name);
+        let mut guess = guess
+            .and_then(|blob| self.parse(name, blob).ok())
+            .filter(|(_, stored)| matches!(keep(stored.clone()), Ok(None)));
         for _ in 0..MAX_ATTEMPTS {
-            let (mut head, stored) = self.read(name).await?;
+            let (mut head, stored) = match guess.take() {
+                Some(guess) => guess,
+                None => self.read(name).await?,
+            };
             let used = stored.as_ref().map(|stored| stored.version);
             let kept = keep(stored)?;
             if let Some(kept) = kept {
@@ -72,7 +89,10 @@ impl KubernetesSecretStore {
             let Some(head) = head else { continue };
             let used = match used {
                 Some(used) => used,
-                None => self.marker(DELETED).await?.1,
+                None => match self.secrets.watch.marker_after(DELETED, &head).await {
+                    Some(deleted) => deleted,
+                    None => self.marker(DELETED).await?.1,
+                },
             };
             let version = new.version.max(used.saturating_add(1));
             if self
@@ -119,6 +139,23 @@ impl KubernetesSecretStore {
             }
         }
         Err(self.markers.contended(id))
+    }
+}
+
+#[doc(hidden)]
+impl StoreWatch {
+    /// Returns the version of the Secret in which the store has just read or written this secret.
+    pub fn version_of_secret(
+        &self,
+        name: &str,
+        version: u64,
+        value: &Value,
+    ) -> Option<WatchedVersion> {
+        self.recent_version(name, |blob| {
+            blob.head.tag() == version.to_string()
+                && serde_json::from_slice::<Value>(&blob.content)
+                    .is_ok_and(|stored| stored == *value)
+        })
     }
 }
 
@@ -226,6 +263,10 @@ impl SecretStore for KubernetesSecretStore {
 
     fn is_in_cluster(&self) -> bool {
         true
+    }
+
+    fn cluster_watch(&self) -> Option<&StoreWatch> {
+        Some(&self.secrets.watch)
     }
 
     async fn probe(&self) -> Result<(), Fault> {

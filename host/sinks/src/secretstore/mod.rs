@@ -27,6 +27,7 @@ pub use self::kubernetes::KubernetesSecretStore;
 pub use self::sealing_key::{KeyError, SealingKey};
 use super::partitions::{NoPartitions, Partitions, partition};
 use super::{Scope, Sink, misrouted};
+use crate::blobs::StoreWatch;
 use crate::random::random;
 
 /// The timeout for one attempt, if the request sets none.
@@ -143,6 +144,11 @@ pub trait SecretStore: Send + Sync + 'static {
         false
     }
 
+    /// Returns the watch of a store in the cluster. If a wrapper does not forward this method, the host polls the store.
+    fn cluster_watch(&self) -> Option<&StoreWatch> {
+        None
+    }
+
     /// Checks that the store is reachable.
     async fn probe(&self) -> Result<(), Fault>;
 }
@@ -205,6 +211,10 @@ impl SecretStore for Arc<dyn SecretStore> {
 
     fn is_in_cluster(&self) -> bool {
         (**self).is_in_cluster()
+    }
+
+    fn cluster_watch(&self) -> Option<&StoreWatch> {
+        (**self).cluster_watch()
     }
 
     async fn probe(&self) -> Result<(), Fault> {

@@ -33,11 +33,24 @@ impl MemberActions<'_> {
         prepared: &PreparedAction,
     ) -> Result<ActionOutcome, Fault> {
         let fences = Permit::fences_of(self.permit);
-        let Some(mut stored) = self.stores.mark(&prepared.key, fences).await? else {
+        let Some(mut stored) = self.stores.locate_mark(&prepared.key).await? else {
             return without_partition(prepared);
         };
+        self.stores.last_reads.forget(&stored);
+        let skips_reads = self.can_create_unread(prepared, &stored);
+        if !skips_reads {
+            self.stores
+                .read_mark(&prepared.key, &mut stored, fences)
+                .await?;
+        }
         let outcome = match &prepared.step {
             PreparedStep::Observe => Ok(None),
+            PreparedStep::Create(_)
+                if !skips_reads
+                    && (stored.get().is_some() || self.value(&prepared.key).await?.is_some()) =>
+            {
+                Ok(None)
+            }
             PreparedStep::Create(entry) => self.create(prepared, entry, &mut stored).await,
             PreparedStep::Update { uid, .. } | PreparedStep::Delete { uid, .. }
                 if stored.get().map_or("", |mark| &mark.nonce) != uid =>
@@ -74,14 +87,27 @@ impl MemberActions<'_> {
             Ok(None) => {}
             // Another writer has changed the member meanwhile.
             Err(fault) if fault.kind == FaultKind::ResourceConflict => {
-                match self.stores.mark(&prepared.key, fences).await? {
-                    Some(found) => stored = found,
-                    None => return without_partition(prepared),
-                }
+                self.stores
+                    .read_mark(&prepared.key, &mut stored, fences)
+                    .await?;
             }
             Err(fault) => return Err(fault),
         }
         self.observe_in_store(prepared, stored).await
+    }
+
+    /// Returns whether an action may create a secret without reading it and its mark first. Both writes are conditional. If the name is
+    /// taken, the host must withdraw its mark even after a crash. That needs an unconfirmed member, and a value that no other secret has.
+    fn can_create_unread(self, prepared: &PreparedAction, stored: &StoredMark) -> bool {
+        let PreparedStep::Create(entry) = &prepared.step else {
+            return false;
+        };
+        let content = entry.declared().map(|declared| &declared.content);
+        matches!(content, Some(Content::Secret(secret)) if secret.value.is_none())
+            && prepared.unconfirmed.is_some()
+            && self
+                .stores
+                .seems_absent(&stored.partition.secret(prepared.key.name()))
     }
 
     /// Reads a member whose mark the caller has already read.
@@ -114,7 +140,7 @@ impl MemberActions<'_> {
         Ok(document.map(|document| document.to_value()))
     }
 
-    /// Creates a member. Returns `None` if it already exists.
+    /// Creates a member. Fails with a conflict if it already exists.
     async fn create(
         self,
         prepared: &PreparedAction,
@@ -122,9 +148,6 @@ impl MemberActions<'_> {
         stored: &mut StoredMark,
     ) -> Result<Option<ActionOutcome>, Fault> {
         let key = &prepared.key;
-        if stored.get().is_some() || self.value(key).await?.is_some() {
-            return Ok(None);
-        }
         let written = self.write_member(key, entry, stored, None).await?;
         self.written_outcome(key, stored, written.value)
             .await

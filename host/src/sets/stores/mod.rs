@@ -5,6 +5,7 @@
 //! before the secret, and deletes the mark after the secret. Any write to a name that has a mark therefore changes a member.
 
 mod actions;
+mod last_reads;
 mod moved;
 mod poll;
 mod requests;
@@ -23,6 +24,7 @@ pub(crate) use self::moved::moved_mark;
 pub(crate) use self::poll::poll;
 pub(super) use self::requests::StoreRequests;
 use crate::seal::HostKey;
+use crate::sinks::WatchedVersion;
 use crate::sinks::configstore::{Condition, ConfigStore, ConfigTransaction, Fence};
 use crate::sinks::partitions::Partitions;
 use crate::sinks::secretstore::{SecretGenerator, SecretStore};
@@ -38,6 +40,7 @@ pub(crate) struct Stores {
     pub(crate) namespace: String,
     /// The Configurator's own partition.
     pub(crate) partition: Partition,
+    pub(crate) last_reads: last_reads::LastReads,
 }
 
 /// The mark of a member, as the host last read or wrote it.
@@ -105,27 +108,39 @@ async fn config_value(
 impl Stores {
     /// Reads a member to detect external changes. The handler does not see the result.
     async fn poll(&self, key: &MemberKey) -> Result<Option<Value>, Fault> {
-        let Some(mark) = self.mark(key, &[]).await? else {
+        let Some(mut mark) = self.locate_mark(key).await? else {
             return Ok(None);
         };
+        if let Some(object) = self.last_read(key.name(), &mark).await? {
+            return Ok(Some(object));
+        }
+        self.read_mark(key, &mut mark, &[]).await?;
         let value = match key {
             MemberKey::Config { key, .. } => {
                 config_value(&*self.config, &mark.partition, key).await?
             }
-            MemberKey::Secret { name, .. } => {
-                let secret = self.secrets.get(&mark.partition.secret(name)).await?;
-                secret.map(|secret| {
-                    json!({"name": name, "version": secret.version, "value": secret.value})
-                })
-            }
+            MemberKey::Secret { name, .. } => self.secret_value(name, &mark).await?,
             MemberKey::Kubernetes { .. } => None,
         };
         self.object(key, &mark, value).await
     }
 
-    /// Reads the mark of a member. Returns `None` if the namespace of the member's partition does not exist, in which case the member does
-    /// not exist either. Stamps the mark with `fences` first.
-    async fn mark(&self, key: &MemberKey, fences: &[Fence]) -> Result<Option<StoredMark>, Fault> {
+    /// Reads a secret, in the format of the store's response.
+    async fn secret_value(&self, name: &str, mark: &StoredMark) -> Result<Option<Value>, Fault> {
+        let secret = self.secrets.get(&mark.partition.secret(name)).await?;
+        Ok(secret
+            .map(|secret| json!({"name": name, "version": secret.version, "value": secret.value})))
+    }
+
+    /// Returns whether a watch shows no secret with this stored name. The watch may lag, so a conditional write must follow.
+    pub(super) fn seems_absent(&self, name: &str) -> bool {
+        let watch = self.secrets.cluster_watch();
+        watch.is_some_and(|watch| watch.version(name) == Some(WatchedVersion::ABSENT))
+    }
+
+    /// Returns the mark of a member as absent, without reading it. Returns `None` if the namespace of the member's partition does not exist,
+    /// in which case the member does not exist either.
+    async fn locate_mark(&self, key: &MemberKey) -> Result<Option<StoredMark>, Fault> {
         let (Some(partition), Some(mark_key)) = (key.partition(), store_mark::key_of(key)) else {
             return Ok(None);
         };
@@ -136,21 +151,31 @@ impl Stores {
                 None => return Ok(None),
             },
         };
-        let mark_key = format!("{}{mark_key}", partition.prefix());
-        self.config.stamp(&mark_key, fences).await?;
-        let stored = self.config.get(&mark_key).await?;
-        let mark = stored.map(|text| {
+        Ok(Some(StoredMark {
+            mark: None,
+            key: format!("{}{mark_key}", partition.prefix()),
+            partition,
+        }))
+    }
+
+    /// Reads the mark of a member, after stamping it with `fences`.
+    async fn read_mark(
+        &self,
+        key: &MemberKey,
+        stored: &mut StoredMark,
+        fences: &[Fence],
+    ) -> Result<(), Fault> {
+        let mark_key = &stored.key;
+        self.config.stamp(mark_key, fences).await?;
+        let mark = self.config.get(mark_key).await?.map(|text| {
             let mark: StoreMark = serde_json::from_str(&text).map_err(|error| {
                 let message = format!("the mark of {key} in the config store cannot be read: {error}; delete the key {mark_key} if no set owns the member");
                 Fault::new(FaultKind::ResourceGeneric, message)
             })?;
             Ok((mark, text))
         });
-        Ok(Some(StoredMark {
-            mark: mark.transpose()?,
-            key: mark_key,
-            partition,
-        }))
+        stored.mark = mark.transpose()?;
+        Ok(())
     }
 
     /// Returns a member in the form of an object, or `None` if it does not exist. `value` is the store's response.
@@ -160,6 +185,7 @@ impl Stores {
         stored: &StoredMark,
         value: Option<Value>,
     ) -> Result<Option<Value>, Fault> {
+        self.last_reads.forget(stored);
         let mark = stored.get();
         if mark.is_none() && value.is_none() {
             return Ok(None);
@@ -169,15 +195,19 @@ impl Stores {
             (None, _) => true,
             (Some(_), None) => false,
         };
-        let mut fields = match value {
-            Some(Value::Object(fields)) => fields,
+        let mut fields = match &value {
+            Some(Value::Object(fields)) => fields.clone(),
             _ => Map::new(),
         };
         // Expressions never see the value of a secret.
         if let MemberKey::Secret { .. } = key {
             fields.remove("value");
         }
-        Ok(Some(store_mark::object_of(mark, fields, is_changed)))
+        let object = store_mark::object_of(mark, fields, is_changed);
+        if let MemberKey::Secret { name, .. } = key {
+            self.keep_read(name, stored, value.as_ref(), &object);
+        }
+        Ok(Some(object))
     }
 
     /// Returns the keyed digest of a member's value, given the store's response.

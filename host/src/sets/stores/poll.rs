@@ -1,4 +1,4 @@
-//! Reads members in the stores periodically, because no watch reports their changes.
+//! Checks members in the stores periodically. A check sends no request while the watch of the cluster store shows no change.
 //!
 //! A *set* consists of the objects, keys and secrets (its *members*) that should exist for one watched object (its *owner*).
 
@@ -32,6 +32,7 @@ pub(crate) fn poll(
             let is_due = clock.now() >= due;
             let members = sets.members_to_poll(is_due);
             let next = if is_due {
+                sets.stores.last_reads.expire();
                 clock.now().after(interval)
             } else {
                 due

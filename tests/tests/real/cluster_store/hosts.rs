@@ -12,6 +12,7 @@ use configurator_host::call_mode::CallMode;
 use configurator_host::clock::VirtualClock;
 use configurator_host::resource::ClusterConfigurator;
 use configurator_host::shards::Sharding;
+use configurator_host::sinks::secretstore::SecretStore;
 use configurator_host::sinks::{Scope, Sink};
 use configurator_tests::configurator::scripted;
 use configurator_tests::guests::workspace;
@@ -26,12 +27,12 @@ use tokio::sync::watch;
 use super::wire::Wire;
 
 /// An API with the Configurator `things`. Its hosts share no memory.
-struct Site {
-    servers: Servers,
-    wire: Wire,
+pub struct Site {
+    pub servers: Servers,
+    pub wire: Wire,
     clock: VirtualClock,
     endpoint: Endpoint,
-    things: Machine,
+    pub things: Machine,
 }
 
 /// Records the idempotency key of each HTTP request.
@@ -53,7 +54,7 @@ impl Sink for Endpoint {
 
 impl Site {
     /// Declares a chain that applies a ConfigMap, and merges `spec` into it.
-    async fn open(spec: &Value) -> Result<Self> {
+    pub async fn open(spec: &Value) -> Result<Self> {
         let servers = StoreLocation::default().open().await?;
         let client = servers.cluster.client.clone();
         let mut things = scripted(
@@ -75,10 +76,14 @@ impl Site {
     }
 
     /// Starts a host, and waits until it has taken over.
-    async fn start(&self) -> Result<World> {
+    pub async fn start(&self) -> Result<World> {
+        self.start_with(Arc::new(self.wire.secrets())).await
+    }
+
+    pub async fn start_with(&self, secrets: Arc<dyn SecretStore>) -> Result<World> {
         let servers = Servers {
             config: Arc::new(self.wire.records()),
-            secrets: Arc::new(self.wire.secrets()),
+            secrets,
             ..self.servers.clone()
         };
         let sharding = Sharding {
@@ -103,12 +108,12 @@ impl Site {
         Ok(world)
     }
 
-    async fn apply(&self, name: &str, version: u32) -> Result<()> {
+    pub async fn apply(&self, name: &str, version: u32) -> Result<()> {
         let thing = json!({"apiVersion": "example.org/v1", "kind": "Thing", "metadata": {"name": name, "namespace": "default"}, "spec": {"version": version}});
         apply(&self.wire.direct, &thing).await
     }
 
-    async fn delete(&self, name: &str) -> Result<()> {
+    pub async fn delete(&self, name: &str) -> Result<()> {
         self.things
             .api
             .delete(name, &DeleteParams::default())
@@ -133,7 +138,7 @@ impl Site {
 }
 
 /// Lets the host finish its work, and checks that nothing has failed. Virtual time advances only while the host is idle.
-async fn settle(world: &World) -> Result<()> {
+pub async fn settle(world: &World) -> Result<()> {
     tokio::time::sleep(Duration::from_secs(4)).await;
     for (name, status) in [("Ready", "True"), ("Degraded", "False")] {
         let found = condition(world, name).await?;
@@ -191,6 +196,12 @@ fn with_secret() -> Value {
     spec
 }
 
+pub fn with_secret_and_undo() -> Value {
+    let mut spec = with_secret();
+    spec["sets"] = json!({"undo": {"keep": 2}});
+    spec
+}
+
 fn with_flow(location: &str, serial: &[Value]) -> Value {
     json!({"chain": null, "machine": {
         "state": {"in": location},
@@ -241,6 +252,7 @@ async fn each_object_costs_the_published_requests() -> Result<()> {
         ("a set", with_set(&json!({}))),
         ("a set with undo", with_set(&json!({"undo": {"keep": 2}}))),
         ("a set with one generated secret", with_secret()),
+        ("a set with both", with_secret_and_undo()),
         (
             "a flow of three steps, state in the status",
             with_flow("Status", &three_steps),

@@ -6,4 +6,5 @@ mod hosts;
 mod isolation;
 mod secrets;
 mod terms;
+mod watches;
 mod wire;

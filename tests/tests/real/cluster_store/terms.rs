@@ -16,7 +16,7 @@ use crate::sink_conformance::fixture::{Stores, basic, on_all_stores, transaction
 const KEY: &str = "revisions/c/uid";
 
 /// Takes over a shard whose Lease has had this number of transitions.
-async fn take_over(
+pub async fn take_over(
     store: &dyn ConfigStore,
     shard: &str,
     holder: &str,

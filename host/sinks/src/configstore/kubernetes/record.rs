@@ -6,7 +6,7 @@ use configurator_core::fault::Fault;
 use configurator_core::layers::Write;
 use serde_json::json;
 
-use crate::blobs::{Blob, Blobs, Head};
+use crate::blobs::{Blob, Blobs, Head, StoreWatch, WatchedVersion};
 use crate::configstore::Fence;
 
 /// One version of a record. The default is a record that does not exist.
@@ -21,6 +21,14 @@ impl Record {
         match blobs.read(id).await? {
             Some(blob) => Self::parse(blobs, blob),
             None => Ok(Self::default()),
+        }
+    }
+
+    /// Returns the [likely](StoreWatch::guess) version of a record, without a request.
+    pub(super) fn guess(blobs: &Blobs, id: &str) -> Option<Self> {
+        match blobs.watch.guess(id)? {
+            Some(blob) => Self::parse(blobs, blob).ok(),
+            None => Some(Self::default()),
         }
     }
 
@@ -71,6 +79,10 @@ impl Record {
             .await
     }
 
+    pub(super) fn is_changed_by(&self, writes: &[Write]) -> bool {
+        self.entries_after(writes) != self.entries
+    }
+
     fn entries_after(&self, writes: &[Write]) -> BTreeMap<String, String> {
         let mut entries = self.entries.clone();
         for write in writes {
@@ -81,6 +93,16 @@ impl Record {
             }
         }
         entries
+    }
+}
+
+#[doc(hidden)]
+impl StoreWatch {
+    /// Returns the version in which the store has just read or written this value. The key must have a record of its own.
+    pub fn version_of_record(&self, key: &str, value: &str) -> Option<WatchedVersion> {
+        self.recent_version(key, |blob| {
+            blob.content == json!({key: value}).to_string().as_bytes()
+        })
     }
 }
 

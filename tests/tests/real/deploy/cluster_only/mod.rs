@@ -2,6 +2,7 @@
 
 mod endpoint;
 mod laptop;
+mod requests;
 mod restore;
 mod scene;
 
