@@ -123,8 +123,7 @@ impl Objects {
         };
         for part in 0..parts {
             let range = text.len() * part / parts..text.len() * (part + 1) / parts;
-            let mut template =
-                json!({"apiVersion": "v1", "kind": "ConfigMap", "data": {"text": text[range]}});
+            let mut template = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name(part)}, "data": {"text": text[range]}});
             if part + 1 < parts {
                 template["data"]["template"] = name(part + 1).into();
             }
