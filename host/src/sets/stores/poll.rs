@@ -5,6 +5,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use configurator_core::fault::FaultKind;
 use configurator_core::request::ObjectRef;
 use futures::{Stream, StreamExt as _, stream};
 
@@ -62,6 +63,8 @@ async fn poll_member(sets: &Sets, clock: &SharedClock, member: PolledMember) -> 
     let observation = match sets.stores.poll(&key).await {
         Ok(Some(object)) => MemberObservation::Object(Box::new(object)),
         Ok(None) => MemberObservation::Unselected,
+        // The member or its mark is damaged. The owner's run reads it again, and reports that.
+        Err(fault) if fault.kind == FaultKind::ResourceGeneric => MemberObservation::Unselected,
         Err(fault) => {
             let error = fault.message;
             tracing::warn!(member = %key, error, "a member of a set cannot be read; the host retries");

@@ -123,6 +123,28 @@ on_both!(
 );
 
 on_both!(
+    a_damaged_member_fails_its_idle_owner,
+    async |scene: Scene| {
+        scene.with_stores().await?;
+        scene
+            .apply_until_ready(json!([secret(&scene, "password")]))
+            .await?;
+        let generated = scene.secret("password").await?;
+        let mark = format!("members/secret/{}-password", scene.name);
+        scene
+            .world
+            .config
+            .write(vec![Write::Put(mark, "damaged".to_owned())], &[])
+            .await?;
+        let failure = scene.failure("web").await?;
+        assert!(failure.contains("cannot be read"), "{failure}");
+        scene.until_state("web", "Failed").await?;
+        assert_eq!(scene.secret("password").await?, generated);
+        scene.world.stop().await
+    }
+);
+
+on_both!(
     a_generated_secret_is_stable_across_a_restart,
     async |scene: Scene| {
         scene.with_stores().await?;
