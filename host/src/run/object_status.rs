@@ -1,6 +1,7 @@
 //! Writes the status of a watched object: the fields that handlers return, and the conditions of `spec.statusConditions`.
 
 mod conditions;
+mod conflicts;
 
 use configurator_core::configurator::Configurator;
 use configurator_core::desired::managed_fields;
@@ -164,7 +165,7 @@ impl RunContext {
         let mut written = objects::apply_status(&api, &key.name, &params, &body).await;
         let race = |error: &kube::Error| Race::of(error, &self.resource.plural);
         if let Err(error @ kube::Error::Api(refusal)) = &written
-            && (may_force(refusal)
+            && (conflicts::may_force(refusal, &self.host_client).await
                 || race(error) == Some(Race::Changed) && self.lacks_status(member).await)
         {
             self.writes.fields.record_forced(key);
@@ -275,19 +276,6 @@ impl<'a> StatusUpdate<'a> {
         }
         (status != before).then_some(status)
     }
-}
-
-/// Returns whether a refusal is a conflict that the host may win. Two Configurators would take a field from each other forever.
-fn may_force(refusal: &kube::core::Status) -> bool {
-    let causes = refusal.details.iter().flat_map(|details| &details.causes);
-    let mut conflicts = causes
-        .filter(|cause| cause.reason == "FieldManagerConflict")
-        .peekable();
-    // A cause names the other manager only in its message, in quotes.
-    conflicts.peek().is_some()
-        && !conflicts
-            .filter_map(|cause| cause.message.split('"').nth(1))
-            .any(field_manager::is_configurator_manager)
 }
 
 /// Merges `patch` into `base`. Merges objects recursively, and replaces all other values.

@@ -14,6 +14,7 @@ mod response_memory;
 mod secure_random;
 mod selection;
 mod shutdown;
+mod status_managers;
 mod straight_line;
 mod throttling;
 mod typed_status;
