@@ -42,7 +42,7 @@ fn only_the_listed_files_publish_without_a_redactor() {
 #[test]
 fn logs_and_spans_of_runs_show_only_the_listed_values_without_a_redactor() {
     let [in_run, call, literal, capture, safe] = [
-        r"^host/src/(cache|call_report|declarative|dry_run|endpoints|executor|idempotency|own_writes|preview|run|sets|webhooks/handlers)\b",
+        r"^host/src/(cache|call_report|declarative|dry_run|endpoints|executor|idempotency|open_call|own_writes|preview|run|sets|webhooks/handlers)\b",
         r"(?s)(?:\b(?:trace|debug|info|warn|error|event|\w*span)!|(?:span|current\(\))\.record)\((.*?)\)(?:;|,?\n\s*\})",
         r#""(?:[^"\\]|\\.)*""#,
         r"\{\w[^}]*\}",
@@ -78,8 +78,9 @@ fn logs_and_spans_of_runs_show_only_the_listed_values_without_a_redactor() {
             executor.rs: fault.kind.name() sink=sink.name()
             idempotency.rs: %fault
             idempotency/run_keys.rs: %fault
+            open_call.rs: outcome
             run/driver.rs: cause=%self.run.cause() failures=run.failures() objects=members.len() objects=run.members().len() outcome size
-            run/driver/calls.rs: handler=call.handler outcome_of(&result) phase=call.input.context.phase
+            run/driver/calls.rs: handler=call.handler phase=call.input.context.phase
             run/marking.rs: {message}
             run/turn/entries.rs: %error expression=text phase=phase.name
             run/turn/storing.rs: %fault
