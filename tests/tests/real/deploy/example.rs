@@ -126,14 +126,19 @@ impl Installed {
         );
     }
 
-    /// Returns the host's requests since the last call. Omits watches, and those for the Configurator's own status and permissions.
+    /// Returns the host's requests since the last call. Omits watches, heartbeats, and those for the Configurator's own status and permissions.
     pub fn requests(&mut self) -> Vec<String> {
         let new = self
             .account
             .audited_requests(&self.cluster)
             .split_off(self.counted);
         self.counted += new.len();
-        let omitted = ["watch ", "configurators", "authorization.k8s.io"];
+        let omitted = [
+            "watch ",
+            "configurators",
+            "authorization.k8s.io",
+            " leases ",
+        ];
         let requests = new.into_iter().map(|(_, request)| request);
         requests
             .filter(|request| !omitted.iter().any(|part| request.contains(part)))
