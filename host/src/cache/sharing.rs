@@ -172,7 +172,9 @@ impl Cache {
             && !scope.metadata_only
             && configurator.cache.is_enabled()
             // The worker already lists and watches all namespaces, so the roles allow it.
-&& watch.namespaces.is_empty() && watch.namespace_selector.is_empty() && watch.exclude_namespaces.is_empty()
+            && watch.namespaces.is_empty()
+            && watch.namespace_selector.is_empty()
+            && watch.exclude_namespaces.is_empty()
             && watch.field_selector.is_empty()
             && (&watch.group, &watch.version, &watch.kind) == (&resource.group, &resource.version, &resource.kind)
             // One watch less is no reason to keep further Secrets in memory.
