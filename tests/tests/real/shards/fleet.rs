@@ -7,6 +7,7 @@ use std::sync::Arc;
 use anyhow::{Context as _, Result};
 use bytes::Bytes;
 use configurator_apiserver::{ApiServer, ApiServerOptions};
+use configurator_core::ring::assign;
 use configurator_core::time::Timestamp;
 use configurator_host::call_mode::CallMode;
 use configurator_host::clock::VirtualClock;
@@ -329,22 +330,41 @@ impl Fleet {
         until(description, async || Ok(predicate())).await
     }
 
-    /// Waits until the shards are evenly distributed among the hosts of each group.
+    /// Waits until each shard is with the host that it is assigned to. Even numbers are not enough: a hand-over may still be due.
     pub async fn until_balanced(&self) -> Result<()> {
-        let all = usize::from(self.shards);
-        let mut groups: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
-        for (name, member) in &self.hosts {
-            groups.entry(&member.group).or_default().push(name);
-        }
-        self.until("the shards are balanced", || {
-            groups.values().all(|hosts| {
-                let max_load = all.div_ceil(hosts.len());
-                let loads = hosts.iter().map(|name| self.shards_of(name));
-                let loads: Vec<usize> = loads.collect();
-                loads.iter().sum::<usize>() == all && loads.iter().all(|load| *load <= max_load)
-            })
+        let leases: Api<Lease> = Api::default_namespaced(self.client());
+        until("the shards are balanced", async || {
+            let leases = leases.list(&ListParams::default()).await?.into_iter();
+            let holders: BTreeMap<String, String> = leases
+                .filter_map(|lease| Some((lease.name_any(), lease.spec?.holder_identity?)))
+                .collect();
+            Ok(self
+                .hosts
+                .keys()
+                .all(|name| self.has_its_shards(name, &holders)))
         })
         .await
+    }
+
+    /// Returns whether a host has joined a group without dead hosts, and works in exactly its shards. `holders` has each Lease's holder.
+    fn has_its_shards(&self, name: &str, holders: &BTreeMap<String, String>) -> bool {
+        let group = &self.hosts[name].group;
+        let members: BTreeSet<&str> = holders
+            .keys()
+            .filter_map(|lease| lease.strip_prefix(&format!("{group}-host-")))
+            .collect();
+        let is_own = |identity: &str| identity.starts_with(&format!("{name}-"));
+        let assigned = assign(&members, self.shards).into_iter().enumerate();
+        let own = Vec::from_iter(assigned.filter(|(_, member)| is_own(member)));
+        let hosts = self.hosts.values().filter(|host| host.group == *group);
+        members.len() == hosts.count()
+            && members.iter().any(|member| is_own(member))
+            && self.shards_of(name) == own.len()
+            && own.iter().all(|(shard, member)| {
+                holders
+                    .get(&format!("{group}-shard-{shard}"))
+                    .is_some_and(|holder| holder == member)
+            })
     }
 
     /// Waits until the other hosts have taken over the shards of a host.
