@@ -1,5 +1,7 @@
 //! Builds a JavaScript or TypeScript module from an npm package.
 
+mod sources;
+
 use std::collections::HashMap;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -8,6 +10,7 @@ use std::process::Command;
 use serde::Deserialize;
 use wasmparser::{Parser, Payload};
 
+pub(crate) use self::sources::sources;
 use crate::component::{self, Imports};
 use crate::error::BuildError;
 use crate::language::Language;
@@ -37,51 +40,92 @@ struct Manifest {
     dependencies: HashMap<String, String>,
 }
 
-pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, BuildError> {
-    let folder = context.folder.to_owned();
-    let path = folder.join("package.json");
-    let text = configurator_files::read_text(&path).map_err(BuildError::file("read", &path))?;
-    let manifest: Manifest =
-        serde_json::from_str(&text).map_err(|error| BuildError::manifest(&path, error))?;
-    let is_named = manifest.main.is_some();
-    let main = main_of(&folder, manifest.main)?;
-    let ignored = main.with_extension("js");
-    if !is_named && ignored != main && ignored.is_file() {
-        context.report_line(
+/// An npm package, and the tools that bundle it.
+struct Project {
+    manifest: Manifest,
+    main: PathBuf,
+    node: PathBuf,
+    /// The version of Node.js.
+    compiler: String,
+    modules: PathBuf,
+}
+
+impl Project {
+    fn find(context: &mut BuildContext<'_>) -> Result<Self, BuildError> {
+        let folder = context.folder.to_owned();
+        let path = folder.join("package.json");
+        let text = configurator_files::read_text(&path).map_err(BuildError::file("read", &path))?;
+        let manifest: Manifest =
+            serde_json::from_str(&text).map_err(|error| BuildError::manifest(&path, error))?;
+        let is_named = manifest.main.is_some();
+        let main = main_of(&folder, manifest.main.clone())?;
+        let ignored = main.with_extension("js");
+        if !is_named && ignored != main && ignored.is_file() {
+            context.report_line(
             "warning: the build uses index.ts and ignores index.js: remove one, or set `main` in package.json",
         );
+        }
+        let node = tool::require(
+            Language::JavaScript,
+            "Node.js",
+            &["node".into()],
+            INSTALL_NODE,
+        )?;
+        let compiler = stdout_of(&node, &["--version"], &folder).unwrap_or_default();
+        if is_older(&compiler, OLDEST_NODE) {
+            return Err(BuildError::MissingTool {
+                language: Language::JavaScript,
+                subject: format!("Node.js {OLDEST_NODE} or newer"),
+                reason: format!("{} is {compiler}", node.display()),
+                install: INSTALL_NODE.to_owned(),
+            });
+        }
+        let modules = node_modules(&folder, context.tools.node_modules.as_deref())?;
+        Ok(Self {
+            manifest,
+            main,
+            node,
+            compiler,
+            modules,
+        })
     }
-    let node = tool::require(
-        Language::JavaScript,
-        "Node.js",
-        &["node".into()],
-        INSTALL_NODE,
-    )?;
-    let compiler = stdout_of(&node, &["--version"], &folder).unwrap_or_default();
-    if is_older(&compiler, OLDEST_NODE) {
-        return Err(BuildError::MissingTool {
-            language: Language::JavaScript,
-            subject: format!("Node.js {OLDEST_NODE} or newer"),
-            reason: format!("{} is {compiler}", node.display()),
-            install: INSTALL_NODE.to_owned(),
-        });
+
+    /// Runs the script for one of its goals.
+    fn run_script(
+        &self,
+        context: &mut BuildContext<'_>,
+        goal: &str,
+        output: &Path,
+    ) -> Result<(), BuildError> {
+        let wit = context.contract()?;
+        context.write("wit/deps/random.wit", getrandom::WIT.as_bytes())?;
+        let mut command = Command::new(&self.node);
+        command
+            .arg(write_script(&self.modules)?)
+            .args([context.folder, &self.main, &wit, context.work, output])
+            .arg(goal)
+            .current_dir(context.folder);
+        if context.is_interpreter {
+            // Its parser is installed with the tools.
+            command.env("NODE_PATH", &self.modules);
+        }
+        context.run(&mut command).map(drop)
     }
-    let modules = node_modules(&folder, context.tools.node_modules.as_deref())?;
-    context.step(&format!("node {compiler}"));
-    let wit = context.contract()?;
-    context.write("wit/deps/random.wit", getrandom::WIT.as_bytes())?;
-    let script = write_script(&modules)?;
+}
+
+pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, BuildError> {
+    let project = Project::find(context)?;
+    context.step(&format!("node {}", project.compiler));
+    let goal = if context.is_interpreter {
+        "interpreter"
+    } else {
+        "module"
+    };
     let output = context.work.join("module.wasm");
-    let mut command = Command::new(node);
-    command
-        .arg(script)
-        .arg(&folder)
-        .arg(main)
-        .arg(&wit)
-        .arg(context.work)
-        .arg(&output)
-        .current_dir(&folder);
-    context.run(&mut command)?;
+    project.run_script(context, goal, &output)?;
+    let Project {
+        manifest, compiler, ..
+    } = project;
     let component = component::read(&output)?;
     let component = link_engine(&component).unwrap_or_else(|reason| {
         context.report_line(&format!(
@@ -99,7 +143,7 @@ pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, Bu
         sdk: (
             "configurator-sdk (JavaScript)".to_owned(),
             sdk_version(
-                &folder,
+                context.folder,
                 &manifest.dependencies,
                 context.tools.node_modules.as_deref(),
             ),

@@ -14,6 +14,8 @@ pub(crate) struct Features {
     pub(crate) explicit_random: bool,
     /// True if each call draws one secure byte, to mark that its runtime has seeded its own generators.
     pub(crate) marks_seeding: bool,
+    /// True if the module draws no secure random numbers, although it imports them.
+    pub(crate) no_secure_random: bool,
     /// True if the module takes the triggers out of its arguments.
     pub(crate) triggers: bool,
 }
@@ -32,6 +34,7 @@ impl Features {
             fresh_random: has("fresh-random"),
             explicit_random: has("explicit-random") || !has_runtime,
             marks_seeding: has("marks-seeding"),
+            no_secure_random: has("no-secure-random"),
             triggers: has("triggers"),
         };
         description

@@ -1,14 +1,15 @@
-// Bundles a package's handlers with the module's entry point, and builds the component.
+// Bundles a package's handlers with the module's entry point, and builds the component. That is the goal `module`. For `interpreter`,
+// the package is the interpreter. For `sources`, the output is JSON with a bundle that the interpreter runs.
 
 import { mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { createRequire, SourceMap } from 'node:module';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-import { componentize } from 'componentize-qjs';
 import esbuild from 'esbuild';
 
-const [folder, main, witPath, work, output] = process.argv.slice(2);
+const [folder, main, witPath, work, output, goal] = process.argv.slice(2);
+const isInterpreter = goal === 'interpreter';
 
 /** The globals that the engine lacks, and the entry points of core-js that add them. */
 const POLYFILLS = {
@@ -21,14 +22,21 @@ const CRYPTO = 'configurator-sdk/install-crypto';
 /** The global through which the SDK's straight-line handlers ask the host for cached reads. */
 const TRY_READ = '__configuratorTryRead';
 const CACHED_READS = `import { tryRead } from 'configurator:handler/cached-reads@0.1.0'; globalThis.${TRY_READ} = tryRead;`;
+const LOG = '(level, message, fields) => host.log(level, __locate(message), fields)';
+const SDK = 'configurator-sdk';
+const HOST_MODULES = ['configurator:*', 'wasi:*'];
 const HOST_IMPORT = /^import [^;]*"(?:configurator|wasi):[^"]*";$/gm;
 
 const nodePaths = [await linked(), ...(process.env.NODE_PATH ?? '').split(path.delimiter).filter(Boolean)];
 let preloaded, hasReads, script;
 try {
-  const code = await reachableCode();
-  preloaded = await polyfills(code);
-  hasReads = code.includes(TRY_READ);
+  if (goal === 'sources') {
+    await writeFile(output, JSON.stringify(await sources()));
+    process.exit(0);
+  }
+  const code = isInterpreter ? '' : await reachableCode();
+  preloaded = isInterpreter ? [CRYPTO, ...Object.keys(POLYFILLS).map(polyfillFile)] : await polyfills(code);
+  hasReads = isInterpreter || code.includes(TRY_READ);
   script = await lower(await bundle(preloaded, { sourcemap: 'inline', logLevel: 'warning' }, hasReads ? CACHED_READS : ''));
 } catch (error) {
   // esbuild has already printed its own errors.
@@ -40,7 +48,7 @@ try {
 const positions = positionsOf(script);
 const jsSource = `${script.code}
 var __handler;
-export { __handler as handler };
+export { __handler as handler };${isInterpreter ? await interpreterEpilogue() : ''}
 function __locate(text) { return locate(text, ${JSON.stringify(positions)}); ${locate} }
 await __load();
 (${makeRoom})();
@@ -48,6 +56,7 @@ await __load();
 try {
   await writeFile(path.join(work, 'bundle.js'), jsSource);
   await writeFile(path.join(witPath, 'script.wit'), world());
+  const { componentize } = await import('componentize-qjs');
   const { component } = await componentize({ jsSource, witPath, world: 'script', sync: true });
   await writeFile(output, component);
 } catch (error) {
@@ -67,7 +76,8 @@ function makeRoom() {
 /** Returns a world with only the imports that the code uses. The component imports all of them, and an older host may lack one. */
 function world() {
   const imports = ['log', hasReads && 'cached-reads', preloaded.includes(CRYPTO) && 'wasi:random/random@0.2.0'].filter(Boolean);
-  return `world script { ${imports.map((name) => `import ${name};`).join(' ')} export handler; }`;
+  const program = isInterpreter ? 'export configurator:interpreter/program@0.1.0;' : '';
+  return `world script { ${imports.map((name) => `import ${name};`).join(' ')} export handler; ${program} }`;
 }
 
 /** Returns the code of the handlers and their packages, between these files and the epilogue. */
@@ -76,16 +86,71 @@ async function bundle(preloaded, options, epilogue = '') {
 import * as host from 'configurator:handler/log@0.1.0';
 import { component, connect } from 'configurator-sdk/component';
 ${preloaded.map((file) => `import ${JSON.stringify(file)};`).join('')}
-import handlers from ${JSON.stringify(main)};
-connect((level, message, fields) => host.log(level, __locate(message), fields));
-__handler = component(handlers);
+${isInterpreter ? await interpreterEntry() : moduleEntry()}
 ${epilogue}
 `;
-  const { outputFiles } = await esbuild.build({
+  const { outputFiles } = await build(contents, options);
+  return outputFiles[0].text;
+}
+
+function moduleEntry() {
+  return `import handlers from ${JSON.stringify(main)};
+connect(${LOG});
+__handler = component(handlers);`;
+}
+
+/** Returns code that starts the interpreter with every entry point of the SDK. */
+async function interpreterEntry() {
+  const { exports } = JSON.parse(await readFile(path.join(folder, 'sdk/package.json'), 'utf8'));
+  const names = Object.keys(exports).map((subpath) => JSON.stringify(path.posix.join(SDK, subpath)));
+  return `${names.map((name, index) => `import * as sdk${index} from ${name};`).join('')}
+import interpreter from ${JSON.stringify(main)};
+const modules = { ${names.map((name, index) => `${name}: sdk${index}`)} };
+({ handler: __handler, program: __program } = interpreter(modules, __asyncHelpers(), ${LOG}));`;
+}
+
+/** Returns the interpreter's second export, and the helpers with which esbuild runs each form of async code. */
+async function interpreterEpilogue() {
+  const forms = 'async function a() {} async function* b(c) { for await (const d of c) yield* d; }';
+  const { code } = await esbuild.transform(forms, { supported: { 'async-await': false } });
+  return `
+var __program;
+export { __program as program };
+function __asyncHelpers() {
+  ${code}
+  return { async: __async, asyncGenerator: __asyncGenerator, Await: __await, yieldStar: __yieldStar, forAwait: __forAwait };
+}`;
+}
+
+/** Returns the handlers and their packages as one module without the SDK. See `Bundle` in sources.rs for the fields. */
+async function sources() {
+  const { outputFiles, metafile } = await build(`export { default } from ${JSON.stringify(main)};`, {
+    external: [...HOST_MODULES, SDK],
+    outfile: 'bundle.js',
+    sourcemap: 'external',
+    metafile: true,
+    logLevel: 'warning',
+  });
+  const [code, map] = ['.js', '.map'].map((end) => outputFiles.find((file) => file.path.endsWith(end)).text);
+  const { sources, mappings } = JSON.parse(map);
+  const probe = await build(`import '${SDK}/component';`, { metafile: true, ignoreAnnotations: true, logLevel: 'error' });
+  const isServed = (imported) => imported.path.startsWith(SDK) && imported.kind !== 'require-call';
+  return {
+    code,
+    sourceMap: JSON.stringify({ sources: sources.map(shortName), mappings }),
+    inputs: Object.keys(metafile.inputs).map((file) => path.resolve(folder, file)),
+    sdk: path.resolve(folder, probe.metafile.inputs['entry.js'].imports[0].path, '..'),
+    foreignImport: metafile.outputs['bundle.js'].imports.find((imported) => !isServed(imported))?.path,
+    missingGlobal: hasCoreJs() ? undefined : usedGlobals(await reachableCode())[0],
+  };
+}
+
+function build(contents, options) {
+  return esbuild.build({
     stdin: { contents, resolveDir: folder, sourcefile: 'entry.js' },
     absWorkingDir: folder,
     bundle: true,
-    external: ['configurator:*', 'wasi:*'],
+    external: HOST_MODULES,
     format: 'esm',
     platform: 'neutral',
     mainFields: ['module', 'main'],
@@ -95,7 +160,6 @@ ${epilogue}
     write: false,
     ...options,
   });
-  return outputFiles[0].text;
 }
 
 /** Returns the code that the handlers use, with a marker in place of each global that has a polyfill. */
@@ -107,15 +171,30 @@ function reachableCode() {
 
 /** Returns the files of the polyfills for the globals that the code names. Other modules do not pay for them. */
 async function polyfills(code) {
-  const used = Object.keys(POLYFILLS).filter((name) => code.includes(`__uses_${name}__`));
+  const used = usedGlobals(code);
   const crypto = /getRandomValues|randomUUID/.test(code) && (await sdkHasCrypto()) ? [CRYPTO] : [];
-  const paths = [folder, path.dirname(fileURLToPath(import.meta.url))];
   try {
-    return crypto.concat(used.map((name) => createRequire(import.meta.url).resolve(POLYFILLS[name], { paths })));
+    return crypto.concat(used.map(polyfillFile));
   } catch {
     // The code may only test whether the global exists.
     console.error(`warning: the module will lack ${used.join(' and ')}: run \`npm install --save-dev core-js@3\``);
     return crypto;
+  }
+}
+
+function usedGlobals(code) {
+  return Object.keys(POLYFILLS).filter((name) => code.includes(`__uses_${name}__`));
+}
+
+function polyfillFile(name) {
+  return createRequire(import.meta.url).resolve(POLYFILLS[name], { paths: [folder, path.dirname(fileURLToPath(import.meta.url))] });
+}
+
+function hasCoreJs() {
+  try {
+    return Object.keys(POLYFILLS).every(polyfillFile);
+  } catch {
+    return false;
   }
 }
 
@@ -157,15 +236,21 @@ function positionsOf({ code, map }) {
     for (const { index } of text.matchAll(/[\w$]+/g)) {
       const { generatedLine, originalSource, originalLine } = sourceMap.findEntry(line, index);
       const origin = `${files.get(originalSource)},${originalLine + 1}`;
-      if (generatedLine === line && files.has(originalSource) && origin !== previous) {
+      // The interpreter's own files are the only ones at the top of its folder. Their frames would not help an author.
+      const isShown = files.has(originalSource) && (!isInterpreter || originalSource.includes('/'));
+      if (generatedLine === line && isShown && origin !== previous) {
         parts.push(`${previous ? index + 1 : 0},${origin}`);
         previous = origin;
       }
     }
     return parts.join(' ');
   });
-  // The module's digest must not depend on where packages are installed.
-  return { files: payload.sources.map((file) => file.replace(/^.*node_modules\//, '')), table: rows.join(';') };
+  return { files: payload.sources.map(shortName), table: rows.join(';') };
+}
+
+/** Returns the name of a file in stack traces. The module's digest must not depend on where packages are installed. */
+function shortName(file) {
+  return file.replace(/^.*node_modules\//, '');
 }
 
 /** Replaces the positions of a stack trace with those in the sources, and drops the frames of generated code. Also runs in the module. */

@@ -12,6 +12,7 @@ import { endpoints, graph, options, strategy } from './requests.js';
 import { desired, extension, plan, planReads } from './sets.js';
 import { allOrNothing, appConf, basic, entries, secrets, twoLayers } from './stores.js';
 import * as straight from './straight.js';
+import { syntax } from './syntax.js';
 
 export default handlers({
   'kubernetes-reads': { run: reads, description: 'Gets and lists.' },
@@ -61,6 +62,7 @@ export default handlers({
   either: { run: either, accepts: 'either', description: 'Counts objects.' },
   'ecosystem-libraries': ecosystem.libraries,
   'ecosystem-crash': ecosystem.crash,
+  'ecosystem-syntax': syntax,
   'straight-members': straight.members,
   'straight-account': straight.account,
   'straight-cleanup': straight.cleanup,
