@@ -1,12 +1,15 @@
 //! Builds a Python module from a project with a `pyproject.toml`.
 
+mod hash_seed;
 mod immortal;
+mod sources;
 
 use std::path::PathBuf;
 use std::process::Command;
 
 use serde::Deserialize;
 
+pub(crate) use self::sources::sources;
 use crate::component::{self, CACHED_READS, HANDLER, Imports};
 use crate::contract::WORLD;
 use crate::error::BuildError;
@@ -22,6 +25,8 @@ pub(crate) const INSTALL: &str =
 const ENTRY: &str = "configurator_entry";
 /// The source of the entry module. Importing the user's module declares its handlers.
 const ENTRY_SOURCE: &str = include_str!("python/entry.py.in");
+/// The world of the interpreter.
+const INTERPRETER_WORLD: &str = include_str!("python/interpreter.wit");
 /// The note that the SDK leaves in the memory of a module with a straight-line handler.
 const CACHED_READS_NOTE: &[u8] = b"CONFIGURATOR:CACHED-READS";
 /// The Python modules that the entry module imports. They are not part of the SDK, so they also serve modules with an older SDK.
@@ -65,21 +70,38 @@ struct Settings {
     paths: Option<Vec<String>>,
 }
 
+/// The parts of a project, with defaults applied.
+struct Layout {
+    project: Project,
+    /// The Python module that declares the handlers.
+    module: String,
+    /// The absolute search paths.
+    paths: Vec<PathBuf>,
+    venvs: Vec<PathBuf>,
+}
+
+impl Layout {
+    fn read(context: &BuildContext<'_>) -> Result<Self, BuildError> {
+        let Manifest { project, tool } = context.manifest("pyproject.toml")?;
+        let Settings { module, paths } = tool.configurator;
+        let paths = paths.unwrap_or_else(|| vec![".".to_owned(), "sdk".to_owned()]);
+        Ok(Self {
+            module: module.unwrap_or_else(|| project.name.replace(['-', '.'], "_")),
+            project,
+            paths: paths.iter().map(|path| context.folder.join(path)).collect(),
+            venvs: venv::search_paths(context.folder, context.tools.python_venv.as_deref()),
+        })
+    }
+}
+
 pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, BuildError> {
-    let Manifest {
+    let Layout {
         project,
-        tool: Tools {
-            configurator: settings,
-        },
-    } = context.manifest("pyproject.toml")?;
+        module,
+        paths,
+        venvs,
+    } = Layout::read(context)?;
     let folder = context.folder.to_owned();
-    let module = settings
-        .module
-        .unwrap_or_else(|| project.name.replace(['-', '.'], "_"));
-    let paths = settings
-        .paths
-        .unwrap_or_else(|| vec![".".to_owned(), "sdk".to_owned()]);
-    let venvs = venv::search_paths(&folder, context.tools.python_venv.as_deref());
     let program = program(&venvs)?;
     let compiler = stdout_of(&program, &["--version"], &folder).unwrap_or_default();
     let compiler = compiler.rsplit(' ').next().unwrap_or_default().to_owned();
@@ -88,28 +110,29 @@ pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, Bu
     for (file, content) in SUPPORT {
         context.write(file, content.as_bytes())?;
     }
-    let entry = ENTRY_SOURCE.replace("MODULE", &module);
-    let entry = context.write(&format!("python/{ENTRY}.py"), entry.as_bytes())?;
+    context.write(hash_seed::FILE, &hash_seed::library())?;
+    let (world, entry) = if context.is_interpreter {
+        context.write("wit/interpreter.wit", INTERPRETER_WORLD.as_bytes())?;
+        ("interpreter", &*module)
+    } else {
+        let entry = ENTRY_SOURCE.replace("MODULE", &module);
+        context.write(&format!("python/{ENTRY}.py"), entry.as_bytes())?;
+        (WORLD, ENTRY)
+    };
     let output = context.work.join("module.wasm");
     let mut command = Command::new(&program);
     command
         .arg("--wit-path")
         .arg(&wit)
-        .args(["--world", WORLD, "componentize", ENTRY, "--output"])
-        .arg(&output);
-    if let Some(parent) = entry.parent() {
-        command.arg("--python-path").arg(parent);
-    }
-    let paths: Vec<PathBuf> = paths.iter().map(|path| folder.join(path)).collect();
+        .args(["--world", world, "componentize", entry, "--output"])
+        .arg(&output)
+        .arg("--python-path")
+        .arg(context.work.join("python"));
     for path in &paths {
         command.arg("--python-path").arg(path);
     }
-    // Fix the hash seed, because the order of sets is part of the pre-initialized memory. Disable the Rust backtrace, because Python prints
-    // its own traceback.
-    command
-        .current_dir(&folder)
-        .env("PYTHONHASHSEED", "0")
-        .env("RUST_BACKTRACE", "0");
+    // Disable the Rust backtrace, because Python prints its own traceback.
+    command.current_dir(&folder).env("RUST_BACKTRACE", "0");
     // Use the packages of the environment that provides the program, not those installed on this computer.
     if let Some(venv) = venvs.iter().find(|venv| program.starts_with(venv)) {
         command.env("VIRTUAL_ENV", venv);
@@ -120,7 +143,8 @@ pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, Bu
         .map_err(|message| context.component_error(&project.name, message))?;
     let component = immortal::immortalize(&component)
         .map_err(|message| context.component_error(&project.name, message))?;
-    let unused = (!immortal::contains(&component, CACHED_READS_NOTE)).then_some(CACHED_READS);
+    let reads = context.is_interpreter || immortal::contains(&component, CACHED_READS_NOTE);
+    let unused = (!reads).then_some(CACHED_READS);
     let component = link::statically(&component, HANDLER, unused).unwrap_or_else(|reason| {
         context.step(&format!(
             "keeping shared libraries, which make calls slower: {reason}"
@@ -141,14 +165,18 @@ pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, Bu
 
 /// Returns the version of the SDK package that Python would import from one of the paths or from an environment.
 fn sdk_version(paths: &[PathBuf], venvs: &[PathBuf]) -> String {
-    let libraries = venvs.iter().map(|venv| venv.join("lib"));
-    let versions = libraries.filter_map(|lib| lib.read_dir().ok()).flatten();
-    let installed = versions
-        .flatten()
-        .map(|python| python.path().join("site-packages"));
-    let sites = paths.iter().cloned().chain(installed);
+    let sites = paths.iter().cloned().chain(site_packages(venvs));
     let files = sites.map(|site| site.join("configurator_sdk/__init__.py"));
     sdk::version_from_sources(files, "__version__ = ")
+}
+
+/// Returns the folders with the installed packages of these environments.
+fn site_packages(venvs: &[PathBuf]) -> impl Iterator<Item = PathBuf> {
+    let libraries = venvs.iter().map(|venv| venv.join("lib"));
+    let versions = libraries.filter_map(|lib| lib.read_dir().ok()).flatten();
+    versions
+        .flatten()
+        .map(|python| python.path().join("site-packages"))
 }
 
 /// Finds componentize-py in an environment, or on the PATH.

@@ -5,12 +5,14 @@ library, and of each imported package, in the module's memory. A call does not t
 """
 
 import contextlib
+import marshal
 import os
 import sys
 import zlib
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from importlib.machinery import ModuleSpec, PathFinder
-from types import ModuleType
+from types import CodeType, ModuleType
+from typing import Any
 
 _OMITTED = frozenset({"__init__", "__main__", "__pycache__", "test", "tests"})
 # Large modules that duplicate built-in ones, or need a terminal, a process or a socket.
@@ -23,10 +25,11 @@ _OMITTED_STDLIB = frozenset({
 _MAX_BYTES = 6 << 20
 
 
-class _Archive:
-    """A finder and loader of compressed sources."""
+class Archive:
+    """A finder and loader of modules in memory. `decode` turns the content and the name of a file into code."""
 
-    def __init__(self) -> None:
+    def __init__(self, decode: Callable[[bytes, str], CodeType]) -> None:
+        self.decode = decode
         self.sources: dict[str, tuple[str, bytes]] = {}
 
     def find_spec(self, name: str, path: object = None, target: object = None) -> ModuleSpec | None:
@@ -42,21 +45,37 @@ class _Archive:
 
     def exec_module(self, module: ModuleType) -> None:
         file, source = self.sources[module.__name__]
-        exec(compile(zlib.decompress(source), file, "exec"), vars(module))  # noqa: S102
+        exec(self.decode(source, file), vars(module))  # noqa: S102
 
 
-def archive() -> None:
-    """Keeps the sources that a call may import. Runs after all imports of the build."""
+def fix_set_order() -> None:
+    """Gives a set of constants the same order in a first build, a build from `__pycache__`, and the interpreter."""
+    # Replacing a method of the loader instead would add the frames of importlib to each syntax error.
+    vars(sys.modules["importlib._bootstrap_external"])["compile"] = _compile
+
+
+def _compile(*arguments: Any, **options: Any) -> Any:
+    """Compiles code as if it were stored and read again, which may reorder the constants of a set."""
+    return marshal.loads(marshal.dumps(compile(*arguments, **options)))
+
+
+def archive(*, as_bytecode: bool = False) -> None:
+    """Keeps the sources that a call may import. Runs after all imports of the build. Bytecode imports faster, but slows the build."""
+
+    def decode(compressed: bytes, file: str) -> Any:
+        content = zlib.decompress(compressed)
+        return marshal.loads(content) if as_bytecode else _compile(content, file, "exec")
+
     stdlib = _sources([os.path.dirname(contextlib.__file__)], "", _OMITTED | _OMITTED_STDLIB)
     names = [name for name in sorted(sys.modules) if "." not in name and name not in sys.stdlib_module_names]
     packages = [list(_sources(getattr(sys.modules[name], "__path__", None) or (), f"{name}.", _OMITTED)) for name in names]
-    found, size = _Archive(), 0
+    found, size = Archive(decode), 0
     # One huge package must not displace the others.
     for sources in [stdlib, *sorted(packages, key=len)]:
         for name, path in sources:
             if name not in sys.modules and size < _MAX_BYTES:
                 with open(path, "rb") as file:
-                    source = zlib.compress(file.read())
+                    source = zlib.compress(marshal.dumps(compile(file.read(), path, "exec")) if as_bytecode else file.read())
                 found.sources[name] = path, source
                 size += len(source)
     sys.meta_path.insert(sys.meta_path.index(PathFinder), found)

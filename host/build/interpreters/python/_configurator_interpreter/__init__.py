@@ -1,0 +1,1 @@
+"""The interpreter for Python source. Its top-level code runs in each instance, but behaves as if a build had run it."""
