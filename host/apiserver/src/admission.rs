@@ -31,10 +31,10 @@ impl Claim {
         }
     }
 
-    fn node_port(index: usize, port: u64, protocol: &str) -> Self {
+    fn node_port(field: String, port: u64, protocol: &str) -> Self {
         Self {
             key: node_port_key(port, protocol),
-            field: format!("spec.ports[{index}].nodePort"),
+            field,
             value: json!(port),
             message: "provided port is already allocated".to_owned(),
         }
@@ -77,13 +77,24 @@ pub(crate) fn claims(resource: &Resource, object: &Value) -> Vec<Claim> {
             .filter(|&number| number != 0)
         {
             claims.push(Claim::node_port(
-                index,
+                format!("spec.ports[{index}].nodePort"),
                 number,
                 port.get("protocol")
                     .and_then(Value::as_str)
                     .unwrap_or("TCP"),
             ));
         }
+    }
+    if let Some(port) = object
+        .pointer("/spec/healthCheckNodePort")
+        .and_then(Value::as_u64)
+        .filter(|&port| port != 0)
+    {
+        claims.push(Claim::node_port(
+            "spec.healthCheckNodePort".to_owned(),
+            port,
+            "TCP",
+        ));
     }
     claims
 }
@@ -248,11 +259,14 @@ fn generate_job_selector(job: &mut Value) {
             }
         }
     }
-    if let Some(metadata) = job.get_mut("metadata") {
-        let target_labels = object::child_mut(metadata, "labels");
-        for (key, value) in labels {
-            target_labels.entry(key).or_insert_with(|| json!(value));
-        }
+}
+
+/// Copies the labels of a Job's template, including the generated ones, to the Job.
+pub(crate) fn inherit_template_labels(job: &mut Value) {
+    if let Some(Value::Object(labels)) = job.pointer("/spec/template/metadata/labels").cloned()
+        && let Some(metadata) = job.get_mut("metadata")
+    {
+        object::child_mut(metadata, "labels").extend(labels);
     }
 }
 
@@ -270,6 +284,7 @@ pub(crate) fn prepare_update(
         }
     }
     if resource.is("", "services") {
+        drop_fields_of_old_type(old, object);
         allocate_service(server, object, Some(old))?;
     }
     take_string_data(resource, object);
@@ -300,6 +315,39 @@ fn merge_string_data(object: &mut Value, string_data: &serde_json::Map<String, V
     object::set_field(object, "stringData", None);
 }
 
+/// Removes the unchanged fields of a Service that only its previous type has.
+fn drop_fields_of_old_type(old: &Value, service: &mut Value) {
+    let is_external = |service: &Value| match object::text(service, "/spec/type") {
+        "LoadBalancer" | "NodePort" => true,
+        "ExternalName" => false,
+        _ => service.pointer("/spec/externalIPs").is_some(),
+    };
+    let no_longer = |holds: fn(&Value) -> bool| holds(old) && !holds(service);
+    let loses_balancer = no_longer(is_load_balancer);
+    for (name, is_obsolete) in [
+        ("allocateLoadBalancerNodePorts", loses_balancer),
+        ("loadBalancerClass", loses_balancer),
+        ("externalTrafficPolicy", no_longer(is_external)),
+        ("healthCheckNodePort", no_longer(has_health_check)),
+    ] {
+        let spec = object::child_mut(service, "spec");
+        if is_obsolete && spec.get(name) == old.get("spec").and_then(|old| old.get(name)) {
+            spec.remove(name);
+        }
+    }
+    if loses_balancer {
+        object::child_mut(service, "status").remove("loadBalancer");
+    }
+}
+
+fn is_load_balancer(service: &Value) -> bool {
+    object::text(service, "/spec/type") == "LoadBalancer"
+}
+
+fn has_health_check(service: &Value) -> bool {
+    is_load_balancer(service) && object::text(service, "/spec/externalTrafficPolicy") == "Local"
+}
+
 /// Allocates a Service's cluster IP from 10.96.0.0/12 and its node ports from 30000 to 32767. Keeps existing allocations.
 fn allocate_service(server: &Inner, service: &mut Value, old: Option<&Value>) -> Result<()> {
     let text = |value: &Value, pointer: &str| {
@@ -313,6 +361,7 @@ fn allocate_service(server: &Inner, service: &mut Value, old: Option<&Value>) ->
         kind if kind.is_empty() => "ClusterIP".to_owned(),
         kind => kind,
     };
+    let has_health_check = has_health_check(service);
     let spec = object::child_mut(service, "spec");
     if kind == "ExternalName" {
         for field in ["clusterIP", "clusterIPs", "ipFamilies", "ipFamilyPolicy"] {
@@ -346,10 +395,15 @@ fn allocate_service(server: &Inner, service: &mut Value, old: Option<&Value>) ->
     // A headless Service without a selector may use any IP family.
     let allows_any_family = address == "None"
         && spec
+            .get("ipFamilyPolicy")
+            .is_none_or(|policy| policy != "SingleStack")
+        && spec
             .get("selector")
             .and_then(Value::as_object)
             .is_none_or(serde_json::Map::is_empty);
-    let (families, policy) = if allows_any_family && old.is_none() {
+    let (families, policy) = if allows_any_family
+        && old.is_none_or(|old| text(old, "/spec/ipFamilyPolicy") != "SingleStack")
+    {
         (json!(["IPv4", "IPv6"]), "RequireDualStack")
     } else {
         (json!(["IPv4"]), "SingleStack")
@@ -393,6 +447,13 @@ fn allocate_service(server: &Inner, service: &mut Value, old: Option<&Value>) ->
             // As in a cluster, changing the type to `ClusterIP` releases the node port.
             object::set_field(port, "nodePort", None);
         }
+    }
+    if has_health_check && !spec.contains_key("healthCheckNodePort") {
+        let port = match old.and_then(|old| old.pointer("/spec/healthCheckNodePort")) {
+            Some(port) => port.clone(),
+            None => json!(free_port(server, "TCP", &taken)?),
+        };
+        spec.insert("healthCheckNodePort".to_owned(), port);
     }
     Ok(())
 }

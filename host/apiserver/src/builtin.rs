@@ -16,6 +16,12 @@ pub(crate) fn resources() -> Vec<Arc<Resource>> {
     let storage = |kind, plural| ResourceBuilder::new("storage.k8s.io", "v1", kind, plural);
     let admission =
         |kind, plural| ResourceBuilder::new("admissionregistration.k8s.io", "v1", kind, plural);
+    let flow_control = |kind, plural| {
+        ResourceBuilder::new("flowcontrol.apiserver.k8s.io", "v1", kind, plural)
+            .cluster()
+            .status()
+            .generation()
+    };
     let event_fields: &[(&str, &str)] = &[
         ("involvedObject.kind", ""),
         ("involvedObject.namespace", ""),
@@ -36,6 +42,7 @@ pub(crate) fn resources() -> Vec<Arc<Resource>> {
             .create_on_update(),
         core("Event", "events")
             .short("ev")
+            .names(NameRule::PathSegment)
             .fields(event_fields)
             .field_at("source", "/source/component", "")
             .create_on_update(),
@@ -100,6 +107,7 @@ pub(crate) fn resources() -> Vec<Arc<Resource>> {
             .returns_deleted(),
         core("Service", "services")
             .short("svc")
+            .create_on_update()
             .in_category_all()
             .status()
             .returns_deleted()
@@ -193,6 +201,7 @@ pub(crate) fn resources() -> Vec<Arc<Resource>> {
             "poddisruptionbudgets",
         )
         .short("pdb")
+        .names(NameRule::PathSegment)
         .status()
         .generation(),
         rbac("ClusterRoleBinding", "clusterrolebindings")
@@ -229,7 +238,9 @@ pub(crate) fn resources() -> Vec<Arc<Resource>> {
         .short("pc")
         .cluster()
         .generation(),
-        ResourceBuilder::new("node.k8s.io", "v1", "RuntimeClass", "runtimeclasses").cluster(),
+        ResourceBuilder::new("node.k8s.io", "v1", "RuntimeClass", "runtimeclasses")
+            .cluster()
+            .create_on_update(),
         ResourceBuilder::new("coordination.k8s.io", "v1", "Lease", "leases").create_on_update(),
         ResourceBuilder::new("discovery.k8s.io", "v1", "EndpointSlice", "endpointslices")
             .generation(),
@@ -240,6 +251,7 @@ pub(crate) fn resources() -> Vec<Arc<Resource>> {
             "certificatesigningrequests",
         )
         .short("csr")
+        .names(NameRule::PathSegment)
         .cluster()
         .status()
         .fields(&[("spec.signerName", "")]),
@@ -335,6 +347,8 @@ pub(crate) fn resources() -> Vec<Arc<Resource>> {
         .status()
         .generation()
         .unconditional(false),
+        flow_control("FlowSchema", "flowschemas"),
+        flow_control("PriorityLevelConfiguration", "prioritylevelconfigurations"),
     ]
     .into_iter()
     .map(ResourceBuilder::build)

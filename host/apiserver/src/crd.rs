@@ -4,7 +4,7 @@ use configurator_schema::FieldError;
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
-use crate::custom_resource::{condition, is_condition_true, is_converted_in_process, text};
+use crate::custom_resource::{condition, is_condition_true, text};
 use crate::object::{self, timestamp};
 use crate::resource::Resource;
 use crate::state::Inner;
@@ -178,19 +178,6 @@ pub(crate) fn validate(
         return Vec::new();
     }
     let mut errors = Vec::new();
-    // Any other webhook is valid but unsupported, because this server calls only webhooks in its own process.
-    if definition
-        .pointer("/spec/conversion/webhook/clientConfig")
-        .is_some()
-        && definition.pointer("/spec/conversion/strategy") == Some(&json!("Webhook"))
-        && !is_converted_in_process(definition)
-    {
-        errors.push(FieldError::not_supported(
-            "spec.conversion.strategy",
-            &json!("Webhook"),
-            ["None"],
-        ));
-    }
     if let Some(old) = old.filter(|old| is_condition_true(old, "Established")) {
         for (pointer, field) in [
             ("/spec/group", "spec.group"),

@@ -138,6 +138,8 @@ pub(crate) fn prepare(
     if resource.status && !resource.is("", "nodes") && &*resource.storage != crd::STORAGE {
         object::set_field(&mut object, "status", None);
     }
+    let inherits_labels =
+        resource.is("batch", "jobs") && object.pointer("/metadata/labels").is_none();
     admission::take_string_data(resource, &mut object);
     set_defaults(resource, &mut object);
     // No manager owns the fields that the server adds after this point.
@@ -161,6 +163,9 @@ pub(crate) fn prepare(
         set_defaults(resource, &mut object);
     }
     admission::prepare_create(server, resource, &mut object)?;
+    if inherits_labels {
+        admission::inherit_template_labels(&mut object);
+    }
     if &*resource.storage == crd::STORAGE {
         crd::prepare_create(server, &mut object, call.now());
     }

@@ -106,7 +106,7 @@ fn served_resource(
             openapi: Arc::new(openapi),
             defaults_on_read: version.get("storage") == Some(&Value::Bool(true))
                 && definition.pointer("/metadata/generation") != Some(&json!(1)),
-            needs_conversion: is_converted_in_process(definition),
+            needs_conversion: text(definition, "/spec/conversion/strategy") == "Webhook",
             table: Arc::new(table),
             deprecation: deprecated.then(|| {
                 let warning = version.get("deprecationWarning").and_then(Value::as_str);
@@ -152,12 +152,4 @@ pub(crate) fn condition<'a>(definition: &'a Value, kind: &str) -> Option<&'a Val
 pub(crate) fn is_condition_true(definition: &Value, kind: &str) -> bool {
     condition(definition, kind).and_then(|condition| condition.get("status"))
         == Some(&json!("True"))
-}
-
-/// Returns whether a definition leaves its conversion to this process, as the output of `configurator conversions placeholder` does.
-pub(crate) fn is_converted_in_process(definition: &Value) -> bool {
-    let versions = definition.pointer("/spec/conversion/webhook/conversionReviewVersions");
-    versions
-        .and_then(Value::as_array)
-        .is_some_and(|versions| versions.iter().any(|version| version == "configurator"))
 }

@@ -169,6 +169,15 @@ pub(crate) fn change(
         admission::prepare_update(server, resource, old, &mut desired)?;
     }
     create::set_defaults(resource, &mut desired);
+    // An earlier release may have stored the object with other defaults. That difference must not count as a change of an immutable field.
+    let may_differ = resource.custom.is_none()
+        && (old.get("spec") != desired.get("spec") || resource.kind == "PriorityClass");
+    let normalized = may_differ.then(|| {
+        let mut old = old.clone();
+        create::set_defaults(resource, &mut old);
+        old
+    });
+    let old = normalized.as_ref().unwrap_or(old);
     // The writer owns the changes that it sent, and none that a webhook makes.
     let unmutated = dynamic_admission::admitting(server, call).map(|_| desired.clone());
     create::mutate(server, call, &mut desired, Some(old))?;

@@ -221,6 +221,25 @@ async fn definitions_survive_a_restart() {
 }
 
 #[tokio::test]
+async fn a_kind_with_a_foreign_conversion_works_only_in_its_storage_version() {
+    let api = Api::new().await;
+    let mut definition = definition();
+    let webhook = json!({"conversionReviewVersions": ["v1"], "clientConfig": {"service": {"namespace": "a", "name": "a"}}});
+    definition["spec"]["conversion"] = json!({"strategy": "Webhook", "webhook": webhook});
+    api.post(DEFINITIONS, definition).await.ok();
+    api.post(SHIRTS, shirt("a", json!({"color": "red"})))
+        .await
+        .ok();
+    let converted = format!("{}/a", SHIRTS.replace("v1", "v1beta1"));
+    assert!(
+        api.get(&converted)
+            .await
+            .refused(500)
+            .contains("use the storage version")
+    );
+}
+
+#[tokio::test]
 async fn invalid_definitions_are_refused() {
     let api = Api::new().await;
     let refused = |change: fn(&mut Value)| {

@@ -1,6 +1,7 @@
 //! Defaults of custom kinds, and the stored form of built-in kinds.
 
-use serde_json::Value;
+use base64::engine::{Engine as _, GeneralPurpose, general_purpose};
+use serde_json::{Value, json};
 
 use crate::{
     quantity::Quantity,
@@ -17,7 +18,7 @@ impl Node {
                         continue;
                     }
                     let null = map.get(name.as_ref()).is_some_and(Value::is_null);
-                    if null && !node.accepts_null() {
+                    if null && !node.nullable {
                         map.remove(name.as_ref());
                     }
                     if let Some(default) = &node.default
@@ -25,6 +26,13 @@ impl Node {
                     {
                         map.insert(name.to_string(), (**default).clone());
                     }
+                }
+                if self
+                    .additional
+                    .as_ref()
+                    .is_some_and(|node| !node.nullable && node.default.is_none())
+                {
+                    map.retain(|_, inner| !inner.is_null());
                 }
                 for (name, inner) in map.iter_mut() {
                     if root && name == "metadata" {
@@ -51,18 +59,14 @@ impl Node {
     /// Replaces a null item or map entry with the default, if a default exists and the schema does not allow null.
     fn default_if_null(&self, value: &mut Value) {
         if value.is_null()
-            && !self.accepts_null()
+            && !self.nullable
             && let Some(default) = &self.default
         {
             *value = (**default).clone();
         }
     }
 
-    fn accepts_null(&self) -> bool {
-        self.nullable || self.kind == Kind::Any
-    }
-
-    /// Canonicalizes quantities, and removes nulls and the empty maps and lists that an API server omits.
+    /// Canonicalizes quantities, and removes nulls and the zero values that an API server omits.
     pub(crate) fn canonicalize(&self, value: &mut Value) {
         match value {
             Value::Object(map) => {
@@ -74,15 +78,11 @@ impl Node {
                         (Some(_), _) if inner.is_null() => false,
                         (Some(node), _) => {
                             node.canonicalize(inner);
-                            !node.is_omitted(name, inner)
-                        }
-                        // In a map of strings, null stands for the empty string.
-                        (None, Some(node)) if inner.is_null() && node.kind == Kind::String => {
-                            *inner = Value::String(String::new());
-                            true
+                            !(node.is_omitted(name, inner)
+                                || is_zero(inner) && self.omitted_if_zero.contains(&name.as_str()))
                         }
                         (None, Some(node)) => {
-                            node.canonicalize(inner);
+                            node.canonicalize_element(inner);
                             !inner.is_null()
                         }
                         (None, None) => !inner.is_null(),
@@ -91,8 +91,13 @@ impl Node {
             }
             Value::Array(items) => {
                 if let Some(node) = &self.items {
-                    items.iter_mut().for_each(|item| node.canonicalize(item));
+                    items
+                        .iter_mut()
+                        .for_each(|item| node.canonicalize_element(item));
                 }
+            }
+            Value::String(text) if self.go_format.as_deref() == Some("byte") => {
+                canonicalize_base64(text)
             }
             scalar if self.kind == Kind::Quantity => {
                 if let Ok(quantity) = Quantity::from_json(scalar) {
@@ -101,6 +106,19 @@ impl Node {
             }
             Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => {}
         }
+    }
+
+    /// Canonicalizes an item of a list or a value of a map, where null stands for the zero value of the type.
+    fn canonicalize_element(&self, value: &mut Value) {
+        if value.is_null() {
+            *value = match self.kind {
+                Kind::String => json!(""),
+                Kind::Integer | Kind::Quantity => json!(0),
+                Kind::Object => json!({}),
+                _ => Value::Null,
+            };
+        }
+        self.canonicalize(value);
     }
 
     /// Returns whether an API server omits a field with this value, which is the case for an optional map or list that is empty.
@@ -117,6 +135,33 @@ impl Node {
             }
             Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => false,
         }
+    }
+}
+
+/// Returns whether a value is false, zero, an empty string or an empty list.
+pub(crate) fn is_zero(value: &Value) -> bool {
+    match value {
+        Value::Bool(flag) => !flag,
+        Value::Number(number) => number.as_i64() == Some(0),
+        Value::String(text) => text.is_empty(),
+        Value::Array(items) => items.is_empty(),
+        Value::Null | Value::Object(_) => false,
+    }
+}
+
+/// Removes line breaks and stray trailing bits, which the decoder of an API server ignores.
+fn canonicalize_base64(text: &mut String) {
+    const LENIENT: GeneralPurpose = GeneralPurpose::new(
+        &base64::alphabet::STANDARD,
+        general_purpose::PAD.with_decode_allow_trailing_bits(true),
+    );
+    if text.contains('\n') {
+        text.retain(|c| !matches!(c, '\r' | '\n'));
+    }
+    let last_group = text.len().saturating_sub(4);
+    if let Some(Ok(bytes)) = text.get(last_group..).map(|group| LENIENT.decode(group)) {
+        text.truncate(last_group);
+        LENIENT.encode_string(bytes, text);
     }
 }
 

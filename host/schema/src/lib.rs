@@ -18,6 +18,7 @@ mod metadata;
 pub mod names;
 pub mod openapi;
 pub mod patch;
+mod pattern;
 mod prune;
 pub mod quantity;
 pub mod schema;

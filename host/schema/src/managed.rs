@@ -385,6 +385,9 @@ impl Schema {
                 if after.get("policyTypes").is_some() {
                     insert(spec, "podSelector", json!({}));
                 }
+                if after.get("serviceName").is_some() {
+                    insert(spec, "serviceName", json!(""));
+                }
                 if after.get("containers").is_some() {
                     insert(spec, "containers", Value::Null);
                 }
@@ -397,7 +400,14 @@ impl Schema {
                     insert_empty_template(job.get("spec").unwrap_or(&Value::Null), &mut inner);
                     insert(spec, "jobTemplate", json!({"metadata": {}, "spec": inner}));
                 }
-                for name in ["strategy", "updateStrategy", "resources", "scaleTargetRef"] {
+                for name in [
+                    "strategy",
+                    "updateStrategy",
+                    "resources",
+                    "scaleTargetRef",
+                    "names",
+                    "priorityLevelConfiguration",
+                ] {
                     if after.get(name).is_some() {
                         insert(spec, name, json!({}));
                     }

@@ -63,8 +63,8 @@ impl Schema {
             .flatten()
     }
 
-    /// Converts the values of a built-in kind to the form that an API server stores, with canonical quantities and no nulls. Leaves objects
-    /// of custom kinds unchanged.
+    /// Converts the values of a built-in kind to the form that an API server stores, with canonical quantities, no nulls, and no zero
+    /// values that mean absent. Leaves objects of custom kinds unchanged.
     pub fn canonicalize(&self, object: &mut Value) {
         if self.builtin {
             self.root.canonicalize(object);
@@ -155,6 +155,8 @@ pub(crate) struct Node {
     pub go_name: Option<Box<str>>,
     /// The format of a scalar in a built-in kind, such as `int32`. It appears in messages.
     pub go_format: Option<Box<str>>,
+    /// The fields of an object in a built-in kind for which false, zero or empty means absent.
+    pub omitted_if_zero: Box<[&'static str]>,
 }
 
 impl Node {
@@ -177,6 +179,7 @@ impl Node {
             has_rules: false,
             go_name: None,
             go_format: None,
+            omitted_if_zero: Box::default(),
         }
     }
 

@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use regex::Regex;
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 
 mod checks;
 mod junctors;
@@ -89,7 +89,7 @@ enum Level {
 
 struct Reader {
     errors: Vec<FieldError>,
-    /// The enclosing list or map, if an update cannot match its new contents with the old ones.
+    /// The enclosing list, if an update cannot match its new contents with the old ones.
     uncorrelatable: Option<String>,
     /// The compiled patterns, by their source. Generated schemas repeat a few patterns hundreds of times.
     patterns: HashMap<String, Result<Regex, regex::Error>>,
@@ -156,7 +156,6 @@ impl Reader {
             "patternProperties",
             "additionalItems",
             "id",
-            "deprecated",
         ] {
             if map.get(forbidden).is_some_and(|v| !v.is_null()) {
                 self.errors.push(FieldError::forbidden(
@@ -167,8 +166,11 @@ impl Reader {
         }
         self.children(map, &mut node, path, level, depth);
         self.merging(map, &mut node, path);
+        let both_types =
+            |any_of: &Value| *any_of == json!([{"type": "integer"}, {"type": "string"}]);
         let junctors = Junctors {
-            skip_any_of: int_or_string,
+            skip_any_of: int_or_string || map.get("anyOf").is_some_and(both_types),
+            is_at_root: level == Level::Root,
         };
         let checks = self.checks(map, path, &junctors, depth, &node);
         node.checks = (!is_trivial(&checks)).then(|| Box::new(checks));
@@ -182,6 +184,14 @@ impl Reader {
                 ("kind", string_node()),
                 ("metadata", builtin::object_meta()),
             ] {
+                // A plain `metadata: {type: object}` keeps all fields of metadata too.
+                node.properties.retain(|(declared, field)| {
+                    **declared != *name
+                        || field.kind != Kind::Object
+                        || !field.properties.is_empty()
+                        || field.has_rules
+                        || field.default.is_some()
+                });
                 if let Err(index) = node
                     .properties
                     .binary_search_by(|(n, _)| n.as_ref().cmp(name))
@@ -207,7 +217,9 @@ impl Reader {
         let flag = |name: &str| map.get(name).and_then(Value::as_bool).unwrap_or(false);
         let type_path = join(path, "type");
         let kind = match name {
-            "" if flag("x-kubernetes-int-or-string") => return Kind::IntOrString,
+            "" | "integer" | "string" if flag("x-kubernetes-int-or-string") => {
+                return Kind::IntOrString;
+            }
             "" if flag("x-kubernetes-preserve-unknown-fields") => Kind::Any,
             "" => {
                 let detail = match level {
@@ -248,8 +260,8 @@ impl Reader {
         let outer = self.uncorrelatable.clone();
         let keyword = |name: &str| map.get(name).and_then(Value::as_str);
         if self.uncorrelatable.is_none()
-            && (keyword("x-kubernetes-map-type") == Some("atomic")
-                || (node.kind == Kind::Array && keyword("x-kubernetes-list-type") != Some("map")))
+            && node.kind == Kind::Array
+            && keyword("x-kubernetes-list-type") != Some("map")
         {
             self.uncorrelatable = Some(path.to_owned());
         }
@@ -274,17 +286,18 @@ impl Reader {
                     "must not be used at the root",
                 ));
             }
+            Some(Value::Bool(true)) => {
+                node.additional = Some(Arc::new(Node {
+                    nullable: true,
+                    ..Node::new(Kind::Any)
+                }))
+            }
             Some(_) if !node.properties.is_empty() => self.errors.push(FieldError::forbidden(
                 join(path, "additionalProperties"),
                 "additionalProperties and properties are mutual exclusive",
             )),
-            Some(Value::Bool(true)) => node.additional = Some(Arc::new(Node::new(Kind::Any))),
-            Some(Value::Bool(false)) => {
-                self.errors.push(FieldError::forbidden(
-                    join(path, "additionalProperties"),
-                    "must not be false",
-                ));
-            }
+            // The checks refuse every field, so pruning must keep them.
+            Some(Value::Bool(false)) => node.preserve_unknown = true,
             Some(schema) => {
                 let child_path = join(path, "additionalProperties");
                 node.additional = Some(Arc::new(self.node(
@@ -301,12 +314,9 @@ impl Reader {
                 "items must be a schema object and not an array",
             )),
             Some(schema) if !schema.is_null() => {
-                node.items = Some(Arc::new(self.node(
-                    schema,
-                    &join(path, "items"),
-                    Level::Item,
-                    depth + 1,
-                )));
+                let mut item = self.node(schema, &join(path, "items"), Level::Item, depth + 1);
+                item.preserve_unknown |= node.preserve_unknown;
+                node.items = Some(Arc::new(item));
             }
             _ if node.kind == Kind::Array => self.errors.push(FieldError::required(
                 join(path, "items"),

@@ -55,7 +55,6 @@ fn schemas_must_be_structural() {
         json!({"type": "object", "anyOf": [{"type": "object", "properties": {"x": {"minimum": 1}}}]}),
         &expect![[r#"
         properties[spec].anyOf[0].type: Forbidden: must be empty to be structural
-        properties[spec].properties[x]: Required value: because it is defined in properties[spec].anyOf[0].properties[x]
     "#]],
     );
     check_refused(

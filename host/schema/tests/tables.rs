@@ -446,13 +446,13 @@ fn custom_kinds_use_their_printer_columns() {
     "#]]
     .assert_eq(&format_row(&Table::from_crd(None).unwrap(), &object));
     let errors = Table::from_crd(Some(
-        &json!([{"name": "", "type": "text", "jsonPath": ".a["}]),
+        &json!([{"name": "", "type": "text", "jsonPath": "a"}]),
     ))
     .unwrap_err();
     let text: String = errors.iter().map(|e| format!("{e}\n")).collect();
     expect![[r#"
         additionalPrinterColumns[0].name: Required value
         additionalPrinterColumns[0].type: Invalid value: "text": must be one of boolean,date,integer,number,string
-        additionalPrinterColumns[0].jsonPath: Invalid value: ".a[": is an invalid JSONPath: unterminated [ in ".a["
+        additionalPrinterColumns[0].jsonPath: Invalid value: "a": must be a simple json path starting with .
     "#]].assert_eq(&text);
 }

@@ -10,29 +10,6 @@ use serde_json::Value;
 use super::Apply;
 use crate::objects::{items, text};
 
-/// Common fields that Kubernetes omits if they are false, zero or empty, by the name of their parent. The schemas do not tell them from
-/// fields such as `automountServiceAccountToken`, for which false differs from absent.
-const OMITTED_IF_ZERO: [(&str, &[&str]); 8] = [
-    ("conditions", &["message", "reason"]),
-    ("env", &["value"]),
-    ("livenessProbe", &["initialDelaySeconds"]),
-    ("persistentVolumeClaim", &["readOnly"]),
-    ("readinessProbe", &["initialDelaySeconds"]),
-    (
-        "spec",
-        &[
-            "hostIPC",
-            "hostNetwork",
-            "hostPID",
-            "minReadySeconds",
-            "paused",
-            "publishNotReadyAddresses",
-        ],
-    ),
-    ("startupProbe", &["initialDelaySeconds"]),
-    ("volumeMounts", &["readOnly", "subPath"]),
-];
-
 /// A built-in kind.
 pub(super) struct Kind<'a> {
     group: &'a str,
@@ -98,31 +75,6 @@ impl<'a> Kind<'a> {
             metadata.remove("managedFields");
         }
         builtin_defaults(self.group, self.version, self.name, &mut object);
-        for name in ["spec", "status"] {
-            // A definition holds arbitrary JSON.
-            if self.name != "CustomResourceDefinition"
-                && let Some(part) = object.get_mut(name)
-            {
-                omit_zeros(name, part);
-            }
-        }
         object
-    }
-}
-
-fn omit_zeros(name: &str, value: &mut Value) {
-    match value {
-        Value::Array(items) => items.iter_mut().for_each(|item| omit_zeros(name, item)),
-        Value::Object(fields) => {
-            let omitted = OMITTED_IF_ZERO.iter().find(|(parent, _)| *parent == name);
-            fields.retain(|name, field| {
-                omit_zeros(name, field);
-                let is_zero = field.as_bool() == Some(false)
-                    || field.as_u64() == Some(0)
-                    || field.as_str() == Some("");
-                !(is_zero && omitted.is_some_and(|(_, names)| names.contains(&name.as_str())))
-            });
-        }
-        _ => {}
     }
 }

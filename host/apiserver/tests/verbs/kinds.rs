@@ -7,6 +7,32 @@ use super::discovery::served_resources;
 use crate::support::{self, Api, pod};
 
 #[tokio::test]
+async fn a_pod_that_was_stored_with_a_zero_value_can_be_updated() {
+    let store = configurator_store::Store::memory();
+    let api = Api::with_store(store.clone()).await;
+    let mut stored = api
+        .post("/api/v1/namespaces/default/pods", pod("a"))
+        .await
+        .ok();
+    stored["spec"]["hostNetwork"] = json!(false);
+    let bytes = stored.to_string();
+    let write = store.write(|transaction| {
+        transaction.put("o//pods/default/a", bytes);
+        Ok::<_, ()>(())
+    });
+    write.await.unwrap();
+    let (api, path) = (
+        Api::with_store(store).await,
+        "/api/v1/namespaces/default/pods/a",
+    );
+    assert_eq!(api.get(path).await.ok(), stored);
+    stored["metadata"]["labels"] = json!({"a": "b"});
+    let updated = api.put(path, stored).await.ok();
+    assert_eq!(updated["spec"].get("hostNetwork"), None);
+    assert_eq!(updated["metadata"]["generation"], 1);
+}
+
+#[tokio::test]
 async fn services_get_addresses_and_ports() {
     let api = Api::new().await;
     let services = "/api/v1/namespaces/default/services";

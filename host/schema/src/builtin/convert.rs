@@ -52,6 +52,7 @@ fn object(definition: &str, schema: &Value, definitions: &Map<String, Value>) ->
     if let (Some(name), Some(package)) = (parts.next(), parts.next()) {
         node.go_name = Some(format!("{package}.{name}").into());
     }
+    node.omitted_if_zero = omitted_if_zero(definition);
     node.atomic_map |= lists::is_atomic(definition);
     let rules = lists::rules(definition);
     for (name, field) in &mut node.properties {
@@ -67,6 +68,16 @@ fn object(definition: &str, schema: &Value, definitions: &Map<String, Value>) ->
     node
 }
 
+fn omitted_if_zero(definition: &str) -> Box<[&'static str]> {
+    let mut lines = include_str!("omitted.txt")
+        .lines()
+        .filter_map(|line| line.split_once(' '));
+    lines
+        .find(|(name, _)| definition.ends_with(name))
+        .map(|(_, fields)| fields.split(' ').collect())
+        .unwrap_or_default()
+}
+
 /// Returns a copy of the field with its merge rule. Only lists and maps have rules, so the child nodes are shared.
 fn with_merge_rule(field: &Node, rule: MergeRule) -> Node {
     let mut node = Node::new(field.kind);
@@ -76,6 +87,7 @@ fn with_merge_rule(field: &Node, rule: MergeRule) -> Node {
     node.items = field.items.clone();
     node.go_name = field.go_name.clone();
     node.go_format = field.go_format.clone();
+    node.omitted_if_zero = field.omitted_if_zero.clone();
     node.atomic_map = field.atomic_map;
     let keys = |names: &[&str]| ListType::Map(names.iter().map(|n| Box::from(*n)).collect());
     match rule {

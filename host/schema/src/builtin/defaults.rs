@@ -2,7 +2,7 @@
 
 use serde_json::{Map, Value, json};
 
-use super::{builtin, pod_defaults};
+use super::{builtin, definition_schema, pod_defaults};
 use crate::quantity::Quantity;
 
 /// Sets the defaults in an object of a built-in kind and canonicalizes its values, as an API server does.
@@ -44,9 +44,16 @@ pub fn builtin_defaults(group: &str, version: &str, kind: &str, object: &mut Val
         ),
         ("storage.k8s.io", _) => storage(kind, object),
         ("scheduling.k8s.io", "PriorityClass") => {
-            set_if_absent(object, "preemptionPolicy", json!("PreemptLowerPriority"))
+            set_if_absent(object, "preemptionPolicy", json!("PreemptLowerPriority"));
+            set_if_absent(object, "value", json!(0));
         }
         ("discovery.k8s.io", "EndpointSlice") => {
+            for name in ["endpoints", "ports"] {
+                set_if_absent(object, name, Value::Null);
+            }
+            for endpoint in items(object, "endpoints") {
+                object_at(endpoint, "conditions");
+            }
             for port in items(object, "ports") {
                 if port.get("name").is_none() {
                     set_always(port, "name", json!(""));
@@ -54,6 +61,7 @@ pub fn builtin_defaults(group: &str, version: &str, kind: &str, object: &mut Val
                 set_if_absent(port, "protocol", json!("TCP"));
             }
         }
+        ("flowcontrol.apiserver.k8s.io", _) => flow_control(kind, object_at(object, "spec")),
         ("admissionregistration.k8s.io", _) => admission(kind, object),
         ("apiextensions.k8s.io", "CustomResourceDefinition") => custom_resource_definition(object),
         _ => {}
@@ -131,7 +139,20 @@ fn core(kind: &str, object: &mut Value) {
             set_if_absent(object_at(object, "status"), "phase", json!("Pending"));
         }
         "PersistentVolumeClaim" => {
-            set_if_absent(object_at(object, "spec"), "volumeMode", json!("Filesystem"));
+            let spec = object_at(object, "spec");
+            pod_defaults::claim_spec(spec);
+            for (from, to) in [
+                ("dataSource", "dataSourceRef"),
+                ("dataSourceRef", "dataSource"),
+            ] {
+                if let Some(source) = spec
+                    .get(from)
+                    .filter(|source| source.get("namespace").is_none())
+                    .cloned()
+                {
+                    set_if_absent(spec, to, source);
+                }
+            }
             set_if_absent(object_at(object, "status"), "phase", json!("Pending"));
         }
         "Endpoints" => {
@@ -202,9 +223,8 @@ fn limit_range_item(item: &mut Value) {
             .and_then(Value::as_object)
             .cloned()
             .unwrap_or_default();
-        let to = object_at(item, to);
         for (name, value) in from {
-            set_if_absent(to, &name, value);
+            set_if_absent(object_at(item, to), &name, value);
         }
     }
 }
@@ -240,7 +260,9 @@ fn service(object: &mut Value) {
     if matches!(kind.as_str(), "NodePort" | "LoadBalancer") || (kind == "ClusterIP" && external) {
         set_if_absent(spec, "externalTrafficPolicy", json!("Cluster"));
     }
-    if kind != "ExternalName" {
+    if kind == "ExternalName" {
+        remove(spec, "internalTrafficPolicy");
+    } else {
         set_if_absent(spec, "internalTrafficPolicy", json!("Cluster"));
     }
     if kind == "LoadBalancer" {
@@ -252,7 +274,12 @@ fn service(object: &mut Value) {
     {
         set_if_absent(spec, "clusterIP", first);
     }
-    set_if_absent(object_at(object, "status"), "loadBalancer", json!({}));
+    let balancer = object_at(object_at(object, "status"), "loadBalancer");
+    for ingress in items(balancer, "ingress") {
+        if kind == "LoadBalancer" && ingress.get("ip").is_some() {
+            set_if_absent(ingress, "ipMode", json!("VIP"));
+        }
+    }
 }
 
 /// Sets the defaults of a Secret. `stringData` is write-only and overrides `data`.
@@ -325,6 +352,7 @@ fn apps(kind: &str, object: &mut Value) {
 }
 
 fn stateful_set(spec: &mut Value) {
+    set_if_absent(spec, "serviceName", json!(""));
     set_if_absent(spec, "podManagementPolicy", json!("OrderedReady"));
     set_if_absent(spec, "replicas", json!(1));
     set_if_absent(spec, "revisionHistoryLimit", json!(10));
@@ -344,7 +372,7 @@ fn stateful_set(spec: &mut Value) {
     for claim in items(spec, "volumeClaimTemplates") {
         set_if_absent(claim, "apiVersion", json!("v1"));
         set_if_absent(claim, "kind", json!("PersistentVolumeClaim"));
-        set_if_absent(object_at(claim, "spec"), "volumeMode", json!("Filesystem"));
+        pod_defaults::claim_spec(object_at(claim, "spec"));
         set_if_absent(object_at(claim, "status"), "phase", json!("Pending"));
     }
 }
@@ -369,7 +397,17 @@ fn job_spec(spec: &mut Value) {
     };
     set_if_absent(spec, "podReplacementPolicy", json!(replacement));
     set_if_absent(spec, "manualSelector", json!(false));
+    job_template(spec);
+}
+
+/// Sets the defaults that a Job shares with the template in a CronJob.
+fn job_template(spec: &mut Value) {
     template(spec);
+    if let Some(policy) = spec.get_mut("podFailurePolicy") {
+        for pattern in items(policy, "rules").flat_map(|rule| items(rule, "onPodConditions")) {
+            set_if_absent(pattern, "status", json!("True"));
+        }
+    }
 }
 
 fn cron_job(object: &mut Value) {
@@ -378,11 +416,10 @@ fn cron_job(object: &mut Value) {
     set_if_absent(spec, "suspend", json!(false));
     set_if_absent(spec, "successfulJobsHistoryLimit", json!(3));
     set_if_absent(spec, "failedJobsHistoryLimit", json!(1));
-    // Only the Job's Pod template gets defaults here. The server sets the other defaults when it creates the Job.
+    // The server sets the Job's other defaults when it creates the Job.
     if let Some(job) = spec.get_mut("jobTemplate") {
         set_if_absent(job, "metadata", json!({}));
-        let inner = object_at(job, "spec");
-        template(inner);
+        job_template(object_at(job, "spec"));
     }
     set_if_absent(object, "status", json!({}));
 }
@@ -401,6 +438,7 @@ fn networking(kind: &str, object: &mut Value) {
     match kind {
         "NetworkPolicy" => {
             let spec = object_at(object, "spec");
+            object_at(spec, "podSelector");
             let egress = spec
                 .get("egress")
                 .and_then(Value::as_array)
@@ -498,6 +536,31 @@ fn storage(kind: &str, object: &mut Value) {
     }
 }
 
+fn flow_control(kind: &str, spec: &mut Value) {
+    let set_if_zero = |object: &mut Value, name: &str, value: u32| {
+        if object.get(name).is_none_or(crate::default::is_zero) {
+            set_always(object, name, json!(value));
+        }
+    };
+    if kind == "FlowSchema" {
+        set_if_zero(spec, "matchingPrecedence", 1000);
+        for rule in items(spec, "rules").flat_map(|rule| items(rule, "resourceRules")) {
+            set_if_absent(rule, "namespaces", Value::Null);
+        }
+    }
+    for (name, shares) in [("exempt", 0), ("limited", 30)] {
+        if let Some(level) = spec.get_mut(name) {
+            set_if_absent(level, "nominalConcurrencyShares", json!(shares));
+            set_if_absent(level, "lendablePercent", json!(0));
+        }
+    }
+    if let Some(queuing) = spec.pointer_mut("/limited/limitResponse/queuing") {
+        for (name, value) in [("handSize", 8), ("queues", 64), ("queueLengthLimit", 50)] {
+            set_if_zero(queuing, name, value);
+        }
+    }
+}
+
 fn admission(kind: &str, object: &mut Value) {
     let set_match_defaults = |criteria: &mut Value| {
         set_if_absent(criteria, "matchPolicy", json!("Equivalent"));
@@ -540,6 +603,16 @@ fn admission(kind: &str, object: &mut Value) {
 fn custom_resource_definition(object: &mut Value) {
     let spec = object_at(object, "spec");
     set_if_absent(spec, "conversion", json!({"strategy": "None"}));
+    if let Some(service) = spec.pointer_mut("/conversion/webhook/clientConfig/service") {
+        set_if_absent(service, "port", json!(443));
+    }
+    for version in items(spec, "versions") {
+        set_if_absent(version, "served", json!(false));
+        set_if_absent(version, "storage", json!(false));
+        if let Some(schema) = version.pointer_mut("/schema/openAPIV3Schema") {
+            definition_schema::canonicalize(schema);
+        }
+    }
     let names = object_at(spec, "names");
     let kind = text(names, "kind");
     if !kind.is_empty() {

@@ -73,7 +73,10 @@ pub(super) fn validate(report: &mut Report, object: &Value, old: Option<&Value>)
         );
     }
     conversion(report, spec.get("conversion").unwrap_or(&Value::Null));
-    versions(report, spec);
+    // Stored versions stay valid, so that a stricter rule never blocks the removal of a finalizer.
+    if old.is_none_or(|old| old.pointer("/spec/versions") != spec.get("versions")) {
+        versions(report, spec);
+    }
     stored_versions(report, object, spec);
 }
 
@@ -209,6 +212,10 @@ fn versions(report: &mut Report, spec: &Value) {
                 "",
             )),
             Some(schema) => {
+                errors.extend(
+                    super::definition_schema::type_error(schema)
+                        .map(|error| error.with_prefix(&paths.schema)),
+                );
                 if let Err(problems) = Schema::from_crd(schema) {
                     errors.extend(
                         problems

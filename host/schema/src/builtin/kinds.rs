@@ -7,9 +7,9 @@ use k8s_openapi::{
         authentication::v1 as authentication, authorization::v1 as authorization,
         autoscaling::v1 as autoscaling_v1, autoscaling::v2 as autoscaling, batch::v1 as batch,
         certificates::v1 as certificates, coordination::v1 as coordination, core::v1 as core,
-        discovery::v1 as discovery, events::v1 as events, networking::v1 as networking,
-        node::v1 as node, policy::v1 as policy, rbac::v1 as rbac, scheduling::v1 as scheduling,
-        storage::v1 as storage,
+        discovery::v1 as discovery, events::v1 as events, flowcontrol::v1 as flowcontrol,
+        networking::v1 as networking, node::v1 as node, policy::v1 as policy, rbac::v1 as rbac,
+        scheduling::v1 as scheduling, storage::v1 as storage,
     },
     apiextensions_apiserver::pkg::apis::apiextensions::v1 as apiextensions,
     kube_aggregator::pkg::apis::apiregistration::v1 as apiregistration,
@@ -105,6 +105,7 @@ static KINDS: &[BuiltinKind] = kinds! {
     scheduling "io.k8s.api.scheduling.v1": PriorityClass;
     node "io.k8s.api.node.v1": RuntimeClass;
     events "io.k8s.api.events.v1": Event;
+    flowcontrol "io.k8s.api.flowcontrol.v1": FlowSchema PriorityLevelConfiguration;
     certificates "io.k8s.api.certificates.v1": CertificateSigningRequest;
     admission "io.k8s.api.admissionregistration.v1": ValidatingWebhookConfiguration MutatingWebhookConfiguration
         ValidatingAdmissionPolicy ValidatingAdmissionPolicyBinding MutatingAdmissionPolicy

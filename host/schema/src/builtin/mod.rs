@@ -13,6 +13,7 @@ mod api_service_rules;
 mod convert;
 mod defaults;
 mod definition_rules;
+mod definition_schema;
 pub(crate) mod kinds;
 mod lists;
 mod pod_defaults;

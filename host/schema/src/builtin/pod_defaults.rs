@@ -30,9 +30,8 @@ pub(super) fn spec(spec: &mut Value) {
         (_, old) if !old.is_empty() => set_always(spec, "serviceAccountName", json!(old)),
         _ => {}
     }
-    let host_network = spec.get("hostNetwork") == Some(&json!(true));
     for list in CONTAINERS {
-        items(spec, list).for_each(|container| self::container(container, host_network));
+        items(spec, list).for_each(container);
     }
     items(spec, "volumes").for_each(volume);
 }
@@ -40,8 +39,14 @@ pub(super) fn spec(spec: &mut Value) {
 /// Sets the defaults that apply to Pods but not to templates.
 pub(super) fn pod_only(spec: &mut Value) {
     set_if_absent(spec, "enableServiceLinks", json!(true));
+    let host_network = spec.get("hostNetwork") == Some(&json!(true));
     for list in ["initContainers", "containers"] {
         for container in items(spec, list) {
+            for port in items(container, "ports") {
+                if host_network && let Some(number) = port.get("containerPort").cloned() {
+                    set_if_absent(port, "hostPort", number);
+                }
+            }
             let Some(limits) = container
                 .pointer("/resources/limits")
                 .and_then(Value::as_object)
@@ -57,7 +62,7 @@ pub(super) fn pod_only(spec: &mut Value) {
     }
 }
 
-fn container(container: &mut Value, host_network: bool) {
+fn container(container: &mut Value) {
     let image = text(container, "image");
     let policy = if is_latest(&image) {
         "Always"
@@ -74,13 +79,10 @@ fn container(container: &mut Value, host_network: bool) {
     object_at(container, "resources");
     for port in items(container, "ports") {
         set_if_absent(port, "protocol", json!("TCP"));
-        if host_network && let Some(number) = port.get("containerPort").cloned() {
-            set_if_absent(port, "hostPort", number);
-        }
     }
     for variable in items(container, "env") {
-        if let Some(field) = variable.pointer_mut("/valueFrom/fieldRef") {
-            set_if_absent(field, "apiVersion", json!("v1"));
+        if let Some(source) = variable.get_mut("valueFrom") {
+            field_ref(source);
         }
     }
     for name in ["livenessProbe", "readinessProbe", "startupProbe"] {
@@ -102,9 +104,7 @@ fn probe(probe: &mut Value) {
         ("successThreshold", 1),
         ("failureThreshold", 3),
     ] {
-        if probe.get(name).is_none_or(|v| *v == json!(0)) {
-            set_always(probe, name, json!(value));
-        }
+        set_if_absent(probe, name, json!(value));
     }
     if let Some(get) = probe.get_mut("httpGet") {
         http_get(get);
@@ -119,6 +119,9 @@ fn probe(probe: &mut Value) {
 fn http_get(get: &mut Value) {
     set_if_absent(get, "path", json!("/"));
     set_if_absent(get, "scheme", json!("HTTP"));
+    for header in items(get, "httpHeaders") {
+        set_if_absent(header, "value", json!(""));
+    }
 }
 
 fn volume(volume: &mut Value) {
@@ -151,8 +154,25 @@ pub(super) fn volume_source(volume: &mut Value) {
         };
         set_if_absent(image, "pullPolicy", json!(policy));
     }
-    if let Some(disk) = volume.get_mut("iscsi") {
-        set_if_absent(disk, "iscsiInterface", json!("default"));
+    for (source, name, value) in [
+        ("azureDisk", "cachingMode", "ReadWrite"),
+        ("azureDisk", "fsType", "ext4"),
+        ("azureDisk", "kind", "Shared"),
+        ("iscsi", "iscsiInterface", "default"),
+        ("rbd", "keyring", "/etc/ceph/keyring"),
+        ("rbd", "pool", "rbd"),
+        ("rbd", "user", "admin"),
+        ("scaleIO", "fsType", "xfs"),
+        ("scaleIO", "storageMode", "ThinProvisioned"),
+    ] {
+        if let Some(source) = volume.get_mut(source)
+            && source.get(name).is_none()
+        {
+            set_always(source, name, json!(value));
+        }
+    }
+    if let Some(disk) = volume.get_mut("azureDisk") {
+        set_if_absent(disk, "readOnly", json!(false));
     }
     if let Some(downward_api) = volume.get_mut("downwardAPI") {
         items(downward_api, "items").for_each(field_ref);
@@ -167,12 +187,29 @@ pub(super) fn volume_source(volume: &mut Value) {
             }
         }
     }
-    if let Some(claim) = volume.pointer_mut("/ephemeral/volumeClaimTemplate/spec") {
-        set_if_absent(claim, "volumeMode", json!("Filesystem"));
+    if let Some(claim) = volume.pointer_mut("/ephemeral/volumeClaimTemplate") {
+        object_at(claim, "metadata");
+        claim_spec(object_at(claim, "spec"));
+    }
+}
+
+/// Sets the defaults of the spec of a PersistentVolumeClaim or of its template.
+pub(super) fn claim_spec(spec: &mut Value) {
+    set_if_absent(spec, "volumeMode", json!("Filesystem"));
+    for name in ["dataSource", "dataSourceRef"] {
+        if let Some(Value::Object(source)) = spec.get_mut(name) {
+            source.entry("apiGroup").or_insert(Value::Null);
+        }
     }
 }
 
 fn field_ref(item: &mut Value) {
+    if let Some(field) = item.get_mut("resourceFieldRef") {
+        set_if_absent(field, "divisor", json!("0"));
+    }
+    if let Some(file) = item.get_mut("fileKeyRef") {
+        set_if_absent(file, "optional", json!(false));
+    }
     if let Some(field) = item.get_mut("fieldRef") {
         set_if_absent(field, "apiVersion", json!("v1"));
     }
@@ -184,10 +221,13 @@ fn is_latest(image: &str) -> bool {
         Some((name, _)) => (name, true),
         None => (image, false),
     };
-    match name.rsplit('/').next().unwrap_or_default().split_once(':') {
-        Some((_, tag)) => tag == "latest",
-        None => !digest && !image.is_empty(),
-    }
+    let last = name.rsplit('/').next().unwrap_or_default();
+    let (repository, tag) = last
+        .split_once(':')
+        .unwrap_or((last, if digest { "" } else { "latest" }));
+    // A malformed reference, such as a placeholder, has no tag.
+    let is_allowed = |c| matches!(c, 'a'..='z' | '0'..='9' | '.' | '_' | '-');
+    tag == "latest" && !repository.is_empty() && repository.chars().all(is_allowed)
 }
 
 /// Returns the quality of service (QoS) class that follows from requests and limits.
@@ -231,6 +271,7 @@ mod tests {
             ("nginx", true),
             ("nginx:latest", true),
             ("nginx:1", false),
+            ("IMAGE", false),
             ("r:5000/nginx", true),
             ("r:5000/nginx:1", false),
             ("nginx@sha256:00", false),

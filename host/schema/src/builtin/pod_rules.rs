@@ -2,7 +2,7 @@
 
 use std::collections::HashSet;
 
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 use super::rules::{Report, list, text};
 use crate::{FieldError, Reason, metadata, quantity::Quantity};
@@ -78,6 +78,33 @@ pub(super) fn spec(report: &mut Report, spec: &Value, path: &str) {
     }
 }
 
+/// Validates the rules that apply to Pods but not to templates, in which admission may still replace an image.
+pub(super) fn pod_only(report: &mut Report, spec: &Value) {
+    for field in ["containers", "initContainers"] {
+        for (index, container) in list(spec, field).iter().enumerate() {
+            let image = text(container, "image");
+            if image.trim() != image {
+                report.invalid(
+                    format!("spec.{field}[{index}].image"),
+                    &image.into(),
+                    "must not have leading or trailing whitespace",
+                );
+            }
+        }
+    }
+}
+
+/// Removes the fields that select Nodes from the spec of a Pod.
+pub(super) fn remove_node_selection(spec: &mut Map<String, Value>) {
+    spec.remove("nodeSelector");
+    if let Some(Value::Object(affinity)) = spec.get_mut("affinity") {
+        affinity.remove("nodeAffinity");
+        if affinity.is_empty() {
+            spec.remove("affinity");
+        }
+    }
+}
+
 /// Validates an update of a Pod. Most of its spec is immutable.
 pub(super) fn update(report: &mut Report, new: &Value, old: &Value) {
     let immutable_part = |spec: &Value| {
@@ -92,6 +119,9 @@ pub(super) fn update(report: &mut Report, new: &Value, old: &Value) {
                 "ephemeralContainers",
             ] {
                 map.remove(name);
+            }
+            if !list(old, "schedulingGates").is_empty() {
+                remove_node_selection(map);
             }
             if text(old, "nodeName").is_empty() {
                 map.remove("nodeName");
@@ -190,12 +220,6 @@ fn container(report: &mut Report, container: &Value, path: &str, volumes: &HashS
     let image = text(container, "image");
     if image.is_empty() {
         report.required(format!("{path}.image"), "");
-    } else if image.trim() != image {
-        report.invalid(
-            format!("{path}.image"),
-            &image.into(),
-            "must not have leading or trailing whitespace",
-        );
     }
     report.one_of(
         container,

@@ -49,6 +49,7 @@ pub fn builtin_validate(
     match (group, kind) {
         ("", "Pod") => {
             pod_rules::spec(&mut report, spec, "spec");
+            pod_rules::pod_only(&mut report, spec);
             if let Some(old) = old_spec {
                 pod_rules::update(&mut report, spec, old);
             }
@@ -56,7 +57,7 @@ pub fn builtin_validate(
         ("", "ConfigMap") => report.config_map(object, old),
         ("", "Secret") => report.secret(object, old),
         ("", "Service") => report.service(spec, old_spec),
-        ("", "PersistentVolumeClaim") => report.claim(spec, old_spec),
+        ("", "PersistentVolumeClaim") => report.claim(spec, old_spec, "spec"),
         ("", "PersistentVolume") => {
             if list(spec, "accessModes").is_empty() {
                 report.required("spec.accessModes", "");
@@ -69,7 +70,7 @@ pub fn builtin_validate(
             report.workload(kind, spec, old_spec)
         }
         ("", "ReplicationController") => report.replication_controller(spec),
-        ("batch", "Job") => report.job(spec, old_spec, "spec"),
+        ("batch", "Job") => report.job(spec, old, "spec"),
         ("batch", "CronJob") => report.cron_job(spec),
         ("rbac.authorization.k8s.io", _) => report.rbac(kind, object, old),
         ("networking.k8s.io", "Ingress") => report.ingress(spec),
@@ -270,9 +271,13 @@ impl Report {
                 .unwrap_or_default(),
             text(involved, "namespace"),
         );
-        // Events about an object without a namespace belong in the `default` namespace.
+        // Events about an object without a namespace belong in `default`. The rules are looser for Events with an `eventTime`.
+        let has_time = !text(event, "eventTime").is_empty();
         let matches = event_namespace == object_namespace
-            || object_namespace.is_empty() && event_namespace == "default";
+            || match object_namespace {
+                "" => event_namespace == "default" || has_time && event_namespace == "kube-system",
+                _ => has_time,
+            };
         if !matches {
             self.invalid(
                 "involvedObject.namespace",
@@ -436,9 +441,12 @@ impl Report {
         metadata::validate_labels(labels, path, &mut self.errors);
     }
 
-    fn claim(&mut self, spec: &Value, old: Option<&Value>) {
+    pub(super) fn claim(&mut self, spec: &Value, old: Option<&Value>, path: &str) {
         if list(spec, "accessModes").is_empty() {
-            self.required("spec.accessModes", "at least 1 access mode is required");
+            self.required(
+                format!("{path}.accessModes"),
+                "at least 1 access mode is required",
+            );
         }
         for (index, mode) in list(spec, "accessModes").iter().enumerate() {
             let allowed = [
@@ -449,14 +457,14 @@ impl Report {
             ];
             if !mode.as_str().is_some_and(|m| allowed.contains(&m)) {
                 self.errors.push(FieldError::not_supported(
-                    format!("spec.accessModes[{index}]"),
+                    format!("{path}.accessModes[{index}]"),
                     mode,
                     allowed,
                 ));
             }
         }
         if spec.pointer("/resources/requests/storage").is_none() {
-            self.required("spec.resources[storage]", "");
+            self.required(format!("{path}.resources[storage]"), "");
         }
         if let Some(old) = old {
             let immutable_part = |s: &Value| {

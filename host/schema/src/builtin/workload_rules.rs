@@ -1,8 +1,11 @@
 //! Validation rules for workloads, such as Deployments and Jobs, and for autoscalers.
 
-use serde_json::Value;
+use std::collections::BTreeSet;
+
+use serde_json::{Value, json};
 
 use super::{
+    defaults::items,
     pod_rules,
     rules::{Report, list, text},
 };
@@ -59,12 +62,21 @@ impl Report {
             &["OrderedReady", "Parallel"],
         );
         self.matching_selector(kind, spec);
+        let template = spec.get("template").unwrap_or(&Value::Null);
+        let claims = list(spec, "volumeClaimTemplates");
+        let completed = (kind == "StatefulSet").then(|| stateful_template(template, claims));
         self.template(
-            spec.get("template").unwrap_or(&Value::Null),
+            completed.as_ref().unwrap_or(template),
             "spec.template",
             &["Always"],
         );
-        let Some(old) = old else { return };
+        let Some(old) = old else {
+            for (index, claim) in claims.iter().enumerate() {
+                let path = format!("spec.volumeClaimTemplates[{index}].spec");
+                self.claim(claim.get("spec").unwrap_or(&Value::Null), None, &path);
+            }
+            return;
+        };
         if kind == "StatefulSet" {
             let immutable_part = |s: &Value| {
                 let mut s = s.clone();
@@ -99,7 +111,7 @@ impl Report {
     pub(super) fn replication_controller(&mut self, spec: &Value) {
         let mut spec = spec.clone();
         if let Some(selector) = spec.get_mut("selector") {
-            *selector = serde_json::json!({"matchLabels": selector});
+            *selector = json!({"matchLabels": selector});
         }
         self.workload("ReplicationController", &spec, None);
     }
@@ -127,7 +139,7 @@ impl Report {
         let labels = spec
             .pointer("/template/metadata/labels")
             .cloned()
-            .unwrap_or_else(|| serde_json::json!({}));
+            .unwrap_or_else(|| json!({}));
         if !selects(selector, &labels) {
             self.selector_mismatch(spec);
         }
@@ -194,7 +206,7 @@ impl Report {
         }
     }
 
-    pub(super) fn job(&mut self, spec: &Value, old: Option<&Value>, path: &str) {
+    pub(super) fn job(&mut self, spec: &Value, old_job: Option<&Value>, path: &str) {
         for name in [
             "parallelism",
             "completions",
@@ -209,8 +221,17 @@ impl Report {
             &format!("{path}.template"),
             &["OnFailure", "Never"],
         );
-        if let Some(old) = old {
-            for name in ["template", "selector", "completionMode", "podFailurePolicy"] {
+        if let Some(old_job) = old_job
+            && let Some(old) = old_job.get("spec")
+        {
+            if !is_idle(old_job) || fixed_while_idle(spec) != fixed_while_idle(old) {
+                self.immutable(
+                    spec.get("template"),
+                    old.get("template"),
+                    &format!("{path}.template"),
+                );
+            }
+            for name in ["selector", "completionMode", "podFailurePolicy"] {
                 self.immutable(spec.get(name), old.get(name), &format!("{path}.{name}"));
             }
             if text(spec, "completionMode") != "Indexed" {
@@ -279,6 +300,57 @@ impl Report {
             }
         }
     }
+}
+
+/// Returns the template of a StatefulSet as its controller uses it. Each claim becomes a volume, and replaces a volume of the same name.
+/// The controller also overwrites the host name and the subdomain.
+fn stateful_template(template: &Value, claims: &[Value]) -> Value {
+    let names: BTreeSet<&str> = claims
+        .iter()
+        .map(|claim| text(claim.get("metadata").unwrap_or(&Value::Null), "name"))
+        .collect();
+    let claimed = names
+        .iter()
+        .map(|name| json!({"name": name, "persistentVolumeClaim": {"claimName": name}}));
+    let declared = list(template.get("spec").unwrap_or(&Value::Null), "volumes")
+        .iter()
+        .filter(|volume| !names.contains(text(volume, "name")));
+    let mut completed = template.clone();
+    if let Some(Value::Object(spec)) = completed.get_mut("spec") {
+        spec.insert(
+            "volumes".to_owned(),
+            claimed.chain(declared.cloned()).collect(),
+        );
+        spec.remove("hostname");
+        spec.remove("subdomain");
+    }
+    completed
+}
+
+/// Returns whether a Job is suspended and runs no Pods.
+fn is_idle(job: &Value) -> bool {
+    let status = job.get("status").unwrap_or(&Value::Null);
+    let has_stopped = list(status, "conditions").iter().any(|condition| {
+        text(condition, "type") == "Suspended" && text(condition, "status") == "True"
+    });
+    job.pointer("/spec/suspend") == Some(&Value::Bool(true))
+        && (has_stopped || status.get("startTime").is_none())
+        && status.get("active").is_none()
+}
+
+/// Returns the part of a Job's template that is immutable even while the Job is idle: all but its metadata, placement and resources.
+fn fixed_while_idle(job_spec: &Value) -> Option<Value> {
+    let mut spec = job_spec.pointer("/template/spec")?.clone();
+    for field in ["containers", "initContainers"] {
+        for container in items(&mut spec, field).filter_map(Value::as_object_mut) {
+            container.remove("resources");
+        }
+    }
+    let fields = spec.as_object_mut()?;
+    pod_rules::remove_node_selection(fields);
+    fields.remove("tolerations");
+    fields.remove("schedulingGates");
+    Some(spec)
 }
 
 /// Returns whether a label selector matches the labels.

@@ -2,7 +2,7 @@
 
 use cel::{
     Program,
-    common::ast::{EntryExpr, Expr, IdedExpr},
+    common::ast::{CallExpr, EntryExpr, Expr, IdedExpr},
 };
 
 use super::value::escape;
@@ -57,10 +57,13 @@ const FUNCTIONS: &[&str] = &[
     "int",
     "ip",
     "isCIDR",
+    "isGlobalUnicast",
     "isGreaterThan",
     "isIP",
     "isInteger",
     "isLessThan",
+    "isLinkLocalMulticast",
+    "isLinkLocalUnicast",
     "isLoopback",
     "isQuantity",
     "isSorted",
@@ -69,14 +72,12 @@ const FUNCTIONS: &[&str] = &[
     "join",
     "lastIndexOf",
     "lowerAscii",
+    "masked",
     "matches",
     "max",
     "min",
     "optFlatMap",
     "optMap",
-    "optional.none",
-    "optional.of",
-    "optional.ofNonZeroValue",
     "or",
     "orValue",
     "prefixLength",
@@ -88,7 +89,6 @@ const FUNCTIONS: &[&str] = &[
     "split",
     "startsWith",
     "string",
-    "strings.quote",
     "sub",
     "substring",
     "sum",
@@ -97,13 +97,26 @@ const FUNCTIONS: &[&str] = &[
     "type",
     "uint",
     "upperAscii",
+    "validate",
     "url",
     "value",
-    "of",
-    "none",
-    "ofNonZeroValue",
-    "quote",
 ];
+
+/// Returns whether the target of a call is a part of the function's name, as in `optional.of(x)`.
+pub(super) fn is_qualified(call: &CallExpr) -> bool {
+    let Some(Expr::Ident(namespace)) = call.target.as_ref().map(|target| &target.expr) else {
+        return false;
+    };
+    match (namespace.as_str(), call.func_name.as_str()) {
+        ("optional", "none" | "of" | "ofNonZeroValue")
+        | ("strings", "quote")
+        | ("ip", "isCanonical") => true,
+        // A variable named `sets` has a `contains` with one argument.
+        ("sets", "contains" | "equivalent" | "intersects") => call.args.len() == 2,
+        ("format", name) => super::formats::is_function(name),
+        _ => false,
+    }
+}
 
 /// Checks the names in a rule against the schema.
 pub(super) fn check(program: &Program, node: &Node, root: bool) -> Result<(), String> {
@@ -162,14 +175,13 @@ impl<'a> Check<'a> {
                 None => Ok(None),
             },
             Expr::Call(call) => {
-                self.function(&call.func_name)?;
+                let is_qualified = is_qualified(call);
+                if !is_qualified {
+                    self.function(&call.func_name)?;
+                }
                 let target = match &call.target {
-                    // In `optional.of(x)`, `optional` is part of the function's name rather than a variable.
-                    Some(target) if matches!(&target.expr, Expr::Ident(n) if n == "optional" || n == "strings") => {
-                        None
-                    }
-                    Some(target) => self.visit(target, depth + 1)?,
-                    None => None,
+                    Some(target) if !is_qualified => self.visit(target, depth + 1)?,
+                    _ => None,
                 };
                 let mut first = None;
                 for (index, arg) in call.args.iter().enumerate() {
@@ -283,11 +295,10 @@ impl<'a> Check<'a> {
                 )),
             };
         }
-        if let Some((name, inner)) = node
-            .properties
-            .iter()
-            .find(|(name, _)| escape(name) == field)
-        {
+        if let Some((name, inner)) = node.properties.iter().find(|(name, inner)| {
+            escape(name) == field
+                || **name == *field && !matches!(inner.kind, Kind::Object | Kind::Array)
+        }) {
             let hidden = self.root == Some(std::ptr::from_ref(node)) && name.as_ref() == "metadata";
             return Ok((!hidden).then_some(inner.as_ref()));
         }

@@ -1,4 +1,4 @@
-//! The functions of Kubernetes' CEL libraries that CEL itself lacks: lists, regular expressions, quantities, URLs, addresses.
+//! The functions of Kubernetes' CEL libraries that CEL itself lacks: lists, sets, regular expressions, quantities, URLs, addresses.
 //!
 //! These functions represent a quantity as a string in units of 10⁻⁹, so that equal quantities are equal values.
 
@@ -16,7 +16,7 @@ use cel::{
 
 use crate::quantity::Quantity;
 
-type CallResult<'b, 'v> = Result<CowVal<'b, 'v>, ExecutionError>;
+pub(super) type CallResult<'b, 'v> = Result<CowVal<'b, 'v>, ExecutionError>;
 
 /// Builds the environment with all functions that rules may call.
 pub(super) fn environment() -> Env {
@@ -29,6 +29,19 @@ pub(super) fn environment() -> Env {
     for (name, id, function) in globals() {
         let _ = env.add_overload(name, id, vec![STRING_TYPE], function);
     }
+    let sets: [(&str, Function); 3] = [
+        ("sets.contains", |a| compare_sets(&a, is_superset)),
+        ("sets.equivalent", |a| {
+            compare_sets(&a, |x, y| is_superset(x, y) && is_superset(y, x))
+        }),
+        ("sets.intersects", |a| {
+            compare_sets(&a, |x, y| x.iter().any(|item| y.contains(item)))
+        }),
+    ];
+    for (name, function) in sets {
+        let _ = env.add_overload(name, name, vec![LIST_TYPE, LIST_TYPE], function);
+    }
+    super::formats::register(&mut env);
     super::meter::register(&mut env);
     env
 }
@@ -144,6 +157,35 @@ fn members() -> Vec<Member> {
             |a| url_part(&a, |u| u.path),
         ),
         ("getQuery", "url.getQuery()", text(), vec![], query),
+        ("ip", "cidr.ip()", text(), vec![], |a| {
+            map_network(&a, |ip, _| ip.to_string().into())
+        }),
+        ("masked", "cidr.masked()", text(), vec![], |a| {
+            map_network(&a, |ip, length| {
+                format!("{}/{length}", masked(ip, length)).into()
+            })
+        }),
+        (
+            "isGlobalUnicast",
+            "ip.isGlobalUnicast()",
+            text(),
+            vec![],
+            |a| map_ip(&a, |ip| is_global_unicast(ip).into()),
+        ),
+        (
+            "isLinkLocalUnicast",
+            "ip.isLinkLocalUnicast()",
+            text(),
+            vec![],
+            |a| map_ip(&a, |ip| is_link_local_unicast(ip).into()),
+        ),
+        (
+            "isLinkLocalMulticast",
+            "ip.isLinkLocalMulticast()",
+            text(),
+            vec![],
+            |a| map_ip(&a, |ip| is_link_local_multicast(ip).into()),
+        ),
         ("family", "ip.family()", text(), vec![], family),
         ("isLoopback", "ip.isLoopback()", text(), vec![], |a| {
             map_ip(&a, |ip| Value::Bool(ip.is_loopback()))
@@ -165,13 +207,9 @@ fn members() -> Vec<Member> {
             vec![text()],
             contains_cidr,
         ),
-        (
-            "prefixLength",
-            "cidr.prefixLength()",
-            text(),
-            vec![],
-            prefix_length,
-        ),
+        ("prefixLength", "cidr.prefixLength()", text(), vec![], |a| {
+            map_network(&a, |_, length| Value::Int(length.into()))
+        }),
     ]
 }
 
@@ -190,6 +228,11 @@ fn globals() -> Vec<(&'static str, &'static str, Function)> {
         ("ip", "ip(string)", |a| {
             validate_string(a, "ip", |t| t.parse::<IpAddr>().is_ok())
         }),
+        ("ip.isCanonical", "ip.isCanonical(string)", |a| {
+            test_string(&a, |t| {
+                t.parse::<IpAddr>().is_ok_and(|ip| ip.to_string() == t)
+            })
+        }),
         ("isIP", "isIP(string)", |a| {
             test_string(&a, |t| t.parse::<IpAddr>().is_ok())
         }),
@@ -202,7 +245,7 @@ fn globals() -> Vec<(&'static str, &'static str, Function)> {
     ]
 }
 
-fn to_result<'b, 'v>(value: Value) -> CallResult<'b, 'v> {
+pub(super) fn to_result<'b, 'v>(value: Value) -> CallResult<'b, 'v> {
     let boxed: Box<dyn Val> = value.try_into().map_err(|_| {
         ExecutionError::function_error("value", "cannot convert the result to a CEL value")
     })?;
@@ -216,7 +259,7 @@ fn arg(args: &[CowVal<'_, '_>], index: usize) -> Result<Value, ExecutionError> {
     Value::try_from(value.as_ref())
 }
 
-fn text(args: &[CowVal<'_, '_>], index: usize) -> Result<Arc<String>, ExecutionError> {
+pub(super) fn text(args: &[CowVal<'_, '_>], index: usize) -> Result<Arc<String>, ExecutionError> {
     match arg(args, index)? {
         Value::String(text) => Ok(text),
         other => Err(ExecutionError::unsupported_target_type(other)),
@@ -313,6 +356,18 @@ fn last_index_of<'b, 'v>(args: Vec<CowVal<'b, 'v>>) -> CallResult<'b, 'v> {
             .and_then(|i| i64::try_from(i).ok())
             .unwrap_or(-1),
     ))
+}
+
+fn compare_sets<'b, 'v>(
+    args: &[CowVal<'b, 'v>],
+    relation: fn(&[Value], &[Value]) -> bool,
+) -> CallResult<'b, 'v> {
+    let (first, second) = (list(args)?, list(args.get(1..).unwrap_or_default())?);
+    to_result(Value::Bool(relation(&first, &second)))
+}
+
+fn is_superset(all: &[Value], some: &[Value]) -> bool {
+    some.iter().all(|item| all.contains(item))
 }
 
 fn pattern(source: &str) -> Result<regex::Regex, ExecutionError> {
@@ -452,21 +507,46 @@ fn contains_cidr<'b, 'v>(args: Vec<CowVal<'b, 'v>>) -> CallResult<'b, 'v> {
 
 /// Returns whether two addresses have the same family and the same first `length` bits.
 fn has_same_prefix(first: IpAddr, second: IpAddr, length: u32) -> bool {
-    match (first, second) {
-        (IpAddr::V4(a), IpAddr::V4(b)) => {
-            u32::from(a).checked_shr(32 - length) == u32::from(b).checked_shr(32 - length)
-        }
-        (IpAddr::V6(a), IpAddr::V6(b)) => {
-            u128::from(a).checked_shr(128 - length) == u128::from(b).checked_shr(128 - length)
-        }
-        _ => false,
+    masked(first, length) == masked(second, length)
+}
+
+fn map_network<'b, 'v>(
+    args: &[CowVal<'b, 'v>],
+    map: fn(IpAddr, u32) -> Value,
+) -> CallResult<'b, 'v> {
+    let (address, length) = network(&text(args, 0)?)
+        .ok_or_else(|| ExecutionError::function_error("cidr", "the network is malformed"))?;
+    to_result(map(address, length))
+}
+
+/// Keeps the first `length` bits of an address.
+fn masked(ip: IpAddr, length: u32) -> IpAddr {
+    match ip {
+        IpAddr::V4(ip) => IpAddr::V4((ip.to_bits() & !u32::MAX.unbounded_shr(length)).into()),
+        IpAddr::V6(ip) => IpAddr::V6((ip.to_bits() & !u128::MAX.unbounded_shr(length)).into()),
     }
 }
 
-fn prefix_length<'b, 'v>(args: Vec<CowVal<'b, 'v>>) -> CallResult<'b, 'v> {
-    let (_, length) = network(&text(&args, 0)?)
-        .ok_or_else(|| ExecutionError::function_error("prefixLength", "malformed"))?;
-    to_result(Value::Int(i64::from(length)))
+fn is_global_unicast(ip: IpAddr) -> bool {
+    !(ip.is_unspecified()
+        || ip.is_loopback()
+        || ip.is_multicast()
+        || ip == std::net::Ipv4Addr::BROADCAST
+        || is_link_local_unicast(ip))
+}
+
+fn is_link_local_unicast(ip: IpAddr) -> bool {
+    match ip {
+        IpAddr::V4(ip) => ip.is_link_local(),
+        IpAddr::V6(ip) => ip.is_unicast_link_local(),
+    }
+}
+
+fn is_link_local_multicast(ip: IpAddr) -> bool {
+    match ip {
+        IpAddr::V4(ip) => matches!(ip.octets(), [224, 0, 0, _]),
+        IpAddr::V6(ip) => matches!(ip.octets(), [0xff, scope, ..] if scope & 0xf == 2),
+    }
 }
 
 /// The parts of an absolute URL or an absolute path.

@@ -16,6 +16,7 @@ use crate::{
 
 mod check;
 mod condition;
+mod formats;
 mod library;
 mod meter;
 mod program;
@@ -140,9 +141,9 @@ impl Rule {
         };
         Ok(Rule {
             source: source.trim().to_owned(),
-            program: MeteredProgram::new(&program),
+            program: MeteredProgram::of_rule(&program),
             message: (!message.is_empty()).then(|| message.to_owned()),
-            message_expression: message_expression.as_ref().map(MeteredProgram::new),
+            message_expression: message_expression.as_ref().map(MeteredProgram::of_rule),
             reason,
             field_path: (!field_path.is_empty())
                 .then(|| field_path.trim_start_matches('.').to_owned()),

@@ -28,11 +28,21 @@ pub(super) struct MeteredProgram(IdedExpr);
 impl MeteredProgram {
     /// Inserts calls to the meter into a program. The caller must have checked its nesting depth.
     pub(super) fn new(program: &Program) -> Self {
+        Self::rewrite(program, false)
+    }
+
+    /// Like [`new`](Self::new), for a rule of a CRD. Its literal patterns have the syntax of Go.
+    pub(super) fn of_rule(program: &Program) -> Self {
+        Self::rewrite(program, true)
+    }
+
+    fn rewrite(program: &Program, has_go_patterns: bool) -> Self {
         let references = program.references();
         let mut rewrite = Rewrite {
             has_optionals: OPTIONAL_FUNCTIONS
                 .iter()
                 .any(|name| references.has_function(name)),
+            has_go_patterns,
             fixed_cost: 0,
         };
         let mut expression = program.expression().clone();
@@ -53,6 +63,7 @@ impl MeteredProgram {
 struct Rewrite {
     /// True if the expression creates optionals. Selecting from an optional copies the selected value.
     has_optionals: bool,
+    has_go_patterns: bool,
     /// The cost of the nodes and literals visited so far.
     fixed_cost: usize,
 }
@@ -88,15 +99,23 @@ impl Rewrite {
     }
 
     fn call(&mut self, call: &mut CallExpr) {
-        let target = call
-            .target
-            .as_deref_mut()
-            .filter(|target| !is_namespace(target, &call.func_name));
+        if self.has_go_patterns
+            && matches!(call.func_name.as_str(), "matches" | "find" | "findAll")
+            && let Some(Expr::Literal(LiteralValue::String(pattern))) =
+                call.args.last_mut().map(|last| &mut last.expr)
+        {
+            *pattern = crate::pattern::from_go(pattern.inner()).into();
+        }
+        let is_qualified = super::check::is_qualified(call);
+        let target = call.target.as_deref_mut().filter(|_| !is_qualified);
         let mut operands = target.into_iter().chain(&mut call.args);
         let (subject, factor) = match call.func_name.as_str() {
             "matches" | "find" => (meter::SUBJECT, meter::PATTERN),
             "findAll" => (meter::RESCANNED_SUBJECT, meter::PATTERN),
             "format" | "indexOf" | "join" | "lastIndexOf" | "replace" | "split" => {
+                (meter::SUBJECT, meter::FACTOR)
+            }
+            "contains" | "equivalent" | "intersects" if is_qualified => {
                 (meter::SUBJECT, meter::FACTOR)
             }
             name => {
@@ -152,17 +171,6 @@ impl Rewrite {
 
 fn is_accumulator(expression: &IdedExpr) -> bool {
     matches!(&expression.expr, Expr::Ident(name) if name == ACCUMULATOR)
-}
-
-/// Returns whether the target of a call is a part of the function's name, as in `optional.of(x)`.
-fn is_namespace(target: &IdedExpr, function: &str) -> bool {
-    let Expr::Ident(name) = &target.expr else {
-        return false;
-    };
-    matches!(
-        (name.as_str(), function),
-        ("optional", "none" | "of" | "ofNonZeroValue") | ("strings", "quote")
-    )
 }
 
 /// Replaces an expression with a call that takes it as the first argument.

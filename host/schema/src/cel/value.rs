@@ -38,7 +38,7 @@ pub(super) fn convert(node: &Node, value: &Value, root: bool) -> CelValue {
                     || node.additional.as_deref().unwrap_or_else(|| any_node()),
                     AsRef::as_ref,
                 );
-                if value.is_null() && !inner.nullable {
+                if value.is_null() && (declared.is_some() || !inner.nullable) {
                     continue;
                 }
                 let converted = if root && name == "metadata" {
@@ -63,6 +63,10 @@ pub(super) fn convert(node: &Node, value: &Value, root: bool) -> CelValue {
                 } else {
                     name.clone()
                 };
+                // A rule may name a reserved word, such as `namespace`, without escaping it. Copying nested values could take exponential time.
+                if key != *name && !value.is_object() && !value.is_array() {
+                    entries.insert(Key::String(Arc::new(name.clone())), converted.clone());
+                }
                 entries.insert(Key::String(Arc::new(key)), converted);
             }
             CelValue::Map(Map {

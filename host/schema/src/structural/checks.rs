@@ -55,7 +55,10 @@ impl Reader {
             min_items: count("minItems"),
             max_items: count("maxItems"),
             min_properties: count("minProperties"),
-            max_properties: count("maxProperties"),
+            max_properties: match map.get("additionalProperties") {
+                Some(Value::Bool(false)) if owner.properties.is_empty() => Some(0),
+                _ => count("maxProperties"),
+            },
             format: map.get("format").and_then(Value::as_str).map(Box::from),
             all_of: Vec::new(),
             any_of: Vec::new(),
@@ -70,7 +73,7 @@ impl Reader {
         }
         if let Some(source) = map.get("pattern").and_then(Value::as_str) {
             let compile = || {
-                RegexBuilder::new(source)
+                RegexBuilder::new(&crate::pattern::from_go(source))
                     .size_limit(PATTERN_SIZE_MAX)
                     .build()
             };

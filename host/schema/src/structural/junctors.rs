@@ -14,6 +14,8 @@ use crate::{
 pub(super) struct Junctors {
     /// True to allow `anyOf: [{type: integer}, {type: string}]`, the only valid use of types inside a junctor.
     pub(super) skip_any_of: bool,
+    /// True for the junctors of the root. Kubernetes lets all others restrict undeclared fields.
+    pub(super) is_at_root: bool,
 }
 
 impl Reader {
@@ -98,16 +100,18 @@ impl Reader {
         if let Some(properties) = map.get("properties").and_then(Value::as_object) {
             for (name, schema) in properties {
                 let property_path = join(path, &format!("properties[{name}]"));
-                let Some(declared) = owner.property(name).cloned() else {
+                if junctors.is_at_root && owner.property(name).is_none() {
                     self.report_undeclared(owner, &property_path, path, name);
                     continue;
-                };
+                }
+                let declared = owner.child(name);
                 let inner = Junctors {
                     skip_any_of: declared.kind == Kind::IntOrString,
+                    ..*junctors
                 };
                 node.properties.push((
                     name.as_str().into(),
-                    Arc::new(self.nested(schema, &property_path, &inner, depth + 1, &declared)),
+                    Arc::new(self.nested(schema, &property_path, &inner, depth + 1, declared)),
                 ));
             }
             node.properties.sort_by(|a, b| a.0.cmp(&b.0));
@@ -120,7 +124,10 @@ impl Reader {
             node.items = Some(Arc::new(self.nested(
                 schema,
                 &join(path, "items"),
-                &Junctors { skip_any_of: false },
+                &Junctors {
+                    skip_any_of: false,
+                    ..*junctors
+                },
                 depth + 1,
                 &item,
             )));

@@ -208,6 +208,9 @@ fn bracket(text: &str) -> Option<(&str, &str)> {
 
 fn bracket_step(content: &str) -> Option<Step> {
     let content = content.trim();
+    if content.is_empty() {
+        return Some(Step::Index(0));
+    }
     if content == "*" {
         return Some(Step::All);
     }

@@ -37,7 +37,7 @@ struct Column {
 enum Rows {
     Builtin(builtin::Cells),
     /// The name, followed by one cell for each path.
-    Paths(Vec<JsonPath>),
+    Paths(Vec<Option<JsonPath>>),
     /// The name and the creation time.
     Plain,
 }
@@ -115,14 +115,8 @@ impl Table {
                     "must be a simple json path starting with .",
                 ));
             } else {
-                match JsonPath::parse(&path) {
-                    Ok(parsed) => paths.push(parsed),
-                    Err(error) => errors.push(FieldError::invalid(
-                        path_of("jsonPath"),
-                        &path.as_str().into(),
-                        format!("is an invalid JSONPath: {error}"),
-                    )),
-                }
+                // Kubernetes accepts any path that starts with a dot. The cells of an unreadable path are empty.
+                paths.push(JsonPath::parse(&path).ok());
             }
             let description = match text("description") {
                 given if given.is_empty() => {
@@ -183,7 +177,8 @@ impl Table {
                 let mut cells = vec![name];
                 for (column, path) in self.columns.iter().skip(1).zip(paths) {
                     cells.push(
-                        path.first(object)
+                        path.as_ref()
+                            .and_then(|path| path.first(object))
                             .map_or(Value::Null, |value| column.cell(value, now)),
                     );
                 }
