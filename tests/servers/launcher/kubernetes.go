@@ -56,6 +56,8 @@ func (p *plane) startKubernetes(etcd string) error {
 		"--service-account-key-file=" + a.path("sa.key"), "--service-account-signing-key-file=" + a.path("sa.key"),
 		"--service-account-issuer=https://kubernetes.default.svc", "--authorization-mode=RBAC",
 		"--service-cluster-ip-range=10.0.0.0/24", "--disable-admission-plugins=ServiceAccount",
+		// Nearly every cluster sets this flag. No container runs here.
+		"--allow-privileged=true",
 		// The Service `kubernetes` cannot have a loopback endpoint.
 		"--endpoint-reconciler-type=none",
 	}

@@ -29,7 +29,7 @@ metadata: {name: db}
 spec:
   replicas: 3
   selector: {matchLabels: {app: db}}
-  template: {metadata: {labels: {app: db}}, spec: {containers: [{name: main, image: v0}]}}
+  template: {metadata: {labels: {app: db}}, spec: {containers: [{name: main, image: v0, volumeMounts: [{name: data, mountPath: /data}]}]}}
   volumeClaimTemplates: [{metadata: {name: data}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}]
 ---
 apiVersion: apps/v1

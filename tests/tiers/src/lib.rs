@@ -11,6 +11,8 @@ pub const FULL: &str = "CONFIGURATOR_TEST_FULL";
 pub const SEED: &str = "CONFIGURATOR_TEST_SEED";
 /// The variable that names the folder with third-party manifests.
 pub const DATA: &str = "CONFIGURATOR_TEST_DATA";
+/// The variable with the absolute path of a folder of rendered charts.
+pub const CHARTS: &str = "CONFIGURATOR_TEST_CHARTS";
 
 /// Returns true in the full tier.
 #[must_use]

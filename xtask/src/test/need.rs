@@ -36,6 +36,7 @@ pub enum Need {
     Tools,
     Servers,
     Languages,
+    Archive,
     Browser,
     Prometheus,
     Slow,
@@ -43,6 +44,7 @@ pub enum Need {
     Upstream,
     Clients,
     Release,
+    Charts,
 }
 
 impl Need {
@@ -50,12 +52,18 @@ impl Need {
     pub fn tier(self) -> Tier {
         match self {
             Self::Data | Self::Linux | Self::Mount => Tier::Quick,
-            Self::Tools | Self::Servers | Self::Languages | Self::Browser | Self::Prometheus => {
-                Tier::Ci
-            }
-            Self::Slow | Self::Examples | Self::Upstream | Self::Clients | Self::Release => {
-                Tier::Full
-            }
+            Self::Tools
+            | Self::Servers
+            | Self::Languages
+            | Self::Archive
+            | Self::Browser
+            | Self::Prometheus => Tier::Ci,
+            Self::Slow
+            | Self::Examples
+            | Self::Upstream
+            | Self::Clients
+            | Self::Release
+            | Self::Charts => Tier::Full,
         }
     }
 
@@ -63,11 +71,13 @@ impl Need {
     pub fn description(self) -> &'static str {
         match self {
             Self::Data => "CONFIGURATOR_TEST_DATA (see tests/tiers/README.md)",
+            Self::Charts => "CONFIGURATOR_TEST_CHARTS (see tests/tiers/README.md)",
             Self::Linux => "Linux",
             Self::Mount => "permission to mount a file system",
             Self::Tools => "kubectl, Helm or other tools",
             Self::Servers => "real servers",
             Self::Languages => "Go, Node.js and Python",
+            Self::Archive => "the archive of a release, which needs Node.js and Python",
             Self::Browser => "Chromium and Node.js",
             Self::Prometheus => "Prometheus",
             Self::Slow => "much time",
@@ -81,10 +91,11 @@ impl Need {
     /// Returns the programs that the user must provide.
     pub fn tools(self) -> &'static [Tool] {
         match self {
-            Self::Data | Self::Linux | Self::Mount | Self::Slow => &[],
+            Self::Data | Self::Linux | Self::Mount | Self::Slow | Self::Charts => &[],
             Self::Tools => &[CURL, GIT],
             Self::Servers | Self::Upstream => &[GO],
             Self::Languages | Self::Examples => &[GO, NODE, PYTHON],
+            Self::Archive => &[NODE, PYTHON],
             Self::Browser => &[CHROMIUM, NODE],
             Self::Prometheus => &[PROMETHEUS],
             Self::Clients => &[GO, JAVA, MAVEN, PYTHON],
@@ -107,6 +118,10 @@ impl Need {
             .output();
         let probes = [
             (Self::Data, env::var_os(configurator_tiers::DATA).is_some()),
+            (
+                Self::Charts,
+                env::var_os(configurator_tiers::CHARTS).is_some(),
+            ),
             (Self::Linux, cfg!(target_os = "linux")),
             (Self::Mount, mount.is_ok_and(|mount| mount.status.success())),
         ];

@@ -1,6 +1,7 @@
 //! A conformance suite for the Kubernetes API. It compares the responses of the embedded server with those of a real server, which is the
 //! reference.
 
+mod charts;
 mod mask;
 mod page;
 mod play;
@@ -33,25 +34,42 @@ struct Servers {
     embedded: Client,
 }
 
+impl Servers {
+    async fn start() -> Result<(ControlPlane, Self)> {
+        let plane = ControlPlane::start(&ControlPlaneOptions::CLUSTER).await?;
+        let server =
+            ApiServer::open(Store::memory(), ApiServerOptions::new(jiff::Timestamp::now)).await?;
+        let servers = Self {
+            real: plane.info().client().await?,
+            embedded: Client::new(server, "default"),
+        };
+        Ok((plane, servers))
+    }
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_embedded_api_responds_like_a_real_one() -> Result<()> {
     // An optional substring of a file name or case name that selects the cases to run.
     let filter = std::env::var("CONFORMANCE").unwrap_or_default();
+    compare(&filter).await
+}
+
+/// These cases compare no messages, so they hold for the packaged version of Kubernetes too.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn both_servers_accept_the_same_manifests() -> Result<()> {
+    compare("acceptance").await
+}
+
+async fn compare(filter: &str) -> Result<()> {
     let topics = suite::read();
-    let plane = ControlPlane::start(&ControlPlaneOptions::CLUSTER).await?;
-    let server =
-        ApiServer::open(Store::memory(), ApiServerOptions::new(jiff::Timestamp::now)).await?;
-    let servers = Servers {
-        real: plane.info().client().await?,
-        embedded: Client::new(server, "default"),
-    };
+    let (plane, servers) = Servers::start().await?;
 
     // Without the controllers, an object contains only the fields that its clients write. The embedded API promises that behavior.
-    let mut failures = run_topics(&servers, &topics, &filter, true).await;
+    let mut failures = run_topics(&servers, &topics, filter, true).await;
     plane
         .command(ServerAction::Pause, "kube-controller-manager")
         .await?;
-    failures.extend(run_topics(&servers, &topics, &filter, false).await);
+    failures.extend(run_topics(&servers, &topics, filter, false).await);
 
     failures.sort();
     assert!(
