@@ -1,5 +1,7 @@
 //! Builds a module from a Go module whose root package declares handlers.
 
+mod jumps;
+
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -72,6 +74,13 @@ const SDK: &str = "configurator.dev/sdk";
 /// The oldest Go version that the generated support code compiles with.
 const MIN_GO_VERSION: &str = "1.24";
 
+/// The first Go version whose code the build leaves as it is. Before you raise it, check that [`jumps`] knows each place at which the new
+/// runtime enters a function, and run the tests of the languages with that version.
+const UNKNOWN_GO_VERSION: &str = "1.27";
+
+/// The generated file that defines the exports.
+const EXPORTS: &str = "wit_exports.go";
+
 /// The export that prepares a module for a memory snapshot, and returns whether a snapshot is safe. `go/pkg/ready.go.in` defines it.
 const READY: &str = "configurator_ready";
 
@@ -132,11 +141,17 @@ pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, Bu
     .generate(&mut resolve, world, &mut files)
     .map_err(|error| context.component_error("the contract", format!("{error:#}")))?;
     for (file, content) in files.iter() {
-        // The generated `go.mod` has its own Go version, which may be newer than the module's.
-        if file != "go.mod" {
-            let content = String::from_utf8_lossy(content).replace(RUNTIME, REPLACEMENT_RUNTIME);
-            context.write(&format!("go/{file}"), content.as_bytes())?;
-        }
+        let content = String::from_utf8_lossy(content).replace(RUNTIME, REPLACEMENT_RUNTIME);
+        match file {
+            // The generated `go.mod` has its own Go version, which may be newer than the module's.
+            "go.mod" => continue,
+            // Go compiles the main package after every edit, so this large file gets its own package.
+            EXPORTS => {
+                let content = content.replacen("package main", "package exports", 1);
+                context.write(&format!("go/exports/{file}"), content.as_bytes())?
+            }
+            _ => context.write(&format!("go/{file}"), content.as_bytes())?,
+        };
     }
     let language = later_version(manifest.go.as_deref().unwrap_or_default(), MIN_GO_VERSION);
     for (file, content) in FILES {
@@ -160,7 +175,8 @@ pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, Bu
         .args(["build", "-buildmode=c-shared", "-trimpath"])
         // A module has no files, so the package `time` must carry the time zones. The second tag selects the SDK's `host.go`.
         .arg("-tags=timetzdata,configurator_cached_reads")
-        .args(["-ldflags=-s -w -checklinkname=0", "-o"])
+        // Without `-s`, the module keeps the names of its functions for the frames of a trap.
+        .args(["-ldflags=-w -checklinkname=0", "-o"])
         .arg(&core)
         .arg(".")
         .current_dir(context.work.join("go"))
@@ -169,7 +185,10 @@ pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, Bu
         .env("GOWORK", context.work.join("go/go.work"))
         .env("GOFLAGS", "");
     context.run(&mut command)?;
-    let core = component::read(&core)?;
+    let mut core = component::read(&core)?;
+    if is_known(&version) {
+        core = jumps::make_direct(&core).unwrap_or(core);
+    }
     let mut core = snapshot(context, &name, core)?;
     let component = wit_component::embed_component_metadata(
         &mut core,
@@ -210,7 +229,7 @@ fn snapshot(
 }
 
 /// Returns the last part of a module's path, ignoring a major version suffix: `greeter` for `example.com/greeter/v2`.
-fn name_of(path: &str) -> &str {
+pub(crate) fn name_of(path: &str) -> &str {
     let is_major = |part: &str| {
         let number = part.strip_prefix('v').unwrap_or_default();
         !number.is_empty() && number.bytes().all(|byte| byte.is_ascii_digit())
@@ -221,6 +240,12 @@ fn name_of(path: &str) -> &str {
         [.., name] => name,
         [] => path,
     }
+}
+
+/// Returns whether [`jumps`] knows the code of a version such as `go1.26.2`.
+fn is_known(version: &str) -> bool {
+    let release = version.strip_prefix("go");
+    release.is_some_and(|release| later_version(UNKNOWN_GO_VERSION, release) != release)
 }
 
 /// Returns the later of two Go versions.
@@ -252,6 +277,14 @@ mod tests {
             ("example.com/values", "values"),
         ] {
             assert_eq!(name_of(path), expected, "{path}");
+        }
+    }
+
+    #[test]
+    fn the_code_of_a_newer_version_is_unknown() {
+        assert!(is_known("go1.24") && is_known("go1.26.8"));
+        for version in ["go1.27", "go1.27rc1", "go2.0", "devel go1.27-abc", ""] {
+            assert!(!is_known(version), "{version}");
         }
     }
 

@@ -3,16 +3,16 @@
 //!
 //! The language's runtime sees the same environment at every start, so that the same sources yield the same module. It gets a program name,
 //! but no environment variables or files. Its clock reads the start of 1970, and its random bytes are deterministic.
+//!
+//! An interpreter runs the module, because compiling all of its functions takes much longer than interpreting the few that start it.
 
 use std::pin::pin;
-use std::sync::mpsc;
 use std::task::{Context, Poll, Waker};
-use std::thread;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
-use wasmtime::{
-    Caller, Config, Engine, Extern, ExternType, FuncType, Instance, Linker, Memory, Module,
-    OptLevel, Store, Val, ValType,
+use wasmi::{
+    Caller, CompilationMode, Config, CustomFuelCosts, Engine, Error, Extern, ExternType, FuncType,
+    Instance, Linker, Memory, Module, ResumableCall, Store, Val, ValType,
 };
 use wasmtime_wizer::{InstanceState, SnapshotVal, Wizer};
 
@@ -21,7 +21,11 @@ use crate::segments;
 /// The export that starts the runtime and declares the handlers.
 const START: &str = "_initialize";
 /// The time limit for the initialization.
-const TIMEOUT: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(300);
+/// The work between two checks of the time limit, in about one unit per instruction.
+const FUEL: u64 = 10_000_000;
+/// The maximum number of nested calls, and the maximum size of their values in bytes. Both exceed what a host's stack holds.
+const STACK: (usize, usize) = (100_000, 64 << 20);
 /// The maximum number of output bytes to keep.
 const MAX_OUTPUT: usize = 64 << 10;
 /// The WASI error code for a bad file descriptor.
@@ -54,34 +58,20 @@ pub(crate) fn preinitialize(
     let mut wizer = Wizer::new();
     wizer.init_func(START);
     let (context, instrumented) = wizer.instrument(core).map_err(format_error)?;
-    let mut config = Config::new();
-    // Skip optimizations, because the code runs only once, for a few milliseconds.
-    config
-        .cranelift_opt_level(OptLevel::None)
-        .epoch_interruption(true);
-    let engine = Engine::new(&config).map_err(format_error)?;
-    let module = Module::new(&engine, &instrumented).map_err(format_error)?;
-    let mut store = Store::new(&engine, HostState::default());
-    store.set_epoch_deadline(1);
+    let module = Module::new(&engine(), &instrumented).map_err(format_error)?;
+    let mut store = Store::new(module.engine(), HostState::default());
     let instance = linker(&module)
-        .and_then(|linker| linker.instantiate(&mut store, &module))
+        .and_then(|linker| linker.instantiate_and_start(&mut store, &module))
         .map_err(format_error)?;
-    let started = with_timeout(&engine, || {
-        let start = instance.get_typed_func::<(), ()>(&mut store, START)?;
-        start.call(&mut store, ())
-    });
+    let started = call(&mut store, instance, START, &mut [], TIMEOUT);
     let output = String::from_utf8_lossy(&store.data().output).into_owned();
     if let Err(error) = started {
-        return Err(
-            format!("initialization failed: {}\n{output}", error.root_cause())
-                .trim_end()
-                .to_owned(),
-        );
+        let message = format!("initialization failed: {error}\n{output}");
+        return Err(message.trim_end().to_owned());
     }
-    let readiness = instance
-        .get_typed_func::<(), i32>(&mut store, ready_export)
-        .and_then(|ready_export| ready_export.call(&mut store, ()));
-    if !readiness.is_ok_and(|readiness| readiness == 1) {
+    let mut readiness = [Val::I32(0)];
+    let prepared = call(&mut store, instance, ready_export, &mut readiness, TIMEOUT);
+    if !matches!((prepared, readiness), (Ok(()), [Val::I32(1)])) {
         return Ok((None, output));
     }
     let mut state = StartedInstance { store, instance };
@@ -97,33 +87,65 @@ pub(crate) fn preinitialize(
     }
 }
 
-fn format_error(error: wasmtime::Error) -> String {
+fn format_error(error: impl std::fmt::Display) -> String {
     format!("{error:#}")
 }
 
-/// Runs a closure, and interrupts the module if it exceeds the time limit.
-fn with_timeout<T>(engine: &Engine, run: impl FnOnce() -> T) -> T {
-    let (done, is_done) = mpsc::channel::<()>();
-    let engine = engine.clone();
-    let watchdog = thread::spawn(move || {
-        if is_done.recv_timeout(TIMEOUT) == Err(mpsc::RecvTimeoutError::Timeout) {
-            engine.increment_epoch();
+fn engine() -> Engine {
+    let mut config = Config::default();
+    config
+        // The encoder of the component validates all functions later.
+        .compilation_mode(CompilationMode::Lazy)
+        .set_max_recursion_depth(STACK.0)
+        .set_max_stack_height(STACK.1)
+        .consume_fuel(true)
+        // Only running code uses fuel, so that a call can always resume.
+        .fuel_cost(CustomFuelCosts {
+            bytes_copied_per_fuel: 64,
+            fuel_per_bytes_translated: 0,
+            fuel_per_bytes_validated: 0,
+        });
+    Engine::new(&config)
+}
+
+/// Calls an export, and stops it at the time limit.
+fn call(
+    store: &mut Store<HostState>,
+    instance: Instance,
+    export: &str,
+    results: &mut [Val],
+    timeout: Duration,
+) -> Result<(), Error> {
+    let function = instance.get_func(&*store, export);
+    let function = function.ok_or_else(|| Error::new(format!("it does not export `{export}`")))?;
+    let started_at = Instant::now();
+    store.set_fuel(FUEL)?;
+    let mut call = function.call_resumable(&mut *store, &[], results)?;
+    loop {
+        match call {
+            ResumableCall::Finished => return Ok(()),
+            ResumableCall::HostTrap(trap) => return Err(trap.into_host_error()),
+            ResumableCall::OutOfFuel(_) if started_at.elapsed() >= timeout => {
+                return Err(Error::new(format!(
+                    "it took more than {timeout:?}; look for an endless loop in `init` functions and package variables"
+                )));
+            }
+            ResumableCall::OutOfFuel(paused) => {
+                store.set_fuel(paused.required_fuel().saturating_add(FUEL))?;
+                call = paused.resume(&mut *store, results)?;
+            }
         }
-    });
-    let result = run();
-    drop(done);
-    let _ = watchdog.join();
-    result
+    }
 }
 
 /// Returns a linker with a stub for every import of the module.
-fn linker(module: &Module) -> wasmtime::Result<Linker<HostState>> {
+fn linker(module: &Module) -> Result<Linker<HostState>, Error> {
     let mut linker = Linker::new(module.engine());
     // Go imports a function once for each of its distinct Go signatures.
     linker.allow_shadowing(true);
     for import in module.imports() {
         let ExternType::Func(kind) = import.ty() else {
-            return Err(wasmtime::Error::msg(format!(
+            return Err(Error::new(format!(
                 "it imports {}, which is not a function",
                 import.name()
             )));
@@ -133,7 +155,7 @@ fn linker(module: &Module) -> wasmtime::Result<Linker<HostState>> {
         linker.func_new(
             import.module(),
             import.name(),
-            kind,
+            kind.clone(),
             move |mut caller, values, out| {
                 let errno = call_import(&name, &mut caller, values)?;
                 set_results(&results, errno, out);
@@ -145,7 +167,7 @@ fn linker(module: &Module) -> wasmtime::Result<Linker<HostState>> {
 }
 
 fn set_results(kind: &FuncType, errno: i32, out: &mut [Val]) {
-    for (kind, out) in kind.results().zip(out) {
+    for (kind, out) in kind.results().iter().zip(out) {
         *out = match kind {
             ValType::I64 => Val::I64(0),
             _ => Val::I32(errno),
@@ -159,9 +181,9 @@ fn call_import(
     name: &str,
     caller: &mut Caller<'_, HostState>,
     values: &[Val],
-) -> wasmtime::Result<i32> {
+) -> Result<i32, Error> {
     let Some(Extern::Memory(memory)) = caller.get_export("memory") else {
-        return Err(wasmtime::Error::msg("the module does not export a memory"));
+        return Err(Error::new("the module does not export a memory"));
     };
     let argument = |index: usize| match values.get(index) {
         Some(Val::I32(value)) => value.cast_unsigned() as usize,
@@ -208,7 +230,7 @@ fn call_import(
         }
         "proc_exit" => {
             let message = format!("the module exited with status {}", argument(0));
-            return Err(wasmtime::Error::msg(message));
+            return Err(Error::new(message));
         }
         _ => return Ok(BAD_FILE),
     }
@@ -221,7 +243,7 @@ fn write(
     memory: Memory,
     vectors: usize,
     count: usize,
-) -> wasmtime::Result<u32> {
+) -> Result<u32, Error> {
     let mut total = 0;
     for vector in 0..count {
         let mut iovec = [0; 8];
@@ -266,18 +288,18 @@ struct StartedInstance {
 )]
 impl InstanceState for StartedInstance {
     async fn global_get(&mut self, name: &str, _: wasmtime_wizer::ValType) -> SnapshotVal {
-        let global = self.instance.get_global(&mut self.store, name);
-        match global.map(|global| global.get(&mut self.store)) {
+        let global = self.instance.get_global(&self.store, name);
+        match global.map(|global| global.get(&self.store)) {
             Some(Val::I32(value)) => SnapshotVal::I32(value),
             Some(Val::I64(value)) => SnapshotVal::I64(value),
-            Some(Val::F32(bits)) => SnapshotVal::F32(bits),
-            Some(Val::F64(bits)) => SnapshotVal::F64(bits),
+            Some(Val::F32(value)) => SnapshotVal::F32(value.to_bits()),
+            Some(Val::F64(value)) => SnapshotVal::F64(value.to_bits()),
             other => panic!("the global {name} is {other:?}"),
         }
     }
 
     async fn memory_contents(&mut self, name: &str, contents: impl FnOnce(&[u8]) + Send) {
-        match self.instance.get_memory(&mut self.store, name) {
+        match self.instance.get_memory(&self.store, name) {
             Some(memory) => contents(memory.data(&self.store)),
             None => panic!("cannot find the memory {name}"),
         }
@@ -321,7 +343,7 @@ mod tests {
         assert!(module.get_export(START).is_none());
         let mut store = Store::new(&engine, HostState::default());
         let linker = linker(&module).unwrap();
-        let instance = linker.instantiate(&mut store, &module).unwrap();
+        let instance = linker.instantiate_and_start(&mut store, &module).unwrap();
         let seen = instance.get_typed_func::<(), i32>(&mut store, "seen");
         seen.unwrap().call(&mut store, ()).unwrap()
     }
@@ -377,9 +399,22 @@ mod tests {
     }
 
     #[test]
+    fn a_long_initialization_resumes_until_the_time_limit() {
+        let items = r#"(func (export "_initialize") (loop $again
+            (global.set $number (i32.add (global.get $number) (i32.const 1)))
+            (br_if $again (i32.lt_u (global.get $number) (i32.const 3000000)))))"#;
+        assert_eq!(seen(&started(items)), 3_000_000);
+        let module = Module::new(&engine(), core(items)).unwrap();
+        let mut store = Store::new(module.engine(), HostState::default());
+        let linker = linker(&module).unwrap();
+        let instance = linker.instantiate_and_start(&mut store, &module).unwrap();
+        let error = call(&mut store, instance, START, &mut [], Duration::ZERO).unwrap_err();
+        assert!(error.to_string().contains("endless loop"), "{error}");
+    }
+
+    #[test]
     fn a_module_without_an_initializer_is_refused() {
         let error = preinitialize(&core(READY), "ready").unwrap_err();
-        expect!["initialization failed: failed to find function export `_initialize`"]
-            .assert_eq(&error);
+        expect!["initialization failed: it does not export `_initialize`"].assert_eq(&error);
     }
 }

@@ -54,8 +54,12 @@ fn check_stack_trace(language: &str, file: &str, before_line: &str) -> Result<()
 
 /// Returns the output of the handler that uses the language's libraries, under the default limits.
 fn libraries(language: &str) -> Result<Value> {
+    call(language, "ecosystem-libraries")
+}
+
+fn call(language: &str, handler: &str) -> Result<Value> {
     let (runtime, module) = crate::load(language);
-    let case = crate::Case::of_seed("ecosystem-libraries", 0);
+    let case = crate::Case::of_seed(handler, 0);
     let log = std::sync::Arc::new(|line: LogLine| println!("{line}"));
     let report = runtime.call_blocking(
         &module,
@@ -83,6 +87,20 @@ fn go_has_a_program_name_and_time_zones() -> Result<()> {
         json!(["module", "2026-07-01T00:00:00+02:00"])
     );
     Ok(())
+}
+
+#[test]
+fn go_resumes_after_panics_goroutine_switches_and_stack_growth() -> Result<()> {
+    assert_eq!(call("go", "ecosystem-control")?, json!([1, 30, 6, 2000]));
+    Ok(())
+}
+
+#[test]
+fn a_missed_deadline_in_go_names_the_function_and_the_field() {
+    let message = call("go", "ecosystem-spin").unwrap_err().to_string();
+    let lines = Vec::from_iter(message.lines());
+    assert!(lines[0].ends_with("spec.limits.deadline"), "{message}");
+    assert!(lines[1].ends_with("conformance.spin"), "{message}");
 }
 
 #[test]
