@@ -28,7 +28,7 @@ impl Default for CodeLimits {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum CodeTooLarge {
     /// One function exceeds the limit.
-    #[error("its function {index} has {size} bytes; the limit is {limit}")]
+    #[error("its function {index} has {size} bytes; the host's max_function_size allows {limit}")]
     Function {
         /// The zero-based index among all functions with code.
         index: u64,
@@ -38,7 +38,7 @@ pub enum CodeTooLarge {
         limit: u64,
     },
     /// There are too many functions.
-    #[error("it has {count} functions; the limit is {limit}")]
+    #[error("it has {count} functions; the host's max_functions allows {limit}")]
     Functions {
         /// The number of functions.
         count: u64,
@@ -46,7 +46,7 @@ pub enum CodeTooLarge {
         limit: u64,
     },
     /// The total size of all functions exceeds the limit.
-    #[error("its functions have {size} bytes in total; the limit is {limit}")]
+    #[error("its functions have {size} bytes in total; the host's max_code_size allows {limit}")]
     Code {
         /// The total size, in bytes.
         size: u64,
@@ -132,11 +132,11 @@ mod tests {
         check(&format!("(component {})", module(&[18, 0, 0])), "fits");
         check(
             &format!("(component {})", module(&[0, 19])),
-            "its function 1 has 21 bytes; the limit is 20",
+            "its function 1 has 21 bytes; the host's max_function_size allows 20",
         );
         check(
             &format!("(component {} {})", module(&[0, 0]), module(&[0, 0])),
-            "it has 4 functions; the limit is 3",
+            "it has 4 functions; the host's max_functions allows 3",
         );
         check(
             &format!(
@@ -144,7 +144,7 @@ mod tests {
                 module(&[18, 18]),
                 module(&[1])
             ),
-            "its functions have 43 bytes in total; the limit is 40",
+            "its functions have 43 bytes in total; the host's max_code_size allows 40",
         );
     }
 

@@ -15,7 +15,7 @@ use rustix::process::{Resource, Rlimit, nice, setrlimit};
 use wasmtime::Engine;
 use wasmtime::component::Component;
 
-use crate::engine::engine;
+use crate::engine::config;
 use crate::options::GuestOptions;
 
 /// The number of threads in a compiler process. More threads raise the peak memory.
@@ -24,9 +24,6 @@ const THREADS: &str = "2";
 const NICENESS: i32 = 10;
 /// The maximum size of the error output that the host reads from a compiler process, in bytes.
 const MAX_MESSAGE: u64 = 4 << 10;
-/// The maximum ratio of machine code size to module size. The host reads no more code than that. For the functions of CPython, the ratio is
-/// 7.
-const MAX_GROWTH: u64 = 64;
 /// The signals that end a process when it runs out of memory or exceeds its CPU time. Their numbers are the same on all supported systems.
 const SIGABRT: i32 = 6;
 const SIGXCPU: i32 = 24;
@@ -137,9 +134,8 @@ impl CompilerProcess {
             .map_err(failed)?;
         let (stdin, stdout, stderr) =
             (child.stdin.take(), child.stdout.take(), child.stderr.take());
-        let max_bytes = (bytes.len() as u64)
-            .saturating_mul(MAX_GROWTH)
-            .saturating_add(1 << 20);
+        // The compiler holds all of the code in its memory.
+        let max_bytes = self.limits.memory;
         let (code, message) = std::thread::scope(|scope| {
             scope.spawn(move || {
                 // If the compiler has exited, its exit status gives the reason.
@@ -212,7 +208,9 @@ pub fn compile(arguments: &[u64]) -> std::io::Result<u8> {
     };
     let mut bytes = Vec::new();
     std::io::stdin().lock().read_to_end(&mut bytes)?;
-    let compiled = engine(&options, 1).and_then(|engine| engine.precompile_component(&bytes));
+    // This engine has no pool, which would count toward the memory limit.
+    let engine = config(&options).and_then(|config| Engine::new(&config));
+    let compiled = engine.and_then(|engine| engine.precompile_component(&bytes));
     match compiled {
         Ok(code) => {
             let mut stdout = std::io::stdout().lock();

@@ -2,35 +2,32 @@
 
 use wasmtime::{Config, Enabled, Engine, InstanceAllocationStrategy, PoolingAllocationConfig};
 
+use crate::instance_size::{CORE_INSTANCES, MEMORIES, PAGE, TABLES, table_elements};
 use crate::options::GuestOptions;
 
-/// The maximum number of core instances in one component. A Python module with shared libraries has 14.
-const CORE_INSTANCES: u32 = 32;
-/// The maximum number of linear memories in one component.
-const MEMORIES: u32 = 4;
-/// The maximum number of tables in one component.
-pub(crate) const TABLES: u32 = 8;
-/// The maximum number of elements in one table. A Go module with the Kubernetes types has about 13,000.
-pub(crate) const TABLE_ELEMENTS: usize = 20_000;
 /// The bytes of a memory that a slot may always keep resident. They cover the pages that a typical call writes in any language.
 const MIN_RESIDENT_MEMORY: u64 = 1 << 20;
 /// The maximum of those bytes. After one large call, the slot resets this much for every later call.
 const MAX_RESIDENT_MEMORY: u64 = 4 << 20;
 /// The largest linear memory, in bytes.
 const MAX_MEMORY: u64 = 1 << 32;
-/// The size of a memory page, in bytes. Memories are reserved in whole pages.
-const PAGE: u64 = 64 << 10;
-/// The bytes of a table that a slot keeps resident between instances.
-const MAX_RESIDENT_TABLE: usize = 1 << 20;
+/// The bytes of a table that a slot keeps resident between instances. They do not count against the budget.
+const MAX_RESIDENT_TABLE: usize = 160 << 10;
 /// The stack space that a fiber reserves for the host, in addition to the guest's. The host uses it to convert inputs and outputs.
 const HOST_STACK: usize = 2 << 20;
-/// The maximum size of the bookkeeping for one component instance, including its core instances.
-const INSTANCE_SIZE: usize = 4 << 20;
+/// The bytes of bookkeeping that an instance may have for each element of its tables. A function in a table takes this much.
+const BOOKKEEPING: usize = 32;
 
 /// Creates an engine with room for `slots` concurrent instances.
-///
-/// The engine removes sources of nondeterminism: NaNs are canonical, and relaxed SIMD is off. Threads and concurrency are also off.
 pub(crate) fn engine(options: &GuestOptions, slots: u32) -> wasmtime::Result<Engine> {
+    let strategy = InstanceAllocationStrategy::Pooling(pool(options, slots));
+    Engine::new(config(options)?.allocation_strategy(strategy))
+}
+
+/// Returns the settings that machine code depends on.
+///
+/// They remove sources of nondeterminism: NaNs are canonical, and relaxed SIMD is off. Threads and concurrency are also off.
+pub(crate) fn config(options: &GuestOptions) -> wasmtime::Result<Config> {
     let mut config = Config::new();
     config
         .cranelift_nan_canonicalization(true)
@@ -42,12 +39,11 @@ pub(crate) fn engine(options: &GuestOptions, slots: u32) -> wasmtime::Result<Eng
         .generate_address_map(false)
         .native_unwind_info(false)
         .max_wasm_stack(options.stack)
-        .async_stack_size(options.stack.saturating_add(HOST_STACK))
-        .allocation_strategy(InstanceAllocationStrategy::Pooling(pool(options, slots)));
+        .async_stack_size(options.stack.saturating_add(HOST_STACK));
     if let Some(functions) = &options.functions {
         config.enable_incremental_compilation(functions.store())?;
     }
-    Engine::new(&config)
+    Ok(config)
 }
 
 fn pool(options: &GuestOptions, slots: u32) -> PoolingAllocationConfig {
@@ -55,6 +51,8 @@ fn pool(options: &GuestOptions, slots: u32) -> PoolingAllocationConfig {
     let finds_written_pages = PoolingAllocationConfig::is_pagemap_scan_available();
     let resident = resident_memory(options.memory, memories, finds_written_pages);
     let size = |bytes: u64| usize::try_from(bytes).unwrap_or(usize::MAX);
+    // The pool reserves only address space for these elements. An instance pays for the size of its own tables.
+    let elements = table_elements(options);
     let mut pool = PoolingAllocationConfig::new();
     pool.total_component_instances(slots)
         .total_stacks(slots)
@@ -64,8 +62,11 @@ fn pool(options: &GuestOptions, slots: u32) -> PoolingAllocationConfig {
         .max_core_instances_per_component(CORE_INSTANCES)
         .max_memories_per_component(MEMORIES)
         .max_tables_per_component(TABLES)
-        .table_elements(TABLE_ELEMENTS)
-        .max_component_instance_size(INSTANCE_SIZE)
+        .max_memories_per_module(MEMORIES)
+        .max_tables_per_module(TABLES)
+        .table_elements(elements)
+        .max_core_instance_size(elements * BOOKKEEPING)
+        .max_component_instance_size(elements * BOOKKEEPING)
         .max_memory_size(size(options.memory.min(MAX_MEMORY).next_multiple_of(PAGE)))
         .linear_memory_keep_resident(size(resident))
         .table_keep_resident(MAX_RESIDENT_TABLE)

@@ -3,13 +3,16 @@
 use configurator_background::budget::Reservation;
 use wasmtime::ResourceLimiter;
 
-use crate::engine::{TABLE_ELEMENTS, TABLES};
+use crate::instance_size::table_elements;
+use crate::options::GuestOptions;
 
 /// Size of an element of a table, in bytes.
 const TABLE_ELEMENT: usize = size_of::<usize>();
 
-/// The maximum total size of the tables of a call, in bytes.
-pub(crate) const TABLES_SIZE: u64 = TABLES as u64 * (TABLE_ELEMENTS * TABLE_ELEMENT) as u64;
+/// Returns the maximum total size of the tables of a call, in bytes.
+pub(crate) fn tables_limit(options: &GuestOptions) -> u64 {
+    (table_elements(options) * TABLE_ELEMENT) as u64
+}
 
 /// The memory accounting of one call. The guest traps if its linear memory grows past the limit. It also traps if its memory or tables grow
 /// beyond the free budget of the process.
@@ -22,8 +25,9 @@ pub(crate) struct MemoryLimiter {
     /// The peak value of `used`.
     peak: u64,
     last_growth: u64,
-    /// The size of the tables, in bytes. The memory limit does not apply to tables. The engine limits their number and length instead.
+    /// The size of the tables, in bytes. The memory limit does not apply to tables.
     tables: u64,
+    tables_limit: u64,
     budget_exhausted: bool,
 }
 
@@ -40,8 +44,8 @@ pub(crate) struct MemoryExceeded {
 struct BudgetExhausted;
 
 impl MemoryLimiter {
-    /// Creates a limiter for at most `limit` bytes, starting with an existing reservation.
-    pub(crate) const fn new(limit: u64, reservation: Reservation) -> Self {
+    /// Creates a limiter for at most `limit` bytes of linear memory and `tables_limit` bytes of tables, starting with an existing reservation.
+    pub(crate) const fn new(limit: u64, tables_limit: u64, reservation: Reservation) -> Self {
         Self {
             limit,
             reservation,
@@ -49,6 +53,7 @@ impl MemoryLimiter {
             peak: 0,
             last_growth: 0,
             tables: 0,
+            tables_limit,
             budget_exhausted: false,
         }
     }
@@ -116,14 +121,14 @@ impl ResourceLimiter for MemoryLimiter {
         &mut self,
         current: usize,
         desired: usize,
-        _maximum: Option<usize>,
+        maximum: Option<usize>,
     ) -> wasmtime::Result<bool> {
-        if desired > TABLE_ELEMENTS {
-            return Ok(false);
-        }
         let elements = desired.saturating_sub(current);
         let growth = elements.saturating_mul(TABLE_ELEMENT) as u64;
         let requested = self.tables.saturating_add(growth);
+        if requested > self.tables_limit || maximum.is_some_and(|maximum| desired > maximum) {
+            return Ok(false);
+        }
         self.reserve(self.used, requested)?;
         self.tables = requested;
         Ok(true)
@@ -137,7 +142,7 @@ mod tests {
     use super::*;
 
     fn limiter(limit: u64, budget: &MemoryBudget) -> MemoryLimiter {
-        MemoryLimiter::new(limit, budget.try_reserve(0).unwrap())
+        MemoryLimiter::new(limit, 160, budget.try_reserve(0).unwrap())
     }
 
     #[test]
@@ -160,13 +165,13 @@ mod tests {
         assert!(limiter.memory_growing(0, 100, None).unwrap());
         assert!(limiter.table_growing(0, 10, None).unwrap());
         assert_eq!((limiter.peak(), budget.reserved()), (100, 180));
-        assert!(!limiter.table_growing(10, TABLE_ELEMENTS + 1, None).unwrap());
+        assert!(!limiter.table_growing(0, 11, None).unwrap());
     }
 
     #[test]
     fn a_call_that_holds_the_whole_budget_fails_instead_of_waiting() {
         let budget = MemoryBudget::new(100);
-        let mut limiter = MemoryLimiter::new(100, budget.try_reserve(100).unwrap());
+        let mut limiter = MemoryLimiter::new(100, 160, budget.try_reserve(100).unwrap());
         assert!(limiter.memory_growing(0, 100, None).unwrap());
         let error = limiter.table_growing(0, 1, None).unwrap_err();
         assert_eq!(
@@ -189,7 +194,7 @@ mod tests {
     #[test]
     fn growth_beyond_the_reservation_takes_from_the_budget() {
         let budget = MemoryBudget::new(100);
-        let mut first = MemoryLimiter::new(100, budget.try_reserve(50).unwrap());
+        let mut first = MemoryLimiter::new(100, 160, budget.try_reserve(50).unwrap());
         let mut second = limiter(100, &budget);
         assert!(first.memory_growing(0, 50, None).unwrap());
         assert_eq!(budget.reserved(), 50);
@@ -204,7 +209,7 @@ mod tests {
     #[test]
     fn unused_memory_is_returned_to_the_budget() {
         let budget = MemoryBudget::new(100);
-        let mut limiter = MemoryLimiter::new(100, budget.try_reserve(80).unwrap());
+        let mut limiter = MemoryLimiter::new(100, 160, budget.try_reserve(80).unwrap());
         assert!(limiter.memory_growing(0, 30, None).unwrap());
         limiter.return_unused();
         assert_eq!(budget.reserved(), 30);

@@ -6,11 +6,18 @@ use configurator_core::handler::{CallFault, CallLimits};
 use wasmtime::{Trap, WasmBacktrace};
 
 use crate::deadline::DeadlineExceeded;
+use crate::frames;
 use crate::limiter::MemoryExceeded;
 use crate::state::CallState;
 
-/// The maximum number of guest frames in a message.
-const MAX_FRAMES: usize = 8;
+/// The reason why a guest runs.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Step {
+    /// The host loads the module, under its own limits.
+    Load,
+    /// The host calls a handler, under the limits of a Configurator.
+    Handle,
+}
 
 /// An allowance for the host-side overhead of values. For example, a list of empty strings is larger on the host than in the guest.
 const OVERHEAD: u64 = 1 << 20;
@@ -31,6 +38,7 @@ pub(crate) fn classify(
     error: &wasmtime::Error,
     limits: &CallLimits,
     state: &CallState,
+    step: Step,
 ) -> CallFault {
     if let Some(fault) = error.downcast_ref::<CallFault>() {
         return fault.clone();
@@ -38,9 +46,13 @@ pub(crate) fn classify(
     let backtrace = error.downcast_ref::<WasmBacktrace>();
     let with_tail = |cause: String| message(cause, backtrace, state);
     if let Some(exceeded) = error.downcast_ref::<DeadlineExceeded>() {
+        let remedy = match step {
+            Step::Load => "",
+            Step::Handle => "; if it needs more time, raise spec.limits.deadline",
+        };
         return CallFault::Deadline {
             deadline: limits.deadline,
-            message: with_tail(exceeded.to_string()),
+            message: with_tail(format!("{exceeded}{remedy}")),
         };
     }
     if let Some(exceeded) = error.downcast_ref::<MemoryExceeded>() {
@@ -96,18 +108,7 @@ fn causes(error: &wasmtime::Error) -> String {
 
 fn message(mut text: String, backtrace: Option<&WasmBacktrace>, state: &CallState) -> String {
     if let Some(backtrace) = backtrace {
-        // The text has a heading, then one frame per line: `0: module!function`.
-        let frames = backtrace.to_string();
-        for frame in frames.lines().skip(1).take(MAX_FRAMES) {
-            let function = frame
-                .split_once(": ")
-                .map_or(frame, |(_, function)| function);
-            let _ = write!(text, "\n  in {}", function.trim());
-        }
-        let more = backtrace.frames().len().saturating_sub(MAX_FRAMES);
-        if more > 0 {
-            let _ = write!(text, "\n  … and {more} more");
-        }
+        text.push_str(&frames::render(&backtrace.to_string()));
     }
     let tail = state.log.tail();
     if !tail.is_empty() {

@@ -38,14 +38,16 @@ fn code_that_exceeds_a_limit_is_refused_with_its_size_and_the_limit() {
         CodeLimits::default(),
         &large,
         expect![
-            "a.wasm cannot be compiled: its function 0 has 3145730 bytes; the limit is 2097152"
+            "a.wasm cannot be compiled: its function 0 has 3145730 bytes; the host's max_function_size allows 2097152"
         ],
     );
     let many = Guest::new().items(&"(func)".repeat(120_000)).build();
     check(
         CodeLimits::default(),
         &many,
-        expect!["a.wasm cannot be compiled: it has 120003 functions; the limit is 100000"],
+        expect![
+            "a.wasm cannot be compiled: it has 120003 functions; the host's max_functions allows 100000"
+        ],
     );
 }
 

@@ -66,9 +66,9 @@ fn a_trap_carries_frames_and_the_end_of_the_log() {
         &guest,
         expect![[r#"
         the handler trapped: wasm trap: wasm `unreachable` instruction executed
-          in guest!inner
-          in guest!outer
-          in guest!handle
+          in inner
+          in outer
+          in handle
         the end of its log:
         warn: hello from the guest"#]],
     );
@@ -88,6 +88,7 @@ fn an_endless_loop_ends_at_the_deadline() {
     assert_eq!(deadline, limits().deadline);
     assert!(message.starts_with("it used "), "{message}");
     assert!(message.contains("CPU time"), "{message}");
+    assert!(message.contains("raise spec.limits.deadline"), "{message}");
     assert!(message.contains("hello from the guest"), "{message}");
 }
 

@@ -179,28 +179,53 @@ fn disabled_features_are_refused() {
 }
 
 #[test]
-fn a_module_that_exceeds_the_instance_limits_is_refused() {
-    let module = Guest::new().items("(table 30000 funcref)").build();
-    check(
-        &module,
-        expect![
-            "a.wasm does not fit into an instance of this host: module table does not fit in pooling allocator requirements: table index 0 has a minimum element size of 30000 which exceeds the limit of 20000"
-        ],
-    );
-    let module = Guest::new().memory(20_000).build();
-    check(
-        &module,
-        expect![
-            "a.wasm does not fit into an instance of this host: module memory does not fit in pooling allocator requirements: memory index 0 is unsupported in this pooling allocator configuration: memory has a minimum byte size of 1310720000 which exceeds the limit of 0x40000000 bytes"
-        ],
-    );
-    let instances = "(core instance (instantiate $m))".repeat(40);
-    check_text(
-        &format!("(component (core module $m) {instances})"),
-        expect![
-            "a.wasm does not fit into an instance of this host: The component transitively contains 40 core module instances, which exceeds the configured maximum of 32 in the pooling allocator"
-        ],
-    );
+fn a_module_that_exceeds_the_instance_limits_is_refused_before_compiling() {
+    let runtime = GuestRuntime::new(GuestOptions {
+        memory: 64 << 20,
+        ..GuestOptions::default()
+    })
+    .unwrap();
+    let messages = [
+        ("(table 80001 funcref)", 2, 1),
+        ("(table 1 funcref)", 9, 1),
+        ("(memory 1)", 5, 1),
+        ("(memory 2000)", 1, 1),
+        ("(memory 5000)", 1, 1),
+        ("", 0, 40),
+    ]
+    .map(|(item, items, instances)| {
+        // The compiler would refuse the function.
+        let text = format!(
+            "(component (core module $m {} (func drop)) {})",
+            item.repeat(items),
+            "(core instance (instantiate $m))".repeat(instances)
+        );
+        let loaded = runtime.load_blocking(wat::parse_str(text).unwrap(), "a.wasm");
+        format!("{}\n", loaded.unwrap_err())
+    });
+    expect![[r#"
+        a.wasm does not fit into an instance of this host: it has 160002 table elements, and the limit is 160000; raise the host's max_functions
+        a.wasm does not fit into an instance of this host: it has 9 tables, and the limit is 8; link its parts statically
+        a.wasm does not fit into an instance of this host: it has 5 memories, and the limit is 4; link its parts statically
+        a.wasm does not fit into an instance of this host: it has 131072000 bytes of initial memory, and the limit is 67108864; raise the host's guest_memory
+        a.wasm does not fit into an instance of this host: it has 327680000 bytes of initial memory, and the limit is 268435456; allocate large values in a handler instead of during initialization
+        a.wasm does not fit into an instance of this host: it has 40 core instances, and the limit is 32; link its parts statically
+    "#]]
+    .assert_eq(&messages.concat());
+}
+
+#[test]
+fn an_instance_has_room_for_as_many_functions_as_max_functions_allows() {
+    for (limit, functions) in [(100_000, 100_000), (200_000, 200_000), (u64::MAX, 1)] {
+        let mut options = GuestOptions::default();
+        options.code.functions = limit;
+        // Two globals take the room of one function in a table, and need no compiling.
+        let globals = "(global i32 (i32.const 0))".repeat(2 * functions);
+        let items = format!("(table {} funcref) {globals}", functions + 4096);
+        let runtime = GuestRuntime::new(options).unwrap();
+        let module = runtime.load_blocking(Guest::new().items(&items).build(), "a.wasm");
+        assert_eq!(module.err(), None);
+    }
 }
 
 #[test]
@@ -211,7 +236,8 @@ fn a_module_that_is_too_large_is_refused() {
     })
     .unwrap();
     let error = runtime.load_blocking(&[0; 11], "big.wasm").unwrap_err();
-    expect!["big.wasm has 11 bytes; the limit is 10"].assert_eq(&error.to_string());
+    expect!["big.wasm has 11 bytes; the host's max_module_size allows 10"]
+        .assert_eq(&error.to_string());
 }
 
 #[test]
@@ -220,7 +246,7 @@ fn a_module_whose_describe_fails_is_refused() {
         &Guest::new().describe_body("(unreachable)").build(),
         expect![[r#"
             a.wasm failed to list its handlers: the handler trapped: wasm trap: wasm `unreachable` instruction executed
-              in guest!describe"#]],
+              in describe"#]],
     );
     let error = GuestRuntime::new(GuestOptions {
         describe: configurator_core::handler::CallLimits {

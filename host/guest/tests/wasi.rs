@@ -230,7 +230,7 @@ fn stderr_and_an_exit_show_in_the_fault() {
         expect![[r#"
 
         the handler trapped: the guest exited with status 1
-          in guest!handle
+          in handle
         the end of its log:
         hello from the guest"#]],
     );

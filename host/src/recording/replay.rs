@@ -184,7 +184,7 @@ impl Recording {
             };
             if !is_compared {
                 replayed.not_compared += 1;
-            } else if !is_same {
+            } else if !is_same && !is_same_trap(result, &found) {
                 let (recorded, found) = format_pair(result, &found);
                 replayed.differences.push(Difference {
                     call: index,
@@ -197,6 +197,22 @@ impl Recording {
         }
         replayed
     }
+}
+
+/// Returns whether two traps differ at most in their frames, which depend on the build and on the version of the host.
+fn is_same_trap(
+    recorded: &Result<HandlerOutput, CallFault>,
+    found: &Result<HandlerOutput, CallFault>,
+) -> bool {
+    let [recorded, found] = [recorded, found].map(|result| {
+        let Err(CallFault::Trap { message }) = result else {
+            return None;
+        };
+        let is_frame = |line: &&str| line.starts_with("  in ") || line.starts_with("  … and ");
+        let mut lines = message.lines();
+        Some((lines.next(), Vec::from_iter(lines.skip_while(is_frame))))
+    });
+    recorded.is_some() && recorded == found
 }
 
 fn is_hardware_dependent(result: &Result<HandlerOutput, CallFault>) -> bool {
@@ -276,6 +292,18 @@ mod tests {
     };
 
     use super::*;
+
+    #[test]
+    fn traps_are_compared_without_their_frames() {
+        let trap = |text: &str| {
+            let message = text.into();
+            Err(CallFault::Trap { message })
+        };
+        let recorded = trap("a\n  in <unknown>!<wasm function 7>\n  … and 2 more\nlog");
+        let found = ["a\nlog", "b\nlog", "a\nother"];
+        let same = found.map(|found| is_same_trap(&recorded, &trap(found)));
+        assert_eq!(same, [true, false, false]);
+    }
 
     fn output(operation: Operation) -> Result<HandlerOutput, CallFault> {
         let mut output = HandlerOutput::default();
