@@ -10,12 +10,29 @@ WORKDIR /source
 COPY . .
 RUN cargo build --locked --profile dist --package configurator-cli --bin configurator && strip target/dist/configurator
 RUN rustup target add wasm32-unknown-unknown \
-    && XDG_CACHE_HOME=/cache cargo xtask guests integration-test load-test stages workloads
+    && XDG_CACHE_HOME=/cache cargo xtask guests integration-test load-test manifests stages workloads
+
+FROM docker.io/library/node:22-bookworm-slim AS javascript
+WORKDIR /tools
+COPY tests/modules/tools/package.json .
+RUN npm install --no-audit --no-fund
+COPY --from=build /source/target/dist/configurator /usr/local/bin/configurator
+RUN NODE_PATH=/tools/node_modules CONFIGURATOR_NODE_MODULES=/tools/node_modules configurator build --interpreter javascript
+
+FROM docker.io/library/python:3.13-slim-bookworm AS python
+WORKDIR /tools
+COPY tests/modules/tools/requirements.txt .
+RUN python -m venv venv && venv/bin/pip install --constraint requirements.txt componentize-py tzdata
+COPY --from=build /source/target/dist/configurator /usr/local/bin/configurator
+RUN CONFIGURATOR_PYTHON_VENV=/tools/venv configurator build --interpreter python
 
 # The C library, the certificates of public authorities, and a user 65532.
 FROM gcr.io/distroless/cc-debian12:nonroot
 COPY --from=build /source/target/dist/configurator /usr/local/bin/configurator
 COPY --from=build /cache/configurator/guests/*.wasm /usr/local/share/configurator/modules/
+COPY --from=javascript /tools/*.wasm /usr/local/share/configurator/modules/
+COPY --from=python /tools/*.wasm /usr/local/share/configurator/modules/
+COPY host/build/interpreters/NOTICE /usr/local/share/configurator/modules/
 USER 65532:65532
 EXPOSE 9090
 ENTRYPOINT ["/usr/local/bin/configurator"]

@@ -17,7 +17,7 @@ use configurator_build::rust_toolchain::Toolchain;
 use crate::languages::Tools;
 use crate::metadata::{Metadata, Package};
 use crate::stamp::Stamp;
-use crate::{cache, cargo, languages, toolchain};
+use crate::{cache, cargo, interpreters, languages, toolchain};
 
 /// The folders that contain guests, relative to the workspace.
 const FOLDERS: [&str; 3] = ["configurators", "examples", "tests/modules"];
@@ -30,7 +30,7 @@ const OPTIMIZED: &str = "guest";
 /// The cargo profile of the Rust guests for the demo and the tests.
 const QUICK: &str = "guest-dev";
 /// The paths that affect the build of every guest in another language.
-const BUILD_INPUTS: [&str; 5] = [
+pub const BUILD_INPUTS: [&str; 5] = [
     "Cargo.lock",
     "host/build",
     "host/cli/src/build.rs",
@@ -41,7 +41,7 @@ const BUILD_INPUTS: [&str; 5] = [
 /// Builds handler modules to components, in the cache folder.
 #[derive(clap::Args)]
 pub struct Guests {
-    /// The Rust packages to build, or `compat`. Default: all modules, in all languages.
+    /// The Rust packages to build, `compat`, or `interpreters`. Default: all modules, in all languages.
     names: Vec<String>,
     /// Build Rust modules with few optimizations, as the demo and the tests do.
     #[arg(long)]
@@ -52,11 +52,17 @@ impl Guests {
     /// Builds the modules and prints their paths, one per line.
     pub fn run(self) -> Result<()> {
         let names: Vec<&str> = self.names.iter().map(String::as_str).collect();
-        let mut paths = build_with(if self.quick { QUICK } else { OPTIMIZED }, &names)?;
+        let mut paths = if names == [interpreters::NAME] {
+            cargo::build_program()?;
+            build_interpreters()?
+        } else {
+            build_with(if self.quick { QUICK } else { OPTIMIZED }, &names)?
+        };
         if names.is_empty() {
             cargo::build_program()?;
             let tools = languages::tools()?;
             paths.extend(build_non_rust(&tools)?);
+            paths.extend(build_interpreters()?);
             paths.extend(build_slow_operators(&tools)?);
         }
         for path in paths {
@@ -159,6 +165,16 @@ pub fn build_non_rust(tools: &Tools) -> Result<Vec<PathBuf>> {
     build_folders(guests, tools)
 }
 
+/// Builds the interpreters with the debug program, and adds their machine code to the user's module cache.
+pub fn build_interpreters() -> Result<Vec<PathBuf>> {
+    let files = interpreters::build(&cache::target()?.join("debug/configurator"))?;
+    for language in interpreters::LANGUAGES {
+        let example = cargo::workspace().join(format!("examples/one-file/{language}.yaml"));
+        languages::run(program()?.arg("validate").arg(example))?;
+    }
+    Ok(files)
+}
+
 /// Builds the example operators that [`build_non_rust`] omits, because each takes a minute or more to compile.
 pub fn build_slow_operators(tools: &Tools) -> Result<Vec<PathBuf>> {
     let mut guests = operators()?;
@@ -203,9 +219,7 @@ pub fn build_folders(guests: Vec<(PathBuf, Language)>, tools: &Tools) -> Result<
                 .args(["build", "--no-revision", "--language", language.name()])
                 .arg("--output")
                 .args([&output, &source])
-                .env("NODE_PATH", &tools.node_modules)
-                .env("CONFIGURATOR_NODE_MODULES", &tools.node_modules)
-                .env("CONFIGURATOR_PYTHON_VENV", &tools.python_venv);
+                .envs(tools.variables());
             languages::run(&mut build).with_context(|| format!("cannot build {name}"))?;
             report_step(&format!("built {name}"), start);
             Ok(())
@@ -246,7 +260,8 @@ fn target_folder(folder: &Path, toolchain: &Toolchain) -> PathBuf {
     folder.join(format!("target-{}", toolchain.version()))
 }
 
-fn folder() -> Result<PathBuf> {
+/// Returns the output folder.
+pub fn folder() -> Result<PathBuf> {
     let folder = cache::dir()?.join("guests");
     fs::create_dir_all(&folder).with_context(|| format!("cannot create {}", folder.display()))?;
     Ok(folder)

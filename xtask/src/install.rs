@@ -4,9 +4,10 @@ use std::path::PathBuf;
 
 use anyhow::Result;
 
-use crate::cargo;
+use crate::{cargo, interpreters};
 
-/// Builds the program `configurator` with optimizations, and installs it in cargo's `bin` folder.
+/// Builds the program `configurator` with optimizations, and installs it in cargo's `bin` folder. With Node.js and Python, also builds the
+/// interpreters into the cache folder.
 #[derive(clap::Args)]
 pub struct Install {
     /// Install into the `bin` subfolder of this folder.
@@ -19,10 +20,20 @@ impl Install {
     pub fn run(self) -> Result<()> {
         let mut arguments = vec!["install", "--path", "host/cli", "--locked", "--force"];
         let root = self.root.map(std::path::absolute).transpose()?;
+        let program = root.as_ref().map_or_else(
+            || "configurator".into(),
+            |root| root.join("bin/configurator"),
+        );
         let root = root.as_deref().map(|folder| folder.to_string_lossy());
         if let Some(folder) = &root {
             arguments.extend(["--root", folder]);
         }
-        cargo::run(&arguments)
+        cargo::run(&arguments)?;
+        if let Err(error) = interpreters::build(&program) {
+            eprintln!(
+                "warning: the program is installed, but cannot run `spec.module.source`: {error:#}"
+            );
+        }
+        Ok(())
     }
 }

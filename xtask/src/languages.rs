@@ -22,12 +22,29 @@ pub struct Tools {
     pub python_venv: PathBuf,
 }
 
+impl Tools {
+    /// Returns the variables with which `configurator build` finds the tools.
+    pub fn variables(&self) -> [(&str, &Path); 3] {
+        [
+            ("NODE_PATH", &self.node_modules),
+            ("CONFIGURATOR_NODE_MODULES", &self.node_modules),
+            ("CONFIGURATOR_PYTHON_VENV", &self.python_venv),
+        ]
+    }
+}
+
 /// Installs the tools for all languages except Rust in the cache folder: npm packages, and Python packages that include a C compiler.
 ///
 /// # Errors
 /// Fails if Node.js, Python or Go is missing and the task cannot install it, or if installing a package fails.
 pub fn tools() -> Result<Tools> {
     require(&[GO, NODE, PYTHON])?;
+    script_tools()
+}
+
+/// Works like [`tools`], but needs no Go.
+pub fn script_tools() -> Result<Tools> {
+    require(&[NODE, PYTHON])?;
     Ok(Tools {
         node_modules: install_npm_packages("npm", SOURCES)?,
         python_venv: python_venv()?,

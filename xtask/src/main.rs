@@ -6,6 +6,7 @@ mod controlplane;
 mod demo;
 mod guests;
 mod install;
+mod interpreters;
 mod java;
 mod kopf;
 mod kubectl;

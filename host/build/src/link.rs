@@ -17,6 +17,7 @@ use wasmparser::{DataKind, ElementKind, Operator};
 use wit_component::{ComponentEncoder, DecodedWasm, StringEncoding};
 
 use self::libraries::{Libraries, Library, Source, Unsupported, at};
+use crate::interpreter;
 
 /// The export through which the host allocates memory.
 const REALLOC: &str = "cabi_realloc";
@@ -25,7 +26,8 @@ const ADAPTER: &str = "wasi_snapshot_preview1";
 /// The allocator of that adapter. The adapter's imports work with no other allocator.
 const ADAPTER_REALLOC: &str = "cabi_import_realloc";
 
-/// Returns an equivalent component that exports only the interface `exported`. It lacks the import `unused`, whose functions trap instead.
+/// Returns an equivalent component that exports only the interface `exported`, and that of an interpreter. It lacks the import
+/// `unused`, whose functions trap instead.
 ///
 /// # Errors
 /// Fails if the libraries need more than one memory and one table, a start function, exceptions, passive segments or WASI 0.1.
@@ -41,7 +43,7 @@ pub(crate) fn statically(
     if let Some(world) = resolve.worlds.get_mut(world) {
         world
             .exports
-            .retain(|key, _| names.name_world_key(key) == exported);
+            .retain(|key, _| is_kept(&names.name_world_key(key), exported));
         world
             .imports
             .retain(|key, _| Some(&*names.name_world_key(key)) != unused);
@@ -73,6 +75,11 @@ pub(crate) fn statically(
         .validate(true)
         .module(&core)?
         .encode()?)
+}
+
+/// Returns whether the linked component has an exported interface or function.
+fn is_kept(name: &str, exported: &str) -> bool {
+    name.contains(exported) || name.contains(interpreter::EXPORT)
 }
 
 struct Linker<'a> {
@@ -115,7 +122,7 @@ impl Linker<'_> {
         let mut exports = ExportSection::new();
         exports.export("memory", ExportKind::Memory, 0);
         for (&name, &function) in &self.library.exports {
-            if name.contains(exported) || name == REALLOC {
+            if is_kept(name, exported) || name == REALLOC {
                 exports.export(name, ExportKind::Func, self.functions.of(function)?);
             }
         }

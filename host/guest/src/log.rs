@@ -91,6 +91,11 @@ impl CallLog {
         }
     }
 
+    /// Returns an empty log with the same limits, which delivers nothing.
+    pub(crate) fn muted(&self) -> Self {
+        Self::new(self.limits, no_log())
+    }
+
     /// Records a line that the guest logged.
     pub(crate) fn line(&mut self, mut line: LogLine) {
         let bytes = line.truncate(self.limits.line_bytes);

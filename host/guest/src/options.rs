@@ -10,6 +10,7 @@ use configurator_core::handler::CallLimits;
 use crate::code_size::CodeLimits;
 use crate::compiler::Compiler;
 use crate::functions::CompiledFunctions;
+use crate::source::Interpreters;
 
 /// Settings of a [`GuestRuntime`](crate::runtime::GuestRuntime).
 #[derive(Debug, Clone)]
@@ -50,6 +51,11 @@ pub struct GuestOptions {
     /// A cache of compiled functions. The cache lives in this process, so setting it makes every module compile in this process. Default:
     /// none, so the runtime compiles every function of an uncached module.
     pub functions: Option<CompiledFunctions>,
+    /// The interpreters for handlers that are given as text. Default: none, so such a module fails to load.
+    pub interpreters: Interpreters,
+    /// A function that gets the name and the size in bytes of each module before its compilation.
+    #[doc(hidden)]
+    pub on_compile: Option<fn(&str, usize)>,
 }
 
 impl Default for GuestOptions {
@@ -77,6 +83,8 @@ impl Default for GuestOptions {
             module_cache: None,
             module_cache_size: 1 << 30,
             functions: None,
+            interpreters: Interpreters::default(),
+            on_compile: None,
         }
     }
 }

@@ -4,6 +4,8 @@ mod compat;
 
 mod from_guest;
 
+mod interpreter;
+
 mod read_options;
 
 mod to_guest;
@@ -20,6 +22,8 @@ use wasmtime::component::{
 };
 use wasmtime::{Engine, Store};
 
+pub(crate) use self::interpreter::Interpreter;
+use self::interpreter::Program;
 use crate::features::Features;
 use crate::log::{LogLevel, LogLine};
 use crate::state::CallState;
@@ -57,16 +61,20 @@ pub(crate) const IMPORTS: [&str; 5] = [
 pub(crate) const VERSION: &str = "0.1";
 
 /// A module of this version, ready to be instantiated.
+#[derive(Clone)]
 pub(crate) struct PreparedModule {
     instance: InstancePre<CallState>,
     describe: Export<(), (wit::ModuleDescription,)>,
     handle: HandleExport,
+    /// The text that the module runs, if it is an interpreter.
+    program: Option<Program>,
 }
 
 type HandleParams = (String, wit::HandlerInput);
 type HandleReturn = (Result<wit::HandlerOutput, wit::HandlerError>,);
 
 /// The function `handle`, in the contract that the module was built for.
+#[derive(Clone)]
 enum HandleExport {
     Current(Export<HandleParams, HandleReturn>),
     Old(Export<compat::Params, compat::Return>),
@@ -78,6 +86,12 @@ enum HandleExport {
 struct Export<Params, Return> {
     index: ComponentExportIndex,
     types: PhantomData<fn(Params) -> Return>,
+}
+
+impl<Params, Return> Clone for Export<Params, Return> {
+    fn clone(&self) -> Self {
+        Self { ..*self }
+    }
 }
 
 /// An instance that is ready for calls.
@@ -115,16 +129,31 @@ impl PreparedModule {
                 }
             },
             instance,
+            program: None,
         })
+    }
+
+    pub(crate) const fn has_program(&self) -> bool {
+        self.program.is_some()
+    }
+
+    async fn new_instance(&self, store: &mut Store<CallState>) -> Result<Instance, HandleError> {
+        let instance = self.instance.instantiate_async(&mut *store).await?;
+        if let Some(program) = &self.program {
+            // The box keeps the calls of built modules small.
+            let started = Box::pin(program.start(store, &instance)).await?;
+            started.map_err(|message| CallFault::Trap { message })?;
+        }
+        Ok(instance)
     }
 
     /// Calls `describe` in a new instance.
     pub(crate) async fn describe(
-        &self,
+        self,
         store: &mut Store<CallState>,
         limit: u64,
     ) -> Result<ModuleDescription, HandleError> {
-        let instance = self.instance.instantiate_async(&mut *store).await?;
+        let instance = self.new_instance(store).await?;
         let function = self.describe.get(&mut *store, &instance)?;
         let (description,) = function.call_async(&mut *store, ()).await?;
         Ok(from_guest::module_description(description, limit)?)
@@ -135,7 +164,7 @@ impl PreparedModule {
         &self,
         store: &mut Store<CallState>,
     ) -> Result<LiveInstance, HandleError> {
-        let instance = self.instance.instantiate_async(&mut *store).await?;
+        let instance = self.new_instance(store).await?;
         Ok(match &self.handle {
             HandleExport::Current(export) => LiveInstance::Current(export.get(store, &instance)?),
             HandleExport::Old(export) => LiveInstance::Old(export.get(store, &instance)?),
@@ -178,11 +207,17 @@ where
     Return: ComponentNamedList + Lift,
 {
     fn type_checked(instance: &InstancePre<CallState>, name: &str) -> wasmtime::Result<Self> {
+        Self::of_interface(instance, &format!("{EXPORT}@{VERSION}.0"), name)
+    }
+
+    fn of_interface(
+        instance: &InstancePre<CallState>,
+        interface: &str,
+        name: &str,
+    ) -> wasmtime::Result<Self> {
         let component = instance.component();
         let missing = || wasmtime::Error::msg(format!("it has no function {name:?}"));
-        let (_, interface) = component
-            .get_export(None, format!("{EXPORT}@{VERSION}.0"))
-            .ok_or_else(missing)?;
+        let (_, interface) = component.get_export(None, interface).ok_or_else(missing)?;
         let Some((ComponentItem::ComponentFunc(function), index)) =
             component.get_export(Some(&interface), name)
         else {

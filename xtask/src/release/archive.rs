@@ -30,12 +30,11 @@ pub fn build(staging: &Staging, program: &Path, modules: &[PathBuf]) -> Result<(
     }
     cmd!(shell, "{program} man {root}/share/man/man1").run()?;
     let tar = staging.tar(&staging.artifact("tar.gz"), &root);
-    tar.args(["bin", "share"]).run()?;
-    verify(staging)
+    Ok(tar.args(["bin", "share"]).run()?)
 }
 
-/// Extracts the archive, and checks that its program simulates workloads and validates tests without building a module.
-fn verify(staging: &Staging) -> Result<()> {
+/// Extracts the archive, and checks that its program simulates workloads and validates tests and source without building a module.
+pub fn verify(staging: &Staging) -> Result<()> {
     let shell = &staging.shell;
     let archive = staging.artifact("tar.gz");
     let prefix = shell.create_dir(staging.scratch.join("extracted"))?;
@@ -44,6 +43,8 @@ fn verify(staging: &Staging) -> Result<()> {
     for arguments in [
         "run --workloads --until-settled",
         "validate configurators/pod-config/tests",
+        "validate examples/one-file/javascript.yaml",
+        "validate examples/one-file/python.yaml",
     ] {
         cmd!(shell, "{prefix}/bin/configurator")
             .args(arguments.split(' '))

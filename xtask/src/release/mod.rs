@@ -16,7 +16,7 @@ use std::time::Instant;
 use anyhow::{Result, ensure};
 
 use self::staging::Staging;
-use crate::prerequisites::{self, CURL, SHELLCHECK, SKOPEO, UMOCI};
+use crate::prerequisites::{self, CURL, NODE, PYTHON, SHELLCHECK, SKOPEO, UMOCI};
 use crate::{cache, languages, packages};
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
@@ -39,6 +39,13 @@ pub struct Release {
     platform_only: bool,
 }
 
+/// Builds only the archive of a rehearsal, for the tests that extract it.
+pub fn rehearse_archive() -> Result<()> {
+    let staging = Staging::new(None, true)?;
+    let program = program::strip(&staging, &cache::target()?.join("debug/configurator"))?;
+    archive::build(&staging, &program, &modules::build(&program, true)?)
+}
+
 impl Release {
     /// Returns the release that the full tier runs after the tests.
     pub fn rehearsal() -> Self {
@@ -56,6 +63,7 @@ impl Release {
             IS_LINUX || self.platform_only,
             "a complete release needs Linux; pass --platform-only on this system"
         );
+        prerequisites::require(&[NODE, PYTHON])?;
         if !self.platform_only {
             prerequisites::require(&[CURL, SHELLCHECK, SKOPEO, UMOCI])?;
         } else if IS_LINUX {
@@ -72,8 +80,9 @@ impl Release {
             program::require_static(&staging.shell, &program)?;
         }
         let program = program::strip(&staging, &program)?;
-        let modules = modules::build(self.rehearse)?;
+        let modules = modules::build(&program, self.rehearse)?;
         archive::build(&staging, &program, &modules)?;
+        archive::verify(&staging)?;
         sbom::build(&staging)?;
         if IS_LINUX {
             image::build(&staging, &program, &modules)?;

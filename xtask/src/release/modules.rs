@@ -1,29 +1,38 @@
-//! The built-in modules, which `configurator test` and `--workloads` run.
+//! The built-in modules, which the archive and the image carry.
 
 use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 
 use super::Staging;
-use crate::guests;
+use crate::{guests, interpreters};
 
-/// The packages of the modules.
-pub const PACKAGES: [&str; 4] = ["integration-test", "load-test", "stages", "workloads"];
+/// The packages of the modules in Rust.
+pub const PACKAGES: [&str; 5] = [
+    "integration-test",
+    "load-test",
+    "manifests",
+    "stages",
+    "workloads",
+];
 
 /// Builds the modules, and returns their paths. A rehearsal reuses the builds of the tests.
-pub fn build(is_rehearsal: bool) -> Result<Vec<PathBuf>> {
-    match is_rehearsal {
-        true => guests::build(&PACKAGES),
-        false => guests::build_optimized(&PACKAGES),
-    }
+pub fn build(program: &Path, is_rehearsal: bool) -> Result<Vec<PathBuf>> {
+    let mut modules = match is_rehearsal {
+        true => guests::build(&PACKAGES)?,
+        false => guests::build_optimized(&PACKAGES)?,
+    };
+    modules.extend(interpreters::build(program)?);
+    Ok(modules)
 }
 
-/// Copies the modules to the folder in which the program `prefix/bin/configurator` finds them.
+/// Copies the modules and their credits to the folder in which the program `prefix/bin/configurator` finds them.
 pub fn install(staging: &Staging, modules: &[PathBuf], prefix: &Path) -> Result<()> {
     let shell = &staging.shell;
     let folder = shell.create_dir(prefix.join("share/configurator/modules"))?;
     for module in modules {
         shell.copy_file(module, &folder)?;
     }
+    shell.copy_file("host/build/interpreters/NOTICE", &folder)?;
     Ok(())
 }

@@ -1,0 +1,119 @@
+//! Handlers as text, which an interpreter runs.
+//!
+//! Text is encoded as a component without code. Whatever identifies, copies or records a module therefore works for text too. The digest
+//! omits the interpreter, so that hosts of different versions agree on it.
+
+use std::fmt;
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+use wasm_encoder::{Component, CustomSection};
+use wasmparser::{Parser, Payload};
+
+use crate::bytes::ModuleBytes;
+
+/// The name of the only section of an encoded [`Source`].
+const SECTION: &str = "configurator:source";
+
+/// A language that has an interpreter.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum SourceLanguage {
+    /// An ECMAScript module.
+    JavaScript,
+    /// A Python module.
+    Python,
+}
+
+impl SourceLanguage {
+    /// Returns the name of the interpreter's file in a release.
+    #[must_use]
+    pub const fn interpreter_file(self) -> &'static str {
+        match self {
+            Self::JavaScript => "javascript_interpreter.wasm",
+            Self::Python => "python_interpreter.wasm",
+        }
+    }
+}
+
+impl fmt::Display for SourceLanguage {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::JavaScript => "JavaScript",
+            Self::Python => "Python",
+        })
+    }
+}
+
+/// The text of a module.
+#[doc(hidden)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Source {
+    /// The language of the files.
+    pub language: SourceLanguage,
+    /// The path and the text of each file. The first file declares the handlers.
+    pub files: Vec<(String, String)>,
+}
+
+impl Source {
+    /// Returns the bytes that the runtime loads. Manifests pin their digest, so the encoding never changes.
+    #[must_use]
+    pub fn encode(&self) -> ModuleBytes {
+        let mut component = Component::new();
+        component.section(&CustomSection {
+            name: SECTION.into(),
+            // Strings always serialize.
+            data: serde_json::to_vec(self).unwrap_or_default().into(),
+        });
+        component.finish().into()
+    }
+
+    /// Returns the text that these bytes encode, or `None` if they are anything else, such as a built module.
+    #[must_use]
+    pub fn decode(bytes: &[u8]) -> Option<Self> {
+        let mut payloads = Parser::new(0).parse_all(bytes).skip(1);
+        let Payload::CustomSection(section) = payloads.next()?.ok()? else {
+            return None;
+        };
+        if section.name() != SECTION || !matches!(payloads.next(), Some(Ok(Payload::End(_)))) {
+            return None;
+        }
+        let source: Self = serde_json::from_slice(section.data()).ok()?;
+        (!source.files.is_empty()).then_some(source)
+    }
+}
+
+type Read = dyn Fn(SourceLanguage) -> Result<Vec<u8>, String> + Send + Sync;
+
+/// The provider of a runtime's interpreters. The default has none.
+#[derive(Clone)]
+pub struct Interpreters(Arc<Read>);
+
+impl Interpreters {
+    /// Creates a provider from a function that returns the content of [an interpreter's file](SourceLanguage::interpreter_file), or the
+    /// reason why it is unavailable. The runtime calls it when it loads text, until the language's interpreter has loaded. It may block.
+    pub fn new(
+        read: impl Fn(SourceLanguage) -> Result<Vec<u8>, String> + Send + Sync + 'static,
+    ) -> Self {
+        Self(Arc::new(read))
+    }
+
+    pub(crate) fn read(&self, language: SourceLanguage) -> Result<Vec<u8>, String> {
+        (self.0)(language)
+    }
+}
+
+impl Default for Interpreters {
+    fn default() -> Self {
+        Self::new(|_| {
+            Err("the program that embeds the host must set GuestOptions::interpreters".into())
+        })
+    }
+}
+
+impl fmt::Debug for Interpreters {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Interpreters").finish_non_exhaustive()
+    }
+}
