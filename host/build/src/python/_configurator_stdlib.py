@@ -71,4 +71,6 @@ def _serve_zones(zones: dict[str, bytes]) -> None:
 
     zoneinfo.reset_tzpath(())
     vars(sys.modules["zoneinfo._common"])["load_tzdata"] = load
-    vars(zoneinfo)["available_timezones"] = lambda: set(zones)
+    # The author may have imported the function by name, so it changes in place.
+    zoneinfo.available_timezones.__code__ = (lambda keys: set(keys)).__code__
+    zoneinfo.available_timezones.__defaults__ = (zones,)
