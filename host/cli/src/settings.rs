@@ -166,8 +166,8 @@ pub struct Settings {
     pub read_cache_memory: Option<ByteSize>,
     /// The maximum number of modules that the host [compiles](program.md#compilation) concurrently, each in its own process.
     pub parallel_compilations: u32,
-    /// The memory limit of a compiler process. Defaults to an eighth of the host's memory limit, and at least `640Mi`.
-    pub compile_memory: Option<ByteSize>,
+    /// The memory limit of a compiler process.
+    pub compile_memory: ByteSize,
     /// The CPU time limit of a compiler process, in seconds.
     pub compile_seconds: u64,
     /// The maximum size of a module. Even with a higher value, the host fetches at most `128Mi`.
@@ -280,7 +280,7 @@ impl Default for Settings {
             response_memory: None,
             read_cache_memory: None,
             parallel_compilations: 2,
-            compile_memory: None,
+            compile_memory: ByteSize(640 << 20),
             compile_seconds: 120,
             max_module_size: ByteSize(GuestOptions::default().max_module_size),
             max_code_size: ByteSize(CodeLimits::default().code_size),

@@ -26,7 +26,7 @@ use kube::Client;
 use crate::servers::RegistrySettings;
 use crate::settings::{Settings, user_folder};
 use crate::terminal::Terminal;
-use crate::user_cache;
+use crate::{builtin_modules, user_cache};
 
 /// Returns a host builder configured from the settings.
 pub(super) fn builder(
@@ -36,7 +36,12 @@ pub(super) fn builder(
     is_interactive: bool,
 ) -> anyhow::Result<HostBuilder> {
     let mut guest = GuestOptions {
+        // Only `dev` shares functions.
+        on_compile: functions
+            .as_ref()
+            .and(Some(crate::guest::announce_compilation)),
         functions,
+        interpreters: builtin_modules::interpreters(&settings.modules),
         ..GuestOptions::default()
     };
     if let Some(calls) = settings.parallel_calls {
