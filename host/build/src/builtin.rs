@@ -70,7 +70,7 @@ pub fn build(
     }
     let toolchain = Toolchain::find(&work)?;
     progress(Progress::Step(&format!(
-        "building {} on first use; this takes a few minutes",
+        "building {} on first use; this takes a few minutes. To avoid it, use the archive of a release, or name a folder that has them with --modules",
         missing.join(", ")
     )));
     for (name, content) in &sources {

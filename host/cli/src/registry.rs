@@ -86,6 +86,9 @@ pub fn push(args: &PushArgs) -> anyhow::Result<ExitCode> {
         .as_ref()
         .map(|file| signing_key(file))
         .transpose()?;
+    if let Some(project) = crate::project::Project::of_module(module) {
+        project.warn_if_outdated();
+    }
     let module_metadata = module_metadata(&bytes, module)?;
     let registry = registry(&args.reference, &args.access)?;
     let component = Digest::of(&bytes).to_string();

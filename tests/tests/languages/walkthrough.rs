@@ -119,7 +119,7 @@ fn check(setup: &LanguageSetup) -> Result<()> {
     until_greeted("hello, shop")?;
     let console = configurator_tests::console::ConsoleClient::of(&dev)?;
     tokio::runtime::Runtime::new()?
-        .block_on(console.until("", &["Embedded API", "<td>Namespace</td>"]))?;
+        .block_on(console.until("", &["Embedded API", ">Namespace</td>"]))?;
 
     walkthrough.save(&format!("{}{}\n", walkthrough.text, setup.broken_line))?;
     let stderr = dev.until_stderr_within("the previous build keeps running", BUILD_TIMEOUT)?;

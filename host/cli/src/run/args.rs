@@ -20,7 +20,7 @@ pub struct RunArgs {
     /// Manifests to apply at start: files, folders, or `-` for the standard input. Repeatable.
     #[arg(short = 'f', long = "filename", value_name = "FILE")]
     #[serde(skip)]
-    pub(super) files: Vec<PathBuf>,
+    pub(crate) files: Vec<PathBuf>,
     /// Settings file, in TOML.
     #[arg(long, value_name = "FILE", env = "CONFIGURATOR_CONFIG")]
     #[serde(skip)]
@@ -28,7 +28,7 @@ pub struct RunArgs {
     /// Stop when no run is in progress, queued or waiting for a retry.
     #[arg(long)]
     #[serde(skip)]
-    pub(super) until_settled: bool,
+    pub(crate) until_settled: bool,
     /// Folder for the files of the embedded API and stores. Default: keep everything in memory, or use the cluster store on a cluster.
     #[arg(long, value_name = "DIR")]
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -122,6 +122,10 @@ pub struct RunArgs {
     #[arg(skip)]
     #[serde(skip)]
     pub(super) functions: Option<CompiledFunctions>,
+    /// The folder with the module under development, which precedes all other module folders.
+    #[arg(skip)]
+    #[serde(skip)]
+    pub(super) dev_modules: Option<PathBuf>,
     /// A manifest to reapply whenever it changes.
     #[arg(skip)]
     #[serde(skip)]
@@ -137,21 +141,23 @@ pub struct RunArgs {
 pub struct WatchedManifest {
     /// The file.
     pub file: PathBuf,
-    /// The channel that signals changes to the file.
-    pub changed: watch::Receiver<()>,
+    /// The channel that delivers the objects after each change.
+    pub changed: watch::Receiver<Vec<manifests::Manifest>>,
 }
 
 impl RunArgs {
-    /// Adds the manifest of a module under development, like `-f`. The host polls the module every `poll_interval` and reuses the compiled
-    /// `functions`.
+    /// Adds the manifest of a module under development, like `-f`. The host polls the module in `folder` every `poll_interval` and reuses
+    /// the compiled `functions`.
     pub fn with_module(
         &mut self,
         declaration: WatchedManifest,
+        folder: PathBuf,
         poll_interval: Duration,
         functions: CompiledFunctions,
     ) {
         self.files.push(declaration.file.clone());
         self.watched_manifest = Some(declaration);
+        self.dev_modules = Some(folder);
         self.poll_interval = Some(poll_interval);
         self.functions = Some(functions);
     }
@@ -169,10 +175,8 @@ impl WatchedManifest {
     /// Reapplies the manifest after each change and prints the result.
     pub(super) async fn reapply_on_change(mut self, client: &Client) {
         while self.changed.changed().await.is_ok() {
-            let applied = match manifests::read(std::slice::from_ref(&self.file)) {
-                Ok(objects) => manifests::apply(client, objects).await,
-                Err(error) => Err(error),
-            };
+            let objects = self.changed.borrow_and_update().clone();
+            let applied = manifests::apply(client, objects).await;
             load_spinner::suspend(|| match applied {
                 Ok(()) => outln!("{GOOD}✓{GOOD:#} {} applied", self.file.display()),
                 Err(error) => errln!("{BAD}✗{BAD:#} {error:#}"),

@@ -1,0 +1,74 @@
+//! The Configurators that `dev` serves.
+
+use std::path::{Path, PathBuf};
+
+use serde_json::Value;
+
+use crate::manifests::{self, Manifest};
+
+/// The manifests that `dev` was started with.
+pub(super) struct DeclarationFiles {
+    /// The file with the Configurators.
+    pub(super) file: PathBuf,
+    /// The paths of `-f`.
+    pub(super) others: Vec<PathBuf>,
+}
+
+/// The objects that `dev` applies again when they change: those of the Configurators' file, and the ConfigMaps with their source.
+pub(super) struct Declaration(pub(super) Vec<Manifest>);
+
+impl DeclarationFiles {
+    /// Reads the objects.
+    ///
+    /// # Errors
+    /// Fails if a file is invalid, or no edit can change a module.
+    pub(super) fn read(&self) -> anyhow::Result<Declaration> {
+        let mut declaration = Declaration(manifests::read(std::slice::from_ref(&self.file))?);
+        let is_editable = |module: &Value| {
+            module.get("file").or(module.get("source")).is_some() && module.get("digest").is_none()
+        };
+        anyhow::ensure!(
+            declaration.modules().next().is_none() || declaration.modules().any(is_editable),
+            "{}: spec.module must be `{{file: …}}` or `{{source: …}}` without a digest, because `dev` runs the module that you edit. Use a separate manifest for other module sources",
+            self.file.display()
+        );
+        let names = Vec::from_iter(declaration.texts("/source/configMap/name"));
+        if !names.is_empty() {
+            // Only the host may read a pipe or the standard input.
+            let mut paths = self.others.clone();
+            paths.retain(|path| path.is_file() || path.is_dir());
+            let mut sources = manifests::read(&paths)?;
+            sources.retain(|other| other.kind() == "ConfigMap" && names.contains(&other.name()));
+            declaration.0.extend(sources);
+        }
+        Ok(declaration)
+    }
+}
+
+impl Declaration {
+    /// Returns whether a module is given as text.
+    pub(super) fn has_source(&self) -> bool {
+        self.modules().any(|module| module.get("source").is_some())
+    }
+
+    /// Returns whether a Configurator names this module file.
+    pub(super) fn names(&self, file: &str) -> bool {
+        let here = Path::new(".");
+        self.texts("/file")
+            .any(|named| here.join(named) == here.join(file))
+    }
+
+    fn texts(&self, pointer: &str) -> impl Iterator<Item = &str> {
+        self.modules()
+            .filter_map(move |module| module.pointer(pointer)?.as_str())
+    }
+
+    fn modules(&self) -> impl Iterator<Item = &Value> {
+        let configurators = self.0.iter().filter(|manifest| manifest.is_configurator());
+        configurators.flat_map(|Manifest { object, .. }| {
+            let named = object.pointer("/spec/modules").and_then(Value::as_object);
+            let named = named.into_iter().flat_map(|named| named.values());
+            named.chain(object.pointer("/spec/module"))
+        })
+    }
+}
