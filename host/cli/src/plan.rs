@@ -2,19 +2,26 @@
 //!
 //! A set describes the objects, keys and secrets that should exist for a watched object. That object is the set's owner.
 
+mod targets;
+
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use anyhow::{Context as _, Result, bail, ensure};
+use anyhow::{Context as _, Result, bail};
 use clap::{Args, ValueEnum};
 use configurator_core::request::ObjectRef;
-use configurator_host::preview::{DEFAULT_LIMIT, DEFAULT_TIMEOUT_SECONDS, PreviewRequest, Subject};
+use configurator_host::preview::{
+    DEFAULT_LIMIT, DEFAULT_TIMEOUT_SECONDS, Preview, PreviewRequest, Subject,
+};
 use serde::Serialize;
 
 use crate::configurators::key_of;
+use crate::escape::Escaped;
 use crate::plan_text::PlanText;
 use crate::settings::Settings;
-use crate::{admin, manifests, validate};
+use crate::style::BAD;
+use crate::{admin, manifests};
 
 /// The exit code of a plan with changes.
 const CHANGES: u8 = 2;
@@ -22,11 +29,11 @@ const CHANGES: u8 = 2;
 /// Show the changes that a running host would make.
 #[derive(Args)]
 pub struct PlanArgs {
-    /// Configurator: NAMESPACE/NAME, or NAME of a ClusterConfigurator. Default: the one in the files.
+    /// Configurator: NAMESPACE/NAME, or NAME of a ClusterConfigurator. Default: all in the files.
     configurator: Option<String>,
     /// Watched objects: NAMESPACE/NAME or NAME. Default: the objects in the files, or else all watched objects.
     owners: Vec<String>,
-    /// Plan as if you had applied these manifests: the Configurator, watched objects, or both. Repeatable.
+    /// Plan as if you had applied these manifests: Configurators, watched objects, or both. Repeatable.
     #[arg(short = 'f', long = "filename", value_name = "FILE")]
     files: Vec<PathBuf>,
     /// Plan with this module instead of spec.module.
@@ -110,46 +117,37 @@ enum Format {
 /// # Errors
 /// Fails if a file is invalid or the host cannot compute the plan.
 pub fn plan(args: PlanArgs) -> Result<ExitCode> {
-    let (mut declarations, objects): (Vec<_>, Vec<_>) = manifests::read(&args.files)?
-        .into_iter()
-        .partition(manifests::Manifest::is_configurator);
-    ensure!(
-        declarations.len() <= 1,
-        "the files have several Configurators; plan one at a time"
-    );
-    let declaration = declarations.pop();
-    if let Some(manifest) = &declaration {
-        validate::check_schema(manifest)?;
-    }
-    let configurator = match (&args.configurator, &declaration) {
-        (Some(name), _) => key_of(name)?,
-        (None, Some(manifest)) => manifest.configurator()?.key(),
-        (None, None) => bail!("name a Configurator, or pass its manifest with -f"),
-    };
+    let named = args.configurator.as_deref().map(key_of).transpose()?;
     let owners: Vec<ObjectRef> = args.owners.iter().map(|text| owner_of(text)).collect();
-    let subject = match (owners.is_empty(), objects.is_empty()) {
-        (true, true) => Subject::All,
-        (true, false) => Subject::Applied(
-            objects
-                .into_iter()
-                .map(|manifest| manifest.object)
-                .collect(),
-        ),
-        (false, true) if args.delete => Subject::Deleted(owners),
-        (false, true) => Subject::Stored(owners),
-        (false, false) => bail!("specify watched objects either by name or in files, but not both"),
-    };
+    let targets = targets::targets(manifests::read(&args.files)?, named, !owners.is_empty())?;
     let module = args.module.map(|file| {
-        configurator_files::read(&file, configurator_host::modules::MAX_MODULE_SIZE)
+        crate::source_code::read_module(&file)
+            .map(|bytes| bytes.to_vec())
             .with_context(|| format!("cannot read the module {}", file.display()))
     });
-    let request = PreviewRequest {
-        declaration: declaration.map(|manifest| manifest.object),
-        module: module.transpose()?,
-        limit: args.limit,
-        ..PreviewRequest::new(configurator, subject)
-    };
-    args.common.show(request, false)
+    let module = module.transpose()?;
+    let mut requests = Vec::new();
+    for target in targets {
+        let subject = match (owners.is_empty(), target.objects.is_empty()) {
+            (true, true) => Subject::All,
+            (true, false) => Subject::Applied(target.objects),
+            (false, true) if args.delete => Subject::Deleted(owners.clone()),
+            (false, true) => Subject::Stored(owners.clone()),
+            (false, false) => {
+                bail!("specify watched objects either by name or in files, but not both")
+            }
+        };
+        requests.push(PreviewRequest {
+            declaration: target.declaration,
+            module: module.clone(),
+            limit: args.limit,
+            ..PreviewRequest::new(target.configurator, subject)
+        });
+    }
+    match <[_; 1]>::try_from(requests) {
+        Ok([request]) => args.common.show(request, false),
+        Err(requests) => args.common.show_all(requests),
+    }
 }
 
 /// Prints the plan of an undo. With `--yes`, the host also executes the plan.
@@ -179,37 +177,82 @@ pub fn undo(args: UndoArgs) -> Result<ExitCode> {
 }
 
 impl CommonArgs {
-    fn show(self, request: PreviewRequest, executes: bool) -> Result<ExitCode> {
+    fn show(&self, request: PreviewRequest, executes: bool) -> Result<ExitCode> {
+        let preview = self.request(request, executes)?;
+        self.print(&preview)?;
+        Ok(exit_code([&preview], executes))
+    }
+
+    /// Prints the plans of several Configurators. One that the host cannot plan does not hide the others.
+    fn show_all(&self, requests: Vec<PreviewRequest>) -> Result<ExitCode> {
+        let (mut previews, mut has_failed) = (BTreeMap::new(), false);
+        for request in requests {
+            let name = request.configurator.to_string();
+            match self.request(request, false) {
+                Ok(preview) => drop(previews.insert(name, preview)),
+                Err(error) => {
+                    has_failed = true;
+                    errln!("{BAD}error:{BAD:#} {}: {error:#}", Escaped(name));
+                }
+            }
+        }
+        if self.output == Format::Json {
+            crate::output::data(&(serde_json::to_string_pretty(&previews)? + "\n"));
+        } else {
+            for (name, preview) in &previews {
+                outln!("# {}", Escaped(name));
+                self.print(preview)?;
+            }
+        }
+        Ok(if has_failed {
+            ExitCode::FAILURE
+        } else {
+            exit_code(previews.values(), false)
+        })
+    }
+
+    fn request(&self, request: PreviewRequest, executes: bool) -> Result<Preview> {
         let settings = Settings::read(self.config.as_deref(), &self.host)?;
         let request = PreviewRequest {
-            user: self.user,
-            groups: self.groups,
+            user: self.user.clone(),
+            groups: self.groups.clone(),
             timeout_seconds: self.timeout,
             ..request
         };
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()
             .build()?;
-        let preview = runtime.block_on(admin::request_preview(&settings, request, executes))?;
+        runtime.block_on(admin::request_preview(&settings, request, executes))
+    }
+
+    fn print(&self, preview: &Preview) -> Result<()> {
         match self.output {
-            Format::Json => crate::output::data(&(serde_json::to_string_pretty(&preview)? + "\n")),
+            Format::Json => crate::output::data(&(serde_json::to_string_pretty(preview)? + "\n")),
             format => out!(
                 "{}",
                 PlanText {
-                    preview: &preview,
+                    preview,
                     is_wide: format == Format::Wide
                 }
                 .styled()
             ),
         }
-        // Owners beyond the limit may have changes.
-        let has_changes = preview.writes().next().is_some() || preview.is_truncated;
-        Ok(match (preview.has_errors(), has_changes && !executes) {
-            (true, _) => ExitCode::FAILURE,
-            (false, true) => CHANGES.into(),
-            (false, false) => ExitCode::SUCCESS,
-        })
+        Ok(())
     }
+}
+
+fn exit_code<'a>(previews: impl IntoIterator<Item = &'a Preview>, executes: bool) -> ExitCode {
+    let mut code = ExitCode::SUCCESS;
+    for preview in previews {
+        if preview.has_errors() {
+            return ExitCode::FAILURE;
+        }
+        // Owners beyond the limit may have changes.
+        if !executes && (preview.writes().next().is_some() || preview.is_truncated) {
+            code = CHANGES.into();
+        }
+    }
+    code
 }
 
 fn owner_of(text: &str) -> ObjectRef {
