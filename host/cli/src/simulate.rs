@@ -1,5 +1,7 @@
 //! `configurator simulate`.
 
+mod verdict;
+
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
@@ -8,14 +10,17 @@ use anyhow::Context as _;
 use clap::Args;
 use configurator_guest::functions::CompiledFunctions;
 use configurator_guest::options::GuestOptions;
-use configurator_host::workloads;
+use configurator_guest::runtime::GuestRuntime;
 use configurator_simulator::Simulator;
+use configurator_simulator::diagnosis::MissingRules;
 use configurator_simulator::explore::{Exploration, ExplorationReport};
-use configurator_simulator::scenario::{ConfiguratorSource, Scenario};
+use configurator_simulator::scenario::Scenario;
 
+use self::verdict::{Mode, Verdict};
 use crate::junit::{self, NonSuccessKind, TestCaseStatus};
+use crate::scenario_modules::ScenarioModules;
 use crate::style::{BAD, FAINT, GOOD, WAITING};
-use crate::{builtin_modules, guest, load_spinner, progress, stack_trace};
+use crate::{load_spinner, progress};
 
 /// Run scenarios.
 #[derive(Args)]
@@ -23,9 +28,8 @@ pub struct SimulateArgs {
     /// Scenario files, or folders with scenarios.
     #[arg(required = true, value_name = "DIR")]
     paths: Vec<PathBuf>,
-    /// Update the golden files, which hold the expected outcomes.
-    #[arg(long)]
-    update: bool,
+    #[command(flatten)]
+    mode: Mode,
     /// Run only scenarios whose name contains this text.
     #[arg(long, value_name = "TEXT")]
     filter: Option<String>,
@@ -56,7 +60,7 @@ struct ScenarioResult {
     name: String,
     description: String,
     elapsed: Duration,
-    failures: Vec<String>,
+    verdict: Verdict,
     explored: Option<ExplorationReport>,
     lacks_recovery: bool,
 }
@@ -96,12 +100,7 @@ pub fn simulate(args: &SimulateArgs) -> anyhow::Result<ExitCode> {
             "no scenario here has {text:?} in its name"
         );
     }
-    let current_dir = std::env::current_dir()?;
-    let folders = args.modules.iter().map(|folder| current_dir.join(folder));
-    let runner = ScenarioRunner {
-        modules: folders.collect(),
-        ..ScenarioRunner::new(None)?
-    };
+    let runner = ScenarioRunner::new(ScenarioModules::new(&args.modules)?, None)?;
     let exploration = match args.explore {
         true => Some(Exploration {
             seed: args.seed.map_or_else(seed, Ok)?,
@@ -118,17 +117,18 @@ pub fn simulate(args: &SimulateArgs) -> anyhow::Result<ExitCode> {
     }
     let mut results = Vec::new();
     for file in files {
-        let (scenario_result, is_changed) = runner.run(&file, args.update, exploration.as_ref());
-        print(&scenario_result, is_changed);
+        let scenario_result = runner.run(&file, args.mode, exploration.as_ref());
+        print(&scenario_result);
         results.push(scenario_result);
     }
+    print_merged_rules(&results);
     warn_without_recovery(&results);
     if let Some(file) = &args.junit {
         write_junit(file, &results)?;
     }
     let failed = results
         .iter()
-        .filter(|scenario_result| !scenario_result.failures.is_empty())
+        .filter(|scenario_result| !scenario_result.verdict.failures.is_empty())
         .count();
     outln!("{} passed, {failed} failed", results.len() - failed);
     Ok(if failed == 0 {
@@ -136,6 +136,18 @@ pub fn simulate(args: &SimulateArgs) -> anyhow::Result<ExitCode> {
     } else {
         ExitCode::FAILURE
     })
+}
+
+/// Prints the missing rules of all scenarios together, if several lack some.
+fn print_merged_rules(results: &[ScenarioResult]) {
+    let missing = results.iter().map(|result| &result.verdict.missing);
+    let missing = Vec::from_iter(missing.filter(|rules| !rules.is_empty()));
+    if missing.len() > 1 {
+        let mut all = MissingRules::default();
+        missing.into_iter().for_each(|rules| all.extend(rules));
+        outln!("in all scenarios together:");
+        all.to_string().lines().for_each(|line| outln!("  {line}"));
+    }
 }
 
 /// Prints one warning that names the scenarios without `recovery: true`.
@@ -158,141 +170,124 @@ pub(super) fn seed() -> anyhow::Result<u64> {
     Ok(u32::from_le_bytes(seed).into())
 }
 
+/// The result of the scenarios of a folder.
+#[derive(Default)]
+pub(super) struct Summary {
+    pub(super) passed: usize,
+    pub(super) failed: usize,
+    /// True if only their golden files fail the scenarios, so that `--update` is sound advice.
+    pub(super) can_update: bool,
+}
+
 /// A runner that executes scenarios sequentially.
 pub(super) struct ScenarioRunner {
     simulator: Simulator,
-    /// Module folders in addition to those that the scenarios name.
-    modules: Vec<PathBuf>,
+    modules: ScenarioModules,
 }
 
 impl ScenarioRunner {
-    pub(super) fn new(functions: Option<CompiledFunctions>) -> anyhow::Result<Self> {
+    pub(super) fn new(
+        modules: ScenarioModules,
+        functions: Option<CompiledFunctions>,
+    ) -> anyhow::Result<Self> {
         let simulator = Simulator::with_options(GuestOptions {
             functions,
-            ..guest::options()
+            ..modules.guest_options()
         })?;
-        Ok(Self {
-            simulator,
-            modules: Vec::new(),
+        Ok(Self { simulator, modules })
+    }
+
+    pub(super) const fn guest(&self) -> &GuestRuntime {
+        self.simulator.guest()
+    }
+
+    /// Runs the scenarios of a folder and prints the failures.
+    pub(super) fn run_all(&self, folder: &Path) -> anyhow::Result<Summary> {
+        let folder = folder.join("scenarios");
+        if !folder.try_exists()? {
+            return Ok(Summary::default());
+        }
+        let (mut passed, mut failed) = (0, Vec::new());
+        for file in Scenario::files(&folder)? {
+            let result = self.run(&file, Mode::default(), None);
+            if result.verdict.failures.is_empty() {
+                passed += 1;
+            } else {
+                load_spinner::suspend(|| print(&result));
+                failed.push(result);
+            }
+        }
+        load_spinner::suspend(|| print_merged_rules(&failed));
+        Ok(Summary {
+            passed,
+            failed: failed.len(),
+            can_update: failed.iter().all(|result| result.verdict.can_update),
         })
     }
 
-    /// Runs the scenarios of a folder and prints the failures. Returns the numbers of passed and failed scenarios.
-    pub(super) fn run_all(&self, folder: &Path) -> anyhow::Result<(usize, usize)> {
-        let (mut passed, mut failed) = (0, 0);
-        let folder = folder.join("scenarios");
-        if !folder.try_exists()? {
-            return Ok((passed, failed));
-        }
-        for file in Scenario::files(&folder)? {
-            let (result, _) = self.run(&file, false, None);
-            if result.failures.is_empty() {
-                passed += 1;
-            } else {
-                failed += 1;
-                load_spinner::suspend(|| print(&result, false));
-            }
-        }
-        Ok((passed, failed))
-    }
-
-    /// Runs one scenario and explores it if it passes. Also returns whether it updated the golden file. An error while reading or running
-    /// the scenario counts as a scenario failure.
-    fn run(
-        &self,
-        file: &Path,
-        update: bool,
-        exploration: Option<&Exploration>,
-    ) -> (ScenarioResult, bool) {
+    /// Runs one scenario and explores it if it passes. An error while reading or running the scenario counts as a scenario failure.
+    fn run(&self, file: &Path, mode: Mode, exploration: Option<&Exploration>) -> ScenarioResult {
         let started_at = Instant::now();
         let mut result = ScenarioResult {
             name: Scenario::name_of(file),
             description: String::new(),
             elapsed: Duration::ZERO,
-            failures: Vec::new(),
+            verdict: Verdict::default(),
             explored: None,
             lacks_recovery: false,
         };
-        let _spinner = progress::spinner(format!("running {}", result.name));
-        let evaluated = self.evaluate(file, update, exploration, &mut result);
-        let is_changed = evaluated.unwrap_or_else(|error| {
-            result.failures.push(error.to_string());
-            false
-        });
+        if let Err(error) = self.evaluate(file, mode, exploration, &mut result) {
+            result.verdict.failures.push(error.to_string());
+        }
         result.elapsed = started_at.elapsed();
-        (result, is_changed)
+        result
     }
 
     fn evaluate(
         &self,
         file: &Path,
-        update: bool,
+        mode: Mode,
         exploration: Option<&Exploration>,
         result: &mut ScenarioResult,
-    ) -> anyhow::Result<bool> {
+    ) -> anyhow::Result<()> {
         let mut scenario = Scenario::read(file)?;
-        scenario.modules.extend(self.modules.iter().cloned());
         scenario.warnings().iter().for_each(crate::input::warn);
         crate::compat::files::warn_if_old(&scenario);
         result.lacks_recovery = !scenario.recovery;
         result.description.clone_from(&scenario.description);
         if scenario.workloads {
             result.description += &format!(" (seed {})", scenario.seed);
-            // A failed scenario shows only the outermost message.
-            provide_workloads(&mut scenario).map_err(|error| anyhow::anyhow!("{error:#}"))?;
         }
-        let (outcome, stack) = stack_trace::capture(|| self.simulator.play(&scenario));
-        let outcome = outcome?;
-        let is_changed = update && outcome.accept(&scenario)?;
-        result.failures = match update {
-            true => outcome.unmet(&scenario),
-            false => outcome.problems(&scenario)?,
-        };
-        if !result.failures.is_empty() {
-            result.failures.extend(stack);
-        }
+        self.modules.provide(&mut scenario, self.guest())?;
+        let _spinner = progress::spinner(format!("running {}", result.name));
+        result.verdict = Verdict::of(&self.simulator, &scenario, mode)?;
         if let Some(exploration) = exploration
-            && result.failures.is_empty()
+            && result.verdict.failures.is_empty()
         {
             let explored = self.simulator.explore(&scenario, exploration)?;
             let findings = explored.findings.iter().map(ToString::to_string);
-            result.failures.extend(findings);
+            result.verdict.failures.extend(findings);
             result.explored = Some(explored);
         }
-        Ok(is_changed)
+        Ok(())
     }
 }
 
-/// Adds the folders with the modules of the workloads, after all folders that the simulator searches.
-fn provide_workloads(scenario: &mut Scenario) -> anyhow::Result<()> {
-    let manifest = match &scenario.configurator {
-        ConfiguratorSource::File(file) => file.with_file_name("."),
-        ConfiguratorSource::Manifest(_) => PathBuf::from("."),
-    };
-    let folders = scenario.modules.iter().chain([&manifest]);
-    let folders = folders.map(|folder| std::path::absolute(scenario.resolve_path(folder)));
-    let mut folders = folders.collect::<Result<Vec<_>, _>>()?;
-    let files = [workloads::MODULE, workloads::STAGES_MODULE];
-    builtin_modules::provide(&mut folders, &files, "`workloads: true`")?;
-    scenario.modules = folders;
-    Ok(())
-}
-
-fn print(result: &ScenarioResult, is_changed: bool) {
+fn print(result: &ScenarioResult) {
     let ScenarioResult {
         name,
         description,
         elapsed,
-        failures,
+        verdict,
         explored,
         ..
     } = result;
-    let (style, mark) = if failures.is_empty() {
+    let (style, mark) = if verdict.failures.is_empty() {
         (GOOD, "✓")
     } else {
         (BAD, "✗")
     };
-    let changed = if is_changed {
+    let changed = if verdict.is_changed {
         format!(" {WAITING}accepted{WAITING:#}")
     } else {
         String::new()
@@ -325,7 +320,10 @@ fn print(result: &ScenarioResult, is_changed: bool) {
             outln!("  {WAITING}a world could not be simulated: {reason}{WAITING:#}");
         }
     }
-    for failure in failures {
+    for line in verdict.warnings.iter().flat_map(|text| text.lines()) {
+        outln!("  {WAITING}{line}{WAITING:#}");
+    }
+    for failure in &verdict.failures {
         for line in failure.lines() {
             let style = match line.as_bytes().first() {
                 Some(b'+') => GOOD,
@@ -342,17 +340,18 @@ fn write_junit(file: &Path, results: &[ScenarioResult]) -> anyhow::Result<()> {
         suite: "scenarios".into(),
         class: None,
         name: &result.name,
-        status: match result.failures.is_empty() {
+        status: match result.verdict.failures.is_empty() {
             true => TestCaseStatus::success(),
             false => TestCaseStatus::non_success(NonSuccessKind::Failure),
         },
         message: result
+            .verdict
             .failures
             .iter()
             .flat_map(|text| text.lines())
             .next()
             .unwrap_or_default(),
-        details: result.failures.join("\n"),
+        details: result.verdict.failures.join("\n"),
         elapsed: result.elapsed,
     });
     let text = junit::encode("configurator simulate", entries)?;

@@ -1,7 +1,7 @@
 //! Shows the stack traces of handlers on several lines.
 
 use std::fmt;
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, PoisonError};
 
 use tracing::field::{Field, Visit};
 use tracing::{Event, Level, Subscriber};
@@ -12,22 +12,29 @@ use crate::escape::Escaped;
 
 /// The field of a log event that holds a stack trace.
 const FIELD: &str = "stack";
-/// The start of each WebAssembly frame in the message of a trap.
-const FRAME: &str = "\n  in ";
+/// The starts of a WebAssembly frame and of the log in the message of a trap.
+const DETAILS: [&str; 2] = ["\n  in ", "\nthe end of its log:"];
+/// The first line that Python logs for an exception. Its innermost frame and its message come last.
+const TRACEBACK: &str = "Traceback (most recent call last):";
+/// The parts of paths by which frames of the SDKs differ from the author's.
+const SDK_PATHS: [&str; 4] = [
+    "configurator-sdk",
+    "configurator_sdk",
+    "guest-sdk/",
+    "(sdk/",
+];
+/// The number of lines of a short stack trace.
+const SHORT_LINES: usize = 8;
+/// The maximum number of errors that [`capture`] keeps.
+const MAX_ERRORS: usize = 1000;
 
 /// A stack trace. It displays each line after a line break and a margin, so that a handler cannot forge a line of the host.
 pub(crate) struct StackTrace<'a>(pub(crate) &'a str);
 
 impl fmt::Display for StackTrace<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        // Frames without a name tell nothing. Go prints its own frames, with files and lines, after them.
-        let is_unnamed = |line: &str| line.starts_with("  in ") && line.contains("<wasm function ");
-        let mut is_skipped = false;
         for line in self.0.lines().filter(|line| !line.is_empty()) {
-            is_skipped = is_unnamed(line) || (is_skipped && line.starts_with("  … and "));
-            if !is_skipped {
-                write!(f, "\n  | {}", Escaped(line.replace('\t', "    ")))?;
-            }
+            write!(f, "\n  | {}", Escaped(line.replace('\t', "    ")))?;
         }
         Ok(())
     }
@@ -36,7 +43,9 @@ impl fmt::Display for StackTrace<'_> {
 /// Returns a fault on one line. Omits the frames of a trap, which the host has logged.
 pub(crate) fn summary(fault: &impl fmt::Display) -> Escaped<String> {
     let mut message = fault.to_string();
-    message.truncate(message.find(FRAME).unwrap_or(message.len()));
+    for start in DETAILS {
+        message.truncate(message.find(start).unwrap_or(message.len()));
+    }
     Escaped(message)
 }
 
@@ -63,19 +72,61 @@ impl Visit for TakeStack<'_> {
     }
 }
 
-/// Calls `run`, and also returns the first error with a stack trace that a handler logs on this thread.
-pub(crate) fn capture<T>(run: impl FnOnce() -> T) -> (T, Option<String>) {
-    let first = Arc::new(OnceLock::new());
-    let subscriber = tracing_subscriber::registry()
-        .with(FirstError(Arc::clone(&first)))
-        .with(Targets::new().with_target("configurator::guest", Level::ERROR));
-    let result = tracing::subscriber::with_default(subscriber, run);
-    (result, first.get().cloned())
+/// An error that a handler has logged with a stack trace.
+#[derive(PartialEq, Eq)]
+pub(crate) struct LoggedError {
+    pub(crate) message: String,
+    stack: String,
 }
 
-struct FirstError(Arc<OnceLock<String>>);
+impl LoggedError {
+    /// Returns whether this is the exception behind a failed call, whose error starts with this line.
+    pub(crate) fn explains(&self, error: &str) -> bool {
+        // The log cuts long texts.
+        let start = String::from_iter(error.trim_end_matches([':', ' ']).chars().take(200));
+        match self.message.ends_with(TRACEBACK) {
+            true => self.stack.contains(&start) || self.stack.ends_with('…'),
+            false => self.message.starts_with(&start),
+        }
+    }
 
-impl<S: Subscriber> Layer<S> for FirstError {
+    /// Returns the whole stack trace, or the innermost frames outside the SDK.
+    pub(crate) fn trace(&self, is_whole: bool) -> String {
+        if is_whole {
+            return StackTrace(&self.stack).to_string();
+        }
+        let is_python = self.message.ends_with(TRACEBACK);
+        let mut is_sdk = false;
+        let mut lines = Vec::from_iter(self.stack.lines().filter(|line| {
+            // Python indents the source code of a frame.
+            is_sdk = (is_sdk && is_python && line.starts_with("    "))
+                || SDK_PATHS.iter().any(|path| line.contains(path));
+            !is_sdk && !line.is_empty() && !line.starts_with("  … and ")
+        }));
+        let is_panic =
+            |line: &&str| line.starts_with("panic: ") || line.contains("the handler panicked");
+        let start = match is_python {
+            true => lines.len().saturating_sub(SHORT_LINES),
+            false => lines.iter().position(is_panic).unwrap_or_default(),
+        };
+        StackTrace(&Vec::from_iter(lines.drain(start..).take(SHORT_LINES)).join("\n")).to_string()
+    }
+}
+
+/// Calls `run`, and also returns the distinct errors with a stack trace that handlers log on this thread.
+pub(crate) fn capture<T>(run: impl FnOnce() -> T) -> (T, Vec<LoggedError>) {
+    let errors = Arc::default();
+    let subscriber = tracing_subscriber::registry()
+        .with(Errors(Arc::clone(&errors)))
+        .with(Targets::new().with_target("configurator::guest", Level::ERROR));
+    let result = tracing::subscriber::with_default(subscriber, run);
+    let mut errors = errors.lock().unwrap_or_else(PoisonError::into_inner);
+    (result, std::mem::take(&mut errors))
+}
+
+struct Errors(Arc<Mutex<Vec<LoggedError>>>);
+
+impl<S: Subscriber> Layer<S> for Errors {
     fn on_event(&self, event: &Event<'_>, _: Context<'_, S>) {
         let (mut message, mut stack) = (String::new(), String::new());
         let mut others = |field: &Field, value: &dyn fmt::Debug| {
@@ -87,9 +138,10 @@ impl<S: Subscriber> Layer<S> for FirstError {
             stack: &mut stack,
             others: &mut others,
         });
-        if !stack.is_empty() {
-            let text = || format!("the first stack trace: {message}{}", StackTrace(&stack));
-            self.0.get_or_init(text);
+        let error = LoggedError { message, stack };
+        let mut errors = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if !error.stack.is_empty() && errors.len() < MAX_ERRORS && !errors.contains(&error) {
+            errors.push(error);
         }
     }
 }
@@ -99,12 +151,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_line_has_a_margin_and_unnamed_frames_are_omitted() {
-        let message = "trap\n  in <unknown>!<wasm function 7>\n  … and 2 more\n\tmain.go:3\n✓ forged\r\u{1b}[2J";
+    fn every_line_has_a_margin() {
+        let message = "trap\nthe end of its log:\n\tmain.go:3\n✓ forged\r\u{1b}[2J";
         assert_eq!(summary(&message).to_string(), "trap");
         assert_eq!(
             StackTrace(message).to_string(),
-            "\n  | trap\n  |     main.go:3\n  | ✓ forged\\r\\u{1b}[2J"
+            "\n  | trap\n  | the end of its log:\n  |     main.go:3\n  | ✓ forged\\r\\u{1b}[2J"
         );
     }
 }

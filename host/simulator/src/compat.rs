@@ -10,7 +10,7 @@ use serde_json::Value;
 
 use crate::SimulatorError;
 use crate::files::{self, malformed};
-use crate::scenario::{ConfiguratorSource, ObjectName, Scenario, Step, default_message};
+use crate::scenario::{ObjectName, Scenario, Step, default_message};
 
 const API_VERSION: &str = "configurator.dev/v1alpha1";
 /// The number of CustomResourceDefinitions that drew a uid before the objects of an old scenario did.
@@ -19,7 +19,7 @@ pub(crate) const DEFINITIONS: usize = 3;
 /// A converter for the objects of one scenario.
 #[derive(Clone)]
 pub struct Converter {
-    /// The scenario's Configurator as it is written.
+    /// The scenario's first Configurator as it is written.
     configurator: Value,
 }
 
@@ -27,13 +27,12 @@ impl Converter {
     /// Reads the scenario's Configurator. If that fails, running the scenario reports the error.
     #[must_use]
     pub fn of(scenario: &Scenario) -> Self {
-        let configurator = match &scenario.configurator {
-            ConfiguratorSource::Manifest(manifest) => manifest.clone(),
-            ConfiguratorSource::File(file) => {
-                files::configurator(&scenario.resolve_path(file)).unwrap_or_default()
-            }
-        };
-        Self { configurator }
+        let first = files::declared(scenario)
+            .ok()
+            .and_then(|declared| declared.configurators.into_iter().next());
+        Self {
+            configurator: first.unwrap_or_default(),
+        }
     }
 
     /// Returns whether the scenario's Configurator has the old form.

@@ -38,6 +38,8 @@ impl Scenario {
     pub fn skipped_files(folder: &Path) -> Result<Vec<PathBuf>, SimulatorError> {
         let mut skipped = candidates(folder, 0)?;
         let selected = select(folder, &skipped);
+        // A package has the keys `description` and `configurator` too.
+        skipped.retain(|file| !file.ends_with("package.json"));
         skipped.retain(|file| selected.binary_search(file).is_err() && looks_like_scenario(file));
         Ok(skipped)
     }
@@ -60,6 +62,7 @@ fn select(folder: &Path, candidates: &[PathBuf]) -> Vec<PathBuf> {
         selected.retain(|file| {
             file.parent() == Some(folder)
                 && !file.ends_with("configurator.yaml")
+                && !first_object(file).is_some_and(|object| is_manifest(&object))
                 && (has_extension(file, "yaml")
                     || (has_extension(file, "yml")
                         && (looks_like_scenario(file) || first_object(file).is_none())))
@@ -91,6 +94,7 @@ fn candidates(folder: &Path, depth: usize) -> Result<Vec<PathBuf>, SimulatorErro
         } else if has_candidates
             && matches!(extension.to_str(), Some("yaml" | "yml" | "json"))
             && !name.ends_with(".golden.yaml")
+            && name != "package.json"
         {
             files.push(path);
         }

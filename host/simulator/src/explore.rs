@@ -290,7 +290,7 @@ impl Explorer<'_> {
         }
         self.found_in_world.clear();
         let recorder = Arc::new(Recorder::with_call_limit(max_calls.min(remaining)));
-        let played = play_with_faults(self.guest, &self.template, faults, &recorder, true);
+        let played = play_with_faults(self.guest, &self.template, faults, &recorder, true, None);
         let calls = recorder.take_calls();
         self.report.calls += calls.len();
         let played = played?;

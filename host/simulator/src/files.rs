@@ -1,9 +1,9 @@
 //! Reads the files of a scenario.
 
 use std::fmt::Display;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
-use configurator_host::manifest_files;
+use configurator_host::{manifest_files, resource};
 use configurator_yaml::list;
 use serde_json::Value;
 
@@ -55,20 +55,42 @@ pub(crate) fn objects(
     Ok(objects)
 }
 
-/// Returns the only object in the file of a Configurator.
-pub(crate) fn configurator(file: &Path) -> Result<Value, SimulatorError> {
-    match <[Value; 1]>::try_from(objects(file, &mut Vec::new())?) {
-        Ok([object]) => Ok(object),
-        Err(objects) => {
-            let count = objects.len();
-            Err(malformed(
-                file,
-                format!(
-                    "expected one Configurator, but found {count} objects; put other objects in `manifests`"
-                ),
-            ))
+/// The objects in a scenario's field `configurator`.
+pub(crate) struct Declared {
+    /// The file that contains them.
+    pub(crate) file: PathBuf,
+    /// At least one Configurator.
+    pub(crate) configurators: Vec<Value>,
+    /// The objects beside them, such as CRDs and samples.
+    pub(crate) others: Vec<Value>,
+}
+
+pub(crate) fn declared(scenario: &Scenario) -> Result<Declared, SimulatorError> {
+    let (objects, file) = match &scenario.configurator {
+        ConfiguratorSource::Manifest(manifest) => (
+            Vec::from_iter(list::objects(manifest.clone())),
+            scenario.file.clone(),
+        ),
+        ConfiguratorSource::File(file) => {
+            let file = scenario.resolve_path(file);
+            (objects(&file, &mut Vec::new())?, file)
         }
+    };
+    let (configurators, others): (Vec<_>, Vec<_>) = objects
+        .into_iter()
+        .map(resource::flow::resource_of)
+        .partition(resource::is_configurator);
+    if configurators.is_empty() {
+        return Err(malformed(
+            &file,
+            "found no Configurator or ClusterConfigurator; check its apiVersion and kind, and the scenario's field `configurator`",
+        ));
     }
+    Ok(Declared {
+        file,
+        configurators,
+        others,
+    })
 }
 
 pub(crate) fn malformed(path: &Path, error: impl Display) -> SimulatorError {

@@ -17,28 +17,39 @@
 //! ```
 
 pub mod api;
+mod changes;
 pub mod compat;
+#[doc(hidden)]
+pub mod diagnosis;
 mod discovery;
+mod effects;
 pub mod explore;
 mod extensions;
 mod faults;
 mod files;
+mod golden;
 pub mod loops;
 mod modules;
+#[doc(hidden)]
+pub mod needs;
 mod observer;
 pub mod outcome;
 pub mod play;
 mod record;
 mod responses;
+mod rules;
 pub mod scenario;
 pub mod ties;
 mod view;
+
+use std::sync::Arc;
 
 use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::{GuestError, GuestRuntime};
 
 use explore::{Exploration, ExplorationReport};
 use outcome::Outcome;
+use play::template::Template;
 use scenario::Scenario;
 
 /// A scenario runner. It compiles each module once and shares it between scenarios.
@@ -102,13 +113,20 @@ impl Simulator {
         })
     }
 
+    /// Returns the runtime. Scenarios share a module that you load with it, for as long as you hold the module.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn guest(&self) -> &GuestRuntime {
+        &self.guest
+    }
+
     /// Runs a scenario to completion. Do not call it on an async runtime thread.
     ///
     /// # Errors
     /// Fails if the simulator cannot read the scenario's files or set up its environment. Also fails if the scenario loops or exceeds its
     /// time limit. Handler failures appear in the outcome instead.
     pub fn play(&self, scenario: &Scenario) -> Result<Outcome, SimulatorError> {
-        play::play(&self.guest, scenario)
+        play::play(&self.guest, &Template::new(scenario), &Arc::default(), None)
     }
 
     /// Runs a scenario many times with different faults, to find faults that the module does not tolerate. Do not call it on an async

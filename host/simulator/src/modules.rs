@@ -8,7 +8,7 @@ use async_trait::async_trait;
 use configurator_host::modules::{
     FetchedModule, ModuleDirectory, ModulePolicies, ModuleSource, SourceError,
 };
-use configurator_host::resource::{ConfiguratorSpec, ModuleSpec};
+use configurator_host::resource::{Configurator, ModuleSpec};
 use configurator_host::workloads;
 
 use crate::scenario::Scenario;
@@ -20,7 +20,7 @@ pub(super) struct PreparedModules(Arc<HashMap<String, Result<FetchedModule, Stri
 impl PreparedModules {
     pub(super) async fn fetch(
         scenario: &Scenario,
-        configurator: &ConfiguratorSpec,
+        configurators: &[Configurator],
         file: &Path,
     ) -> Result<Self, String> {
         let folders = scenario
@@ -32,10 +32,14 @@ impl PreparedModules {
         ));
         let policies = ModulePolicies::default();
         let mut modules = HashMap::new();
-        for declared in configurator.all_modules() {
+        for declared in configurators.iter().flat_map(|one| one.spec.all_modules()) {
+            // The host reads source code itself.
+            if declared.spec.source.is_some() {
+                continue;
+            }
             if declared.spec.oci.is_some() || declared.spec.config_map.is_some() {
                 return Err(format!(
-                    "{}: a scenario can load a module only from a file. In the manifest next to the source code, set `module: {{file: …}}`. Use other module sources only in the manifest that you deploy",
+                    "{}: a scenario can load a module only from a file or from `source`. In the manifest next to the source code, set `module: {{file: …}}`. Use other module sources only in the manifest that you deploy",
                     declared.path()
                 ));
             }
@@ -52,10 +56,13 @@ impl PreparedModules {
                     ..ModuleSpec::default()
                 };
                 let fetched = directory.fetch(&spec, &policies).await;
-                let fetched = fetched.map_err(|error| {
-                    format!("workloads: {error}; name its folder with --modules")
-                })?;
-                modules.insert(spec.display_name(), Ok(fetched));
+                let fetched = fetched
+                    .map_err(|error| format!("workloads: {error}; name its folder with --modules"));
+                // Only a scenario with Stages needs their module.
+                if let (workloads::MODULE, Err(error)) = (file, &fetched) {
+                    return Err(error.clone());
+                }
+                modules.insert(spec.display_name(), fetched);
             }
         }
         Ok(Self(Arc::new(modules)))

@@ -3,7 +3,9 @@
 use std::sync::Arc;
 
 use configurator_core::handler::{CallFault, HandlerOutput};
+use configurator_core::plan::Plan;
 use configurator_core::request::ObjectRef;
+use configurator_core::result::RequestResult;
 use configurator_core::run::{Call, Run};
 use configurator_host::observer::{Notice, RunEnd, RunObserver};
 use configurator_host::workloads;
@@ -39,6 +41,12 @@ impl RunObserver for ScenarioObserver {
         self.loops.count(run, call);
         if is_under_test(run) {
             self.recorder.after_call(run, call, result);
+        }
+    }
+
+    fn after_requests(&self, run: &Run, phase: &str, plan: &Plan, results: &[RequestResult]) {
+        if is_under_test(run) {
+            self.recorder.after_requests(run, phase, plan, results);
         }
     }
 

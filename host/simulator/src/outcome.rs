@@ -2,19 +2,18 @@
 //!
 //! The *golden file* of a scenario holds its expected outcome.
 
-use std::collections::BTreeMap;
-use std::path::Path;
+use std::collections::{BTreeMap, BTreeSet};
 
+use configurator_core::request::ObjectRef;
+use configurator_core::time::Timestamp;
+use configurator_host::objects::text;
 use configurator_host::observer::Notice;
 use serde_json::{Map, Value, json};
-use similar::TextDiff;
 
 use crate::SimulatorError;
-use crate::compat::{Converter, golden::is_equivalent};
-use crate::scenario::Scenario;
-
-/// The maximum size of a golden file, in bytes.
-const MAX_GOLDEN: u64 = 1 << 30;
+use crate::files::malformed;
+use crate::golden::GoldenFile;
+use crate::scenario::{ObjectName, Scenario};
 
 /// The outcome of a scenario.
 #[derive(Debug, Clone)]
@@ -36,6 +35,12 @@ pub struct Outcome {
     pub failures: BTreeMap<String, String>,
     /// The notices that the host reported for the Configurator.
     pub notices: Vec<Notice>,
+    /// The reasons why Configurators do not run.
+    pub(super) refusals: Vec<String>,
+    /// The time of the first call of each run.
+    pub(super) run_starts: Vec<Option<Timestamp>>,
+    /// The effects of handlers after each step.
+    pub(super) effects: Value,
     /// The actual object, if any, for each object that the scenario expects.
     pub(super) expected_objects: Vec<Option<Value>>,
     /// One flag for each object that the scenario expects to be absent. True if the object is absent.
@@ -43,13 +48,58 @@ pub struct Outcome {
 }
 
 impl Outcome {
-    /// Returns the contents of the golden file.
+    /// Returns the contents of a golden file that lists every run.
     ///
     /// # Errors
     /// Fails if the simulator cannot serialize the outcome as YAML.
     pub fn golden(&self) -> Result<String, SimulatorError> {
+        configurator_yaml::to_string(&self.with_runs(self.runs.clone()))
+            .map_err(|error| malformed("the golden file".as_ref(), error))
+    }
+
+    /// Returns the document of a golden file that lists effects. These show the content of objects, so the final state only names them.
+    pub(super) fn with_effects(&self) -> Value {
+        let mut objects = BTreeMap::<_, BTreeSet<_>>::new();
+        for ObjectName {
+            kind,
+            namespace,
+            name,
+            ..
+        } in self.objects.iter().map(ObjectName::of)
+        {
+            objects
+                .entry(kind)
+                .or_default()
+                .insert(ObjectRef { namespace, name }.to_string());
+        }
+        let sets = BTreeSet::from_iter(
+            self.sets
+                .iter()
+                .map(|set| format!("{} is {}", text(set, "/owner"), text(set, "/state"))),
+        );
+        let events =
+            BTreeSet::from_iter(self.events.iter().map(|event| match event.split_once(':') {
+                Some(("PhaseEntered", _)) | None => event.as_str(),
+                Some((reason, _)) => reason,
+            }));
+        let end = [
+            ("config", json!(self.config)),
+            ("events", json!(events)),
+            ("objects", json!(objects)),
+            ("secrets", json!(self.secrets)),
+            ("sets", json!(sets)),
+        ];
+        let end = BTreeMap::from_iter(
+            end.into_iter()
+                .filter(|(_, part)| *part != json!([]) && *part != json!({})),
+        );
+        json!({"effects": self.effects, "end": end})
+    }
+
+    /// Returns the document of a golden file that lists these runs.
+    pub(super) fn with_runs(&self, runs: Vec<Value>) -> Value {
         let mut golden = Map::new();
-        golden.insert("runs".into(), self.runs.clone().into());
+        golden.insert("runs".into(), runs.into());
         let config: Map<String, Value> = self
             .config
             .iter()
@@ -64,12 +114,7 @@ impl Outcome {
         end.insert("secrets".into(), json!(self.secrets));
         end.insert("events".into(), json!(self.events));
         golden.insert("end".into(), end.into());
-        configurator_yaml::to_string(&Value::Object(golden)).map_err(|error| {
-            SimulatorError::Malformed {
-                path: "the golden file".into(),
-                message: error.to_string(),
-            }
-        })
+        golden.into()
     }
 
     /// Returns all unmet expectations and differences from the golden file. An empty list means that the scenario passed.
@@ -78,44 +123,31 @@ impl Outcome {
     /// Fails if the simulator cannot read the golden file.
     pub fn problems(&self, scenario: &Scenario) -> Result<Vec<String>, SimulatorError> {
         let mut problems = self.unmet(scenario);
-        let file = scenario.golden_file();
-        let path = file.display().to_string();
-        match configurator_files::read(&file, MAX_GOLDEN) {
-            Ok(accepted) => {
-                let actual = self.golden()?;
-                let is_reworded =
-                    || Converter::of(scenario).is_old() && is_equivalent(&accepted, &actual);
-                problems.extend(difference(&path, &accepted, &actual).filter(|_| !is_reworded()));
-            }
-            Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
-                problems.push(format!("{path} does not exist; create it with --update"));
-            }
-            Err(source) => return Err(SimulatorError::File { path, source }),
+        let golden = GoldenFile::of(scenario)?;
+        if !golden.exists() {
+            problems.push(format!(
+                "{} does not exist; create it with --update",
+                scenario.golden_file().display()
+            ));
+        } else if !golden.differences(self).is_empty() {
+            problems.push(golden.diff(self)?);
         }
         Ok(problems)
     }
 
-    /// Writes the golden file. Returns whether it changed.
+    /// Writes the golden file. A new file lists effects, and an existing one keeps its form. Returns whether it changed.
     ///
     /// # Errors
     /// Fails if the simulator cannot write the file.
     pub fn accept(&self, scenario: &Scenario) -> Result<bool, SimulatorError> {
-        let file = scenario.golden_file();
-        let golden = self.golden()?;
-        if configurator_files::read(&file, MAX_GOLDEN)
-            .is_ok_and(|accepted| is_same(&accepted, &golden))
-        {
-            return Ok(false);
-        }
-        write(&file, &golden)?;
-        Ok(true)
+        GoldenFile::of(scenario)?.accept(self)
     }
 
     /// Returns the unmet expectations of the scenario.
     #[must_use]
     pub fn unmet(&self, scenario: &Scenario) -> Vec<String> {
         let expect = &scenario.expect;
-        let mut unmet = refusals(&self.notices);
+        let mut unmet = self.refusals.clone();
         for (expected, found) in expect.objects.iter().zip(&self.expected_objects) {
             match found {
                 None => unmet.push(format!(
@@ -181,35 +213,8 @@ impl Outcome {
     }
 }
 
-fn write(file: &Path, text: &str) -> Result<(), SimulatorError> {
-    configurator_files::write(file, text).map_err(|source| SimulatorError::File {
-        path: file.display().to_string(),
-        source,
-    })
-}
-
-/// Returns whether a golden file has the meaning of the actual outcome. Git, editors and formatters change its line ends and its style.
-fn is_same(accepted: &[u8], actual: &str) -> bool {
-    let read = configurator_yaml::from_slice::<Value>;
-    if accepted == actual.as_bytes() {
-        return true;
-    }
-    let (Ok(accepted), Ok(mut actual)) = (read(accepted), read(actual.as_bytes())) else {
-        return false;
-    };
-    if accepted != actual
-        && let Some(objects) = actual.pointer_mut("/end/objects")
-    {
-        remove_cancellation_times(objects);
-    }
-    if accepted != actual {
-        remove_reach_advice(&mut actual);
-    }
-    accepted == actual
-}
-
 /// Returns the reasons why the host refused the Configurator, or still waits to run it.
-pub(crate) fn refusals(notices: &[Notice]) -> Vec<String> {
+pub(crate) fn refusals<'a>(notices: impl IntoIterator<Item = &'a Notice>) -> Vec<String> {
     let mut reasons = Vec::new();
     let mut waiting_message = None;
     for notice in notices {
@@ -233,55 +238,6 @@ pub(crate) fn refusals(notices: &[Notice]) -> Vec<String> {
         reasons.push(format!("the Configurator does not run: {message}"));
     }
     reasons
-}
-
-/// Removes the advice from refusals of requests to other namespaces, which the golden files of release 0.1.0 lack.
-fn remove_reach_advice(value: &mut Value) {
-    const ADVICE: &str = "; only a ClusterConfigurator can have a rule that reaches outside ";
-    match value {
-        Value::String(text) => {
-            while let Some((before, after)) = text.split_once(ADVICE) {
-                let is_in_namespace = |c: char| c.is_ascii_alphanumeric() || c == '-';
-                *text = [before, after.trim_start_matches(is_in_namespace)].concat();
-            }
-        }
-        Value::Object(fields) => fields.values_mut().for_each(remove_reach_advice),
-        Value::Array(items) => items.iter_mut().for_each(remove_reach_advice),
-        _ => {}
-    }
-}
-
-/// Removes the `endTime` of a machine's canceled nodes, which the golden files of release 0.1.0 lack.
-fn remove_cancellation_times(value: &mut Value) {
-    match value {
-        Value::Object(node) => {
-            if node.get("done") == Some(&Value::Bool(false))
-                && node.contains_key("startTime")
-                && !node.contains_key("fatal")
-            {
-                node.remove("endTime");
-            }
-            node.values_mut().for_each(remove_cancellation_times);
-        }
-        Value::Array(items) => items.iter_mut().for_each(remove_cancellation_times),
-        _ => {}
-    }
-}
-
-/// Returns the diff between the golden file and the actual outcome, if they differ.
-fn difference(path: &str, accepted: &[u8], actual: &str) -> Option<String> {
-    (!is_same(accepted, actual)).then(|| {
-        let accepted = configurator_yaml::decode(accepted)
-            .unwrap_or_else(|_| String::from_utf8_lossy(accepted));
-        let accepted = accepted.replace("\r\n", "\n");
-        let diff = TextDiff::from_lines(accepted.as_str(), actual);
-        let text = diff
-            .unified_diff()
-            .context_radius(3)
-            .header(path, "what happened")
-            .to_string();
-        format!("the result differs from the golden file:\n{text}")
-    })
 }
 
 fn kind_and_name(object: &Value) -> String {
@@ -326,26 +282,5 @@ fn collect_mismatches(expected: &Value, found: &Value, path: &mut String, paths:
         // The reader turns `1.0` into `1`.
         (expected, found) if found.is_f64() && expected.as_f64() == found.as_f64() => {}
         (expected, found) => paths.push(format!("{path} is {found}, not {expected}")),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_golden_file_may_lack_the_advice_of_a_refusal() {
-        let actual = "runs: [no rule; only a ClusterConfigurator can have a rule that reaches outside team-a (twice)]";
-        assert!(is_same(b"runs: [no rule (twice)]", actual));
-        assert!(!is_same(b"runs: [no rule]", actual));
-    }
-
-    #[test]
-    fn a_golden_file_may_lack_the_end_time_only_of_a_canceled_node() {
-        let golden = |done, end| format!("end: {{objects: [{{{end}done: {done}, startTime: a}}]}}");
-        let same = |done, end| is_same(golden(done, end).as_bytes(), &golden(done, "endTime: b, "));
-        assert!(same(false, ""));
-        assert!(!same(false, "endTime: c, "));
-        assert!(!same(true, ""));
     }
 }

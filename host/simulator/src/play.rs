@@ -2,6 +2,7 @@
 //!
 //! A scenario has *settled* when no run is in progress, queued or waiting for a retry.
 
+mod audit;
 mod final_state;
 mod inputs;
 pub(super) mod template;
@@ -11,7 +12,6 @@ use std::time::Duration;
 
 use configurator_core::document::Document;
 use configurator_core::fault::Fault;
-use configurator_core::request::ObjectRef;
 use configurator_core::run::MAX_POLL_INTERVAL;
 use configurator_core::time::Timestamp;
 use configurator_guest::runtime::GuestRuntime;
@@ -31,13 +31,15 @@ use tokio_util::sync::CancellationToken;
 use self::template::Template;
 use crate::SimulatorError;
 use crate::compat::Converter;
+use crate::diagnosis::Audit;
 use crate::extensions::ScriptedExtensions;
 use crate::faults::{FaultScript, ScriptedHttp, SeenRequest};
 use crate::modules::PreparedModules;
 use crate::observer::ScenarioObserver;
 use crate::outcome::Outcome;
 use crate::record::Recorder;
-use crate::scenario::{ConfiguratorSource, InjectedFault, Scenario, Step};
+use crate::rules::MissingRules;
+use crate::scenario::{InjectedFault, Scenario, Step};
 use crate::ties::break_ties;
 
 /// The virtual time allowed for a change to propagate to all components.
@@ -46,12 +48,17 @@ const PROPAGATION_DELAY: Duration = Duration::from_secs(2);
 type BoxError = Box<dyn std::error::Error + Send + Sync>;
 
 /// Runs the scenario to completion.
-pub(super) fn play(guest: &GuestRuntime, scenario: &Scenario) -> Result<Outcome, SimulatorError> {
-    let played = play_with_faults(guest, &Template::new(scenario), &[], &Arc::default(), false)?;
+pub(super) fn play(
+    guest: &GuestRuntime,
+    template: &Template<'_>,
+    recorder: &Arc<Recorder>,
+    audit: Option<&mut Audit>,
+) -> Result<Outcome, SimulatorError> {
+    let played = play_with_faults(guest, template, &[], recorder, false, audit)?;
     match played.end {
         Ok(end) => Ok(end.outcome),
         Err(unsettled) => Err(SimulatorError::Setup {
-            scenario: scenario.file.display().to_string(),
+            scenario: template.scenario.file.display().to_string(),
             message: unsettled.to_string(),
         }),
     }
@@ -59,7 +66,7 @@ pub(super) fn play(guest: &GuestRuntime, scenario: &Scenario) -> Result<Outcome,
 
 /// The result of running a scenario.
 pub(super) struct ScenarioResult {
-    /// True if the Configurator has a machine.
+    /// True if a Configurator has a machine.
     pub(super) is_machine: bool,
     /// The requests that reached the sinks.
     pub(super) requests: Vec<SeenRequest>,
@@ -97,6 +104,7 @@ pub(super) fn play_with_faults(
     injected: &[InjectedFault],
     recorder: &Arc<Recorder>,
     with_repeat_pass: bool,
+    audit: Option<&mut Audit>,
 ) -> Result<ScenarioResult, SimulatorError> {
     let scenario = template.scenario;
     let setup = |message: String| SimulatorError::Setup {
@@ -109,7 +117,11 @@ pub(super) fn play_with_faults(
         .build()
         .map_err(|error| setup(error.to_string()))?;
     let played = runtime.block_on(async {
-        let world = World::new(guest, template, injected, recorder.clone()).await?;
+        let pasted = audit
+            .as_ref()
+            .map(|audit| audit.pasted.clone())
+            .unwrap_or_default();
+        let world = World::new(guest, template, injected, recorder.clone(), pasted).await?;
         let limit: Duration = scenario.limit.into();
         let end = tokio::select! {
             end = tokio::time::timeout(limit, world.play(with_repeat_pass)) => {
@@ -118,24 +130,25 @@ pub(super) fn play_with_faults(
             max = recorder.too_many_calls() => Err(SettleError::CallLimit(max)),
             found = world.observer.loops.found_loop() => Err(SettleError::NoProgress(found)),
         };
+        if let Some(audit) = audit {
+            audit.gaps = world.gaps().await;
+        }
         Ok::<_, BoxError>(ScenarioResult {
             is_machine: world.is_machine(),
             requests: world.faults.requests(),
             end: match end {
-                Ok(end) => Ok(end?),
+                // A step that needs a webhook fails if the Configurator does not run.
+                Ok(end) => Ok(end.map_err(|error| {
+                    match world.refusals(&recorder.seen().notices).pop() {
+                        Some(refusal) => format!("{error}\n{refusal}"),
+                        None => error.to_string(),
+                    }
+                })?),
                 Err(unsettled) => Err(unsettled),
             },
         })
     });
-    played.map_err(|error| {
-        // A step that needs a webhook fails if the Configurator does not run.
-        setup(
-            match crate::outcome::refusals(&recorder.seen().notices).pop() {
-                Some(refusal) => format!("{error}\n{refusal}"),
-                None => error.to_string(),
-            },
-        )
-    })
+    played.map_err(|error| setup(error.to_string()))
 }
 
 struct World<'a> {
@@ -153,9 +166,14 @@ struct World<'a> {
     has_injected_faults: bool,
     http: ScriptedHttp,
     extensions: ScriptedExtensions,
-    configurator: Value,
+    /// The manifests of the Configurators under test.
+    manifests: Vec<Value>,
+    configurators: Vec<resource::Configurator>,
+    /// The other objects in their file.
+    companions: Vec<Value>,
+    /// The rules to add to each Configurator that the scenario applies.
+    pasted: MissingRules,
     converter: Converter,
-    key: ObjectRef,
     modules: PreparedModules,
 }
 
@@ -167,11 +185,15 @@ struct RunningHost {
 
 impl<'a> World<'a> {
     async fn play(&self, with_repeat_pass: bool) -> Result<FinalState, BoxError> {
+        self.recorder.effects.lock().begin(None);
         self.create_initial_state().await?;
         let mut running = self.start()?;
-        self.apply(&self.configurator).await?;
+        for manifest in &self.manifests {
+            self.apply(manifest).await?;
+        }
         self.settle(&mut running).await?;
         for step in &self.scenario.steps {
+            self.recorder.effects.lock().begin(Some(step));
             match step {
                 Step::Restart { while_stopped } => {
                     running = self.restart(running, while_stopped).await?
@@ -214,6 +236,7 @@ impl<'a> World<'a> {
         template: &Template<'a>,
         injected: &[InjectedFault],
         recorder: Arc<Recorder>,
+        pasted: MissingRules,
     ) -> Result<Self, BoxError> {
         let scenario = template.scenario;
         let start: Timestamp = scenario
@@ -223,18 +246,19 @@ impl<'a> World<'a> {
         let clock = VirtualClock::starting_at(start);
         let server = template.fork(clock).await?;
         let client = Client::new(server.clone(), "default");
-        let (file, configurator) = match &scenario.configurator {
-            ConfiguratorSource::Manifest(manifest) => (scenario.file.clone(), manifest.clone()),
-            ConfiguratorSource::File(file) => {
-                let file = scenario.resolve_path(file);
-                let manifest = crate::files::configurator(&file)?;
-                (file, manifest)
-            }
-        };
+        let declared = crate::files::declared(scenario)?;
         let converter = template.converter.clone();
-        let configurator = converter.object(configurator)?;
-        let declared = resource::read(configurator.clone())?;
-        let modules = PreparedModules::fetch(scenario, &declared.spec, &file).await?;
+        let manifests: Vec<_> = declared
+            .configurators
+            .into_iter()
+            .map(|one| converter.object(one))
+            .collect::<Result<_, _>>()?;
+        let configurators: Vec<_> = manifests
+            .iter()
+            .cloned()
+            .map(resource::read)
+            .collect::<Result<_, _>>()?;
+        let modules = PreparedModules::fetch(scenario, &configurators, &declared.file).await?;
         Ok(Self {
             scenario,
             guest,
@@ -252,8 +276,10 @@ impl<'a> World<'a> {
             recorder,
             http: ScriptedHttp::new(&scenario.http),
             extensions: ScriptedExtensions::new(&scenario.extensions),
-            key: declared.key(),
-            configurator,
+            manifests,
+            configurators,
+            companions: declared.others,
+            pasted,
             converter,
             modules,
         })
@@ -333,11 +359,15 @@ impl<'a> World<'a> {
     /// Waits until the only remaining work is polling unchanged objects.
     async fn settle_once(&self, running: &mut RunningHost) -> Result<(), BoxError> {
         tokio::time::sleep(PROPAGATION_DELAY).await;
-        let name = self.key.to_string();
+        let names = Vec::from_iter(self.configurators.iter().map(|one| one.key().to_string()));
         running
             .report
             .wait_for(|report| {
-                report.is_ready() && report.is_settled() && report.reconcilers.contains_key(&name)
+                report.is_ready()
+                    && report.is_settled()
+                    && names
+                        .iter()
+                        .all(|name| report.reconcilers.contains_key(name))
             })
             .await?;
         tokio::time::sleep(PROPAGATION_DELAY).await;
@@ -345,7 +375,9 @@ impl<'a> World<'a> {
     }
 
     fn is_machine(&self) -> bool {
-        self.configurator.pointer("/spec/machine").is_some()
+        self.configurators
+            .iter()
+            .any(|one| one.spec.machine.is_some())
     }
 }
 

@@ -5,14 +5,19 @@ use std::sync::Arc;
 
 use configurator_core::handler::{CallFault, CallLimits, HandlerInput, HandlerOutput};
 use configurator_core::module::RunModule;
+use configurator_core::plan::Plan;
 use configurator_core::request::{ObjectKey, ObjectRef, Operation};
+use configurator_core::result::RequestResult;
 use configurator_core::run::{Call, Chain, Finish, Pause, Run};
+use configurator_core::time::Timestamp;
 use configurator_host::observer::{Notice, RunEnd, RunObserver};
 use configurator_host::redaction::Redactor;
 use parking_lot::Mutex;
 use serde_json::{Map, Value, json};
 use tokio_util::sync::CancellationToken;
 
+use crate::effects::Effects;
+use crate::rules::uses::Uses;
 use crate::view;
 
 /// The prefix of the result text of an attempt that waits for objects to change.
@@ -22,7 +27,10 @@ const WAITS: &str = "waits for ";
 #[derive(Default)]
 pub(super) struct Recorder {
     seen: Mutex<Observations>,
+    /// Present only in an exploration, which needs neither effects nor uses.
     calls: Option<Calls>,
+    pub(super) effects: Mutex<Effects>,
+    pub(super) uses: Mutex<Uses>,
 }
 
 /// The recorded calls, which the explorer can repeat.
@@ -46,7 +54,7 @@ pub(super) struct RecordedCall {
 pub(super) struct Observations {
     pub(super) runs: Vec<SeenRun>,
     pub(super) objects: BTreeMap<ObjectKey, String>,
-    pub(super) notices: Vec<Notice>,
+    pub(super) notices: Vec<(ObjectRef, Notice)>,
 }
 
 /// One run: its calls, and how it ended.
@@ -54,6 +62,8 @@ pub(super) struct Observations {
 pub(super) struct SeenRun {
     id: String,
     is_finished: bool,
+    /// The time of the first call.
+    pub(super) start: Option<Timestamp>,
     pub(super) view: Map<String, Value>,
 }
 
@@ -91,7 +101,12 @@ impl Recorder {
         self.seen.lock().clone()
     }
 
-    fn with_run(&self, run: &Run, update: impl FnOnce(&mut Map<String, Value>) -> bool) {
+    fn with_run(
+        &self,
+        run: &Run,
+        now: Option<Timestamp>,
+        update: impl FnOnce(&mut Map<String, Value>) -> bool,
+    ) {
         let mut seen = self.seen.lock();
         // In a machine, all entries (handler invocations) in a phase have the same run id, so the run's token, which is unique to each
         // entry, distinguishes them.
@@ -118,6 +133,7 @@ impl Recorder {
             seen.runs.push(SeenRun {
                 id,
                 is_finished: false,
+                start: now,
                 view,
             });
             seen.runs.len() - 1
@@ -158,6 +174,11 @@ impl RunObserver for Recorder {
                 limits: run.configurator().limits,
                 result: result.clone(),
             });
+        } else {
+            self.effects.lock().after_call(run, call, result);
+            if let Ok(output) = result {
+                self.uses.lock().record(run, output);
+            }
         }
         let context = &call.input.context;
         let mut view = Map::new();
@@ -223,7 +244,7 @@ impl RunObserver for Recorder {
             }
         }
         let view = redacted(run, view);
-        self.with_run(run, |run| {
+        self.with_run(run, Some(context.now), |run| {
             if let Some(calls) = run.get_mut("calls").and_then(Value::as_array_mut) {
                 calls.push(view);
             }
@@ -231,7 +252,14 @@ impl RunObserver for Recorder {
         });
     }
 
+    fn after_requests(&self, run: &Run, _: &str, plan: &Plan, results: &[RequestResult]) {
+        if self.calls.is_none() {
+            self.effects.lock().after_requests(run, plan, results);
+        }
+    }
+
     fn on_run_end(&self, run: &Run, end: &RunEnd) {
+        self.effects.lock().on_run_end(run, end);
         let (text, is_finished) = match end {
             RunEnd::Finished(Finish::Succeeded | Finish::Idle { .. }) => {
                 ("succeeded".to_owned(), true)
@@ -268,7 +296,7 @@ impl RunObserver for Recorder {
             }
         };
         let first = text.lines().next().unwrap_or_default().to_owned();
-        self.with_run(run, |run| {
+        self.with_run(run, None, |run| {
             let ends = run
                 .entry("ends")
                 .or_insert_with(|| Value::Array(Vec::new()));
@@ -284,7 +312,10 @@ impl RunObserver for Recorder {
         });
     }
 
-    fn on_notice(&self, _: &ObjectRef, notice: &Notice) {
-        self.seen.lock().notices.push(notice.clone());
+    fn on_notice(&self, configurator: &ObjectRef, notice: &Notice) {
+        self.seen
+            .lock()
+            .notices
+            .push((configurator.clone(), notice.clone()));
     }
 }

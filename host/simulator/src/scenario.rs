@@ -25,7 +25,7 @@ pub struct Scenario {
     /// A one-sentence description of what the scenario tests.
     #[serde(default)]
     pub description: String,
-    /// The Configurator.
+    /// The Configurators under test. Other objects in their file, such as CRDs and samples, exist at the start.
     #[serde(default)]
     pub configurator: ConfiguratorSource,
     /// Module folders, relative to the scenario's folder. The simulator searches them before the `--modules` folders and the folder of the

@@ -108,6 +108,51 @@ pub(super) fn desired(set: &DesiredSet) -> Value {
     view.into()
 }
 
+/// Renders a desired set with its entries by name. An entry without options is only its object.
+pub(super) fn desired_by_name(set: &DesiredSet) -> Value {
+    let entries = set
+        .entries
+        .iter()
+        .map(|found| (found.name.clone(), condensed(entry(found), "object")));
+    let mut view = desired(set);
+    if let Some(list) = view.get_mut("entries") {
+        *list = Map::from_iter(entries).into();
+    }
+    view
+}
+
+/// Renders a request as its verb and target, and the data that it sends.
+pub(super) fn effect(sent: &Request) -> (String, Value) {
+    let mut view = request(sent).as_object().cloned().unwrap_or_default();
+    view.retain(|name, _| !matches!(name.as_str(), "groupBy" | "of" | "onError"));
+    let line = ["kubernetes", "config", "secret", "http", "extension"]
+        .into_iter()
+        .find_map(|sink| view.remove(sink));
+    let label = match (&sent.operation, line) {
+        (Operation::Secret(secret), _) => format!("{} secret {}", secret.verb.name(), secret.name),
+        (_, Some(Value::String(line))) => line,
+        (_, Some(Value::Object(write))) => {
+            let (line, value) = write.into_iter().next().unwrap_or_default();
+            view.insert("body".into(), value);
+            line
+        }
+        _ => "write config".to_owned(),
+    };
+    (label, condensed(view.into(), "body"))
+}
+
+/// Returns a view without its name, or only its `main` field if it has no other.
+fn condensed(view: Value, main: &str) -> Value {
+    let Value::Object(mut fields) = view else {
+        return view;
+    };
+    fields.remove("name");
+    match fields.keys().all(|name| name == main) {
+        true => fields.remove(main).unwrap_or_default(),
+        false => fields.into(),
+    }
+}
+
 fn entry(entry: &DesiredEntry) -> Value {
     let mut view = Map::new();
     view.insert("name".into(), entry.name.as_str().into());

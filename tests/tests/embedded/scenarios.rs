@@ -130,23 +130,16 @@ fn a_changed_request_is_reported_as_a_difference() {
             the result differs from the golden file:
             --- FOLDER/small.golden.yaml
             +++ what happened
-            @@ -1,6 +1,6 @@
+            @@ -1,7 +1,7 @@
+             effects:
+             - after start:
+                 ConfigMap default/web:
+            -    - put basic made-web: "1"
+            +    - put basic made-web: "2"
              end:
                config:
             -    basic/made-web: "1"
             +    basic/made-web: "2"
-               events: []
-               objects: []
-               secrets: []
-            @@ -10,7 +10,7 @@
-                 phase: root
-                 requests:
-                 - config:
-            -        put basic made-web: "1"
-            +        put basic made-web: "2"
-                   name: made
-               ends:
-               - succeeded
         "#]],
     );
 }
@@ -196,29 +189,17 @@ fn an_unplayable_scenario_reports_the_reason() {
             the result differs from the golden file:
             --- FOLDER/small.golden.yaml
             +++ what happened
-            @@ -1,18 +1,7 @@
+            @@ -1,7 +1,4 @@
+            -effects:
+            -- after start:
+            -    ConfigMap default/web:
+            -    - put basic made-web: "1"
+            +effects: []
              end:
             -  config:
             -    basic/made-web: "1"
-            -  events: []
-            +  config: {}
             +  events:
-            +  - "ModuleNotFound: the module FOLDER/absent.wasm cannot be read: No such file or directory (os error 2)"
-               objects: []
-               secrets: []
-            -runs:
-            -- calls:
-            -  - attempt: 1
-            -    phase: root
-            -    requests:
-            -    - config:
-            -        put basic made-web: "1"
-            -      name: made
-            -  ends:
-            -  - succeeded
-            -  objects:
-            -  - Added default/web
-            +runs: []
+            +  - ModuleNotFound
         "#]],
     );
     check(
@@ -229,7 +210,7 @@ fn an_unplayable_scenario_reports_the_reason() {
             )
         },
         expect![
-            "FOLDER/small.yaml: spec.module: a scenario can load a module only from a file. In the manifest next to the source code, set `module: {file: …}`. Use other module sources only in the manifest that you deploy"
+            "FOLDER/small.yaml: spec.module: a scenario can load a module only from a file or from `source`. In the manifest next to the source code, set `module: {file: …}`. Use other module sources only in the manifest that you deploy"
         ],
     );
     check(

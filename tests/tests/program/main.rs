@@ -8,12 +8,16 @@
     reason = "tests"
 )]
 
+#[path = "../../../host/guest/tests/fixture/mod.rs"]
+mod fixture;
+
 mod cache;
 mod conformance;
 mod console;
 mod crash;
 mod debugging;
 mod demo;
+mod diagnoses;
 mod disk;
 mod embedding;
 mod flows;
@@ -39,6 +43,7 @@ mod schemas;
 mod sets;
 mod settings;
 mod simulating;
+mod source_code;
 mod spinners;
 mod stopping;
 mod straight_line;

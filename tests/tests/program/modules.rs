@@ -65,6 +65,7 @@ fn each_call_is_replayed_and_explored_in_its_own_module() -> Result<()> {
         "scenario.yaml",
         "{recovery: true, configurator: mixed.yaml, manifests: [owner.yaml]}",
     )?;
+    sandbox.write("scenario.golden.yaml", "runs: []")?;
     sandbox
         .program("simulate", "scenario.yaml --update")
         .succeeds()?;

@@ -82,6 +82,7 @@ fn a_changed_outcome_is_shown_as_a_diff_and_accepted_with_update() -> Result<()>
         .collect();
     expect![[r#"
         ✗ a-pod-appears TIME A Pod takes its configuration from Node, Namespace, workload and itself
+          the first difference: end.config.appconf/shop/db-0/disk is "fast", not "slow"
           the result differs from the golden file:
           --- scenarios/a-pod-appears.golden.yaml
           +++ what happened
@@ -216,13 +217,13 @@ fn a_junit_report_has_the_same_results() -> Result<()> {
         <testsuites name="configurator simulate" tests="2" skipped="0" failures="1" errors="0">
             <testsuite name="scenarios" tests="2" skipped="0" errors="0" failures="1">
                 <testcase name="a-pod-appears">
-                    <failure message="the result differs from the golden file:">the result differs from the golden file:
+                    <failure message="the first difference: end.config.appconf/shop/db-0/disk is &quot;fast&quot;, not &quot;slow&quot;">the first difference: end.config.appconf/shop/db-0/disk is &quot;fast&quot;, not &quot;slow&quot;
+        the result differs from the golden file:
         --- scenarios/a-pod-appears.golden.yaml
         +++ what happened
         @@ -1,7 +1,7 @@
         -    appconf/shop/db-0/disk: slow
         +    appconf/shop/db-0/disk: fast
-        </failure>
                 </testcase>
                 <testcase name="a-pod-is-deleted"/>
             </testsuite>

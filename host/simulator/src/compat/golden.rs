@@ -14,14 +14,8 @@ const RESULTS: [(&str, &str); 4] = [
     ("sent again", "resent"),
 ];
 
-/// Returns whether two golden files differ at most in the host's wording.
-pub(crate) fn is_equivalent(accepted: &[u8], actual: &str) -> bool {
-    without_wording(accepted)
-        .is_some_and(|accepted| Some(accepted) == without_wording(actual.as_bytes()))
-}
-
-fn without_wording(file: &[u8]) -> Option<Value> {
-    let mut golden: Value = configurator_yaml::from_slice(file).ok()?;
+/// Returns the content of a golden file without the host's wording.
+pub(crate) fn without_wording(mut golden: Value) -> Option<Value> {
     let mut handler_reasons = BTreeSet::new();
     for run in items_mut(&mut golden, "/runs") {
         for end in items_mut(run, "/ends") {

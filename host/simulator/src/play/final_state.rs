@@ -1,9 +1,12 @@
 //! Reads the final state of a scenario from the API and the stores.
 
+use std::collections::BTreeMap;
+
 use configurator_core::desired::marks;
 use configurator_core::partition::NAMESPACES;
-use configurator_core::request::api_version;
+use configurator_core::request::{ObjectRef, api_version};
 use configurator_host::objects::{self, text};
+use configurator_host::observer::Notice;
 use configurator_host::resource;
 use configurator_host::resource::object_set::{MemberSpec, ObjectSet, StoreSpec};
 use configurator_host::sinks::configstore::{ConfigStore as _, is_host_key};
@@ -13,7 +16,7 @@ use kube::api::{Api, ApiResource, ListParams};
 use serde_json::Value;
 
 use super::{BoxError, World};
-use crate::outcome::Outcome;
+use crate::outcome::{Outcome, refusals};
 use crate::scenario::ObjectName;
 
 /// The reasons of the Events that only a scenario with `recovery` records.
@@ -43,7 +46,9 @@ impl World<'_> {
                 objects.push(without_server_metadata(serde_json::to_value(object)?));
             }
         }
-        objects.extend(self.machines().await?);
+        for manifest in &self.manifests {
+            objects.extend(self.machines(manifest).await?);
+        }
         let sets: Api<ObjectSet> = Api::all(self.client.clone());
         let sets = sets.list(&ListParams::default()).await?.items;
         for member in sets.iter().flat_map(|set| &set.spec.members) {
@@ -90,12 +95,12 @@ impl World<'_> {
             .collect();
         events.sort();
         events.dedup();
-        let configurator = resource::get(&self.client, &self.key).await?;
-        let failures = configurator
-            .and_then(|configurator| configurator.status)
-            .map(|status| status.failures)
-            .unwrap_or_default();
+        let failures = self.failures().await?;
+        let effects = self.recorder.effects.lock().to_value();
         Ok(Outcome {
+            refusals: self.refusals(&seen.notices),
+            run_starts: seen.runs.iter().map(|run| run.start).collect(),
+            effects,
             runs: seen
                 .runs
                 .into_iter()
@@ -116,30 +121,56 @@ impl World<'_> {
                 .map(without_uid)
                 .collect(),
             events,
-            failures: failures
-                .into_iter()
-                .map(|failure| {
-                    let namespace = if failure.namespace.is_empty() {
-                        String::new()
-                    } else {
-                        format!("{}/", failure.namespace)
-                    };
-                    (
-                        format!("{namespace}{}", failure.name),
-                        format!("{}: {}", failure.kind, failure.message),
-                    )
-                })
-                .collect(),
-            notices: seen.notices,
+            failures,
+            notices: seen.notices.into_iter().map(|(_, notice)| notice).collect(),
             expected_objects: present,
             expected_absences: absent,
         })
     }
 
+    /// Returns the objects that failed permanently, with the reason.
+    async fn failures(&self) -> Result<BTreeMap<String, String>, BoxError> {
+        let mut failures = BTreeMap::new();
+        for configurator in &self.configurators {
+            let status = resource::get(&self.client, &configurator.key())
+                .await?
+                .and_then(|found| found.status);
+            for failure in status.into_iter().flat_map(|status| status.failures) {
+                let object = ObjectRef {
+                    namespace: failure.namespace,
+                    name: failure.name,
+                };
+                failures.insert(
+                    object.to_string(),
+                    format!("{}: {}", failure.kind, failure.message),
+                );
+            }
+        }
+        Ok(failures)
+    }
+
+    /// Returns the reasons why Configurators do not run. If several are under test, each reason starts with the name of one.
+    pub(super) fn refusals(&self, notices: &[(ObjectRef, Notice)]) -> Vec<String> {
+        if self.configurators.len() == 1 {
+            return refusals(notices.iter().map(|(_, notice)| notice));
+        }
+        let mut grouped = BTreeMap::<_, Vec<_>>::new();
+        for (key, notice) in notices {
+            grouped.entry(key).or_default().push(notice);
+        }
+        grouped
+            .into_iter()
+            .flat_map(|(key, notices)| {
+                refusals(notices)
+                    .into_iter()
+                    .map(move |reason| format!("{key}: {reason}"))
+            })
+            .collect()
+    }
+
     /// Returns a machine's watched objects in their current state, without the stored machine state (memento) that only the host reads.
-    async fn machines(&self) -> Result<Vec<Value>, BoxError> {
-        let declared = &self.configurator;
-        if !self.is_machine() {
+    async fn machines(&self, declared: &Value) -> Result<Vec<Value>, BoxError> {
+        if declared.pointer("/spec/machine").is_none() {
             return Ok(Vec::new());
         }
         let api = objects::api(
@@ -186,7 +217,7 @@ impl World<'_> {
         Ok(Some(object))
     }
 
-    async fn find(&self, object: &Value) -> Result<Option<Value>, BoxError> {
+    pub(super) async fn find(&self, object: &Value) -> Result<Option<Value>, BoxError> {
         let name = ObjectName {
             api_version: text(object, "/apiVersion").to_owned(),
             kind: text(object, "/kind").to_owned(),

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use configurator_core::document::Document;
 use configurator_core::layers::Write;
 use configurator_host::objects::{self, ObjectError, text};
-use configurator_host::resource::flow::resource_of;
+use configurator_host::resource::{self, flow::resource_of};
 use configurator_host::sinks::configstore::ConfigStore as _;
 use configurator_host::sinks::secretstore::SecretStore as _;
 use configurator_host::workloads;
@@ -26,6 +26,17 @@ impl World<'_> {
         if self.scenario.workloads {
             workloads::install(&self.client).await?;
         }
+        let is_container = |object: &&Value| {
+            matches!(
+                text(object, "/kind"),
+                "CustomResourceDefinition" | "Namespace"
+            )
+        };
+        let (containers, contents): (Vec<_>, Vec<_>) =
+            self.companions.iter().partition(is_container);
+        for object in containers {
+            self.apply_all(object).await?;
+        }
         for file in &self.scenario.manifests {
             let file = self.scenario.resolve_path(file);
             for object in files::objects(&file, &mut Vec::new())? {
@@ -35,6 +46,12 @@ impl World<'_> {
         }
         for document in &self.scenario.objects {
             self.apply_all(document).await?;
+        }
+        for object in contents {
+            // The scenario's own version of an object takes precedence.
+            if !matches!(self.find(object).await, Ok(Some(_))) {
+                self.apply_all(object).await?;
+            }
         }
         let keys = self.scenario.config.iter();
         let keys = keys.map(|(key, value)| (key.clone(), Some(value.clone())));
@@ -139,6 +156,11 @@ impl World<'_> {
     pub(super) async fn apply(&self, object: &Value) -> Result<(), BoxError> {
         let mut object = object.clone();
         self.resolve(&mut object).await?;
+        if resource::is_configurator(&object)
+            && let Ok(configurator) = resource::read(object.clone())
+        {
+            self.pasted.paste(&configurator.key(), &mut object);
+        }
         let description = format!(
             "{} {:?}",
             text(&object, "/kind"),
@@ -179,7 +201,14 @@ impl World<'_> {
                 Ok(())
             }
             changed => {
-                changed?;
+                changed.map_err(|error| {
+                    format!(
+                        "cannot change the status of {} {:?}: {}",
+                        name.kind,
+                        name.name,
+                        ObjectError::from(error)
+                    )
+                })?;
                 Ok(())
             }
         }
@@ -193,7 +222,14 @@ impl World<'_> {
                 Ok(())
             }
             deleted => {
-                deleted?;
+                deleted.map_err(|error| {
+                    format!(
+                        "cannot delete {} {:?}: {}",
+                        name.kind,
+                        name.name,
+                        ObjectError::from(error)
+                    )
+                })?;
                 Ok(())
             }
         }

@@ -1,0 +1,214 @@
+//! Decides whether a scenario has passed, and explains a failure with its cause first.
+
+use configurator_simulator::Simulator;
+use configurator_simulator::diagnosis::{self, FailedCall, GoldenFile, MissingRules};
+use configurator_simulator::scenario::Scenario;
+
+use crate::stack_trace::{self, LoggedError};
+
+/// The number of lines of a diff that appear without `--full`.
+const DIFF_LINES: usize = 40;
+/// The number of unmet expectations that appear without `--full`.
+const UNMET_LINES: usize = 10;
+/// The number of characters of a line that appear without `--full`.
+const LINE_WIDTH: usize = 500;
+
+/// The flags for golden files and failures.
+#[derive(clap::Args, Clone, Copy, Default)]
+pub(super) struct Mode {
+    /// Update the golden files, which hold the expected outcomes.
+    #[arg(long)]
+    update: bool,
+    /// Also update the golden file of a scenario in which a handler throws an exception or crashes.
+    #[arg(long, requires = "update")]
+    accept_exceptions: bool,
+    /// Show whole diffs and stack traces.
+    #[arg(long)]
+    full: bool,
+}
+
+#[derive(Default)]
+pub(super) struct Verdict {
+    /// The problems, with the cause first. Empty if the scenario has passed.
+    pub(super) failures: Vec<String>,
+    /// The errors and refusals that a passing scenario has just added to its golden file.
+    pub(super) warnings: Vec<String>,
+    pub(super) missing: MissingRules,
+    /// True if the golden file was written.
+    pub(super) is_changed: bool,
+    /// True if nothing but the golden file fails the scenario.
+    pub(super) can_update: bool,
+}
+
+impl Verdict {
+    /// Plays a scenario, and updates its golden file if `mode` allows that.
+    pub(super) fn of(
+        simulator: &Simulator,
+        scenario: &Scenario,
+        mode: Mode,
+    ) -> anyhow::Result<Self> {
+        let golden = GoldenFile::of(scenario)?;
+        let (played, logged) = stack_trace::capture(|| diagnosis::examine(simulator, scenario));
+        let outcome = played.outcome.as_ref();
+        let unmet = outcome.map_or_else(
+            |error| vec![error.to_string()],
+            |outcome| outcome.unmet(scenario),
+        );
+        let difference = outcome
+            .ok()
+            .and_then(|outcome| golden.first_difference(outcome));
+        let mut verdict = Self::default();
+        if let Ok(outcome) = outcome
+            && unmet.is_empty()
+            && golden.exists()
+            && difference.is_none()
+        {
+            verdict.is_changed = mode.update && outcome.accept(scenario)?;
+            return Ok(verdict);
+        }
+
+        let error = NewError::worst(&played.failed_calls, &logged, scenario, &golden);
+        // The replays log nothing.
+        let ((missing, remaining), _) = stack_trace::capture(|| {
+            diagnosis::missing_rules(simulator, scenario, &golden, &played)
+        });
+        let mut causes = Vec::from_iter(error.iter().map(|error| error.describe(mode)));
+        if played.failed_calls.is_empty() && !unmet.is_empty() {
+            // The handlers of webhooks run outside of runs.
+            causes.extend(logged.first().map(|logged| {
+                format!(
+                    "the first stack trace: {}{}",
+                    logged.message,
+                    logged.trace(mode.full)
+                )
+            }));
+        }
+        if !missing.is_empty() {
+            causes.push(missing.to_string());
+        }
+        let has_exception = error
+            .as_ref()
+            .is_some_and(|error| error.is_exception && !error.is_expected);
+        let is_blocked = (has_exception && !mode.accept_exceptions)
+            || (!missing.is_empty() && !unmet.is_empty());
+        if let Ok(outcome) = outcome
+            && mode.update
+            && !is_blocked
+        {
+            verdict.is_changed = outcome.accept(scenario)?;
+            if unmet.is_empty() {
+                verdict.warnings = causes;
+                return Ok(verdict);
+            }
+        }
+
+        let has_cause = !missing.is_empty() || error.is_some_and(|error| error.is_exception);
+        verdict.can_update = !has_cause && unmet.is_empty();
+        let mut failures = causes;
+        if missing.is_empty() || mode.full {
+            failures.extend(mode.unmet(&unmet));
+        } else {
+            failures.extend(
+                mode.unmet(&remaining)
+                    .map(|text| format!("after you add the rules, this remains:\n{text}")),
+            );
+        }
+        match (outcome, difference) {
+            (Err(_), _) => {}
+            _ if mode.update && has_exception && !mode.accept_exceptions => {
+                failures.push("the golden file was not written; fix the handler, or pass --accept-exceptions if the scenario tests this".into());
+            }
+            _ if mode.update => {}
+            (Ok(outcome), Some(first)) if mode.full || !has_cause => {
+                failures.push(format!("the first difference: {first}"));
+                failures.push(mode.bounded(&golden.diff(outcome)?, DIFF_LINES));
+            }
+            (_, Some(_)) => failures.push("the result also differs from the golden file; `configurator simulate --full` shows how".into()),
+            _ if verdict.can_update => failures.push(format!("{} does not exist; create it with --update", scenario.golden_file().display())),
+_ => failures.push(format!("{} does not exist yet", scenario.golden_file().display())),
+        }
+        Ok(Self {
+            failures,
+            missing,
+            ..verdict
+        })
+    }
+}
+
+/// A failure of a handler that the golden file does not have.
+struct NewError<'a> {
+    call: &'a FailedCall,
+    logged: Option<&'a LoggedError>,
+    /// True for an exception or a crash, as opposed to an error that the handler chose to return.
+    is_exception: bool,
+    /// True if the scenario expects the object to fail.
+    is_expected: bool,
+}
+
+impl<'a> NewError<'a> {
+    fn worst(
+        calls: &'a [FailedCall],
+        logged: &'a [LoggedError],
+        scenario: &Scenario,
+        golden: &GoldenFile,
+    ) -> Option<Self> {
+        let errors = calls
+            .iter()
+            .filter(|call| !golden.mentions(&call.message))
+            .map(|call| {
+                let logged = logged.iter().find(|logged| logged.explains(&call.message));
+                Self {
+                    call,
+                    logged,
+                    is_exception: !call.has_returned || logged.is_some(),
+                    is_expected: scenario.expect.failures.contains(&call.object),
+                }
+            });
+        errors
+            .filter(|error| error.is_exception || !error.is_expected)
+            .min_by_key(|error| (!error.is_exception, error.is_expected))
+    }
+
+    fn describe(&self, mode: Mode) -> String {
+        let FailedCall {
+            handler,
+            object,
+            message,
+            ..
+        } = self.call;
+        let trace = self
+            .logged
+            .map(|logged| logged.trace(mode.full))
+            .unwrap_or_default();
+        mode.bounded(
+            &format!("the handler {handler:?} failed for {object}: {message}{trace}"),
+            usize::MAX,
+        )
+    }
+}
+
+impl Mode {
+    fn unmet(self, unmet: &[String]) -> Option<String> {
+        let texts = Vec::from_iter(unmet.iter().map(|text| stack_trace::summary(text).0));
+        (!texts.is_empty()).then(|| self.bounded(&texts.join("\n"), UNMET_LINES))
+    }
+
+    /// Returns the start of a text, and says how to see the rest.
+    fn bounded(self, text: &str, max_lines: usize) -> String {
+        if self.full {
+            return text.to_owned();
+        }
+        let mut lines = text.lines();
+        let cut = |line: &str| match line.char_indices().nth(LINE_WIDTH) {
+            Some((end, _)) => format!("{}…", line.split_at(end).0),
+            None => line.to_owned(),
+        };
+        let shown = Vec::from_iter(lines.by_ref().take(max_lines).map(cut)).join("\n");
+        match lines.count() {
+            0 => shown,
+            rest => format!(
+                "{shown}\n… and {rest} more; `configurator simulate --full` shows all lines"
+            ),
+        }
+    }
+}

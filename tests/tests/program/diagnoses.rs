@@ -1,0 +1,311 @@
+//! How `configurator simulate` explains a failure, and files with several Configurators.
+
+use anyhow::Result;
+use configurator_tests::guests;
+use expect_test::expect;
+use serde_json::Value;
+
+use crate::kubectl::Cluster;
+use crate::sandbox::{Sandbox, mask_durations};
+
+const SCENARIO: &str = "
+recovery: true
+configurator: operator.yaml
+objects:
+  - {apiVersion: v1, kind: Namespace, metadata: {name: shop}}
+  - {apiVersion: v1, kind: ServiceAccount, metadata: {name: web, namespace: shop}}
+";
+
+/// The start of a Configurator, up to the middle of its `spec`.
+const HEAD: &str = "
+apiVersion: configurator.dev/v1alpha1
+kind: ClusterConfigurator
+metadata: {name: demo}
+spec:
+  watch: {apiVersion: v1, kind: ServiceAccount}
+  module: {file: scripted.wasm}
+";
+
+fn sandbox(operator: &str, scenario: &str) -> Result<Sandbox> {
+    let sandbox = Sandbox::new()?;
+    sandbox.write("operator.yaml", operator)?;
+    sandbox.write("test.yaml", &format!("{SCENARIO}{scenario}"))?;
+    Ok(sandbox)
+}
+
+fn simulate(sandbox: &Sandbox, flags: &str) -> Result<String> {
+    let output = sandbox
+        .program("simulate", "test.yaml --modules modules")
+        .args(flags)
+        .output()?;
+    Ok(mask_durations(&String::from_utf8(
+        [output.stdout, output.stderr].concat(),
+    )?))
+}
+
+/// Appends the printed rules to the Configurator, and checks that the scenario then passes without a warning.
+fn paste(sandbox: &Sandbox, printed: &str) -> Result<()> {
+    let rules = Vec::from_iter(printed.lines().filter(|line| line.starts_with("    "))).join("\n");
+    sandbox.write(
+        "operator.yaml",
+        &format!(
+            "{}  capabilities:\n{rules}\n",
+            sandbox.read("operator.yaml")?
+        ),
+    )?;
+    assert_eq!(
+        simulate(sandbox, "--update")?,
+        "✓ test accepted TIME\n1 passed, 0 failed\n"
+    );
+    Ok(())
+}
+
+#[test]
+fn one_run_lists_all_missing_rules_for_each_kind_of_configurator() -> Result<()> {
+    let cluster = HEAD.replace(
+        "ServiceAccount}",
+        "ServiceAccount, related: [{apiVersion: v1, kind: Pod}]}",
+    ) + r#"  chain: {phases: [{name: root}, {name: next, handler: root}]}
+  deletion: {by: Finalizer, phases: [{name: clean, handler: root}]}
+  sets: {}
+  parameters:
+    root: {requests: [{name: password, secret: "db-{uid}"}]}
+    next:
+      requests: [{name: copy, put: {key: "apps.{namespace}.{name}", value: "{results}"}}]
+      desired:
+        entries:
+          - {name: map, object: {apiVersion: v1, kind: ConfigMap, metadata: {name: "{name}"}}}
+          - {name: secret, object: {apiVersion: v1, kind: Secret, metadata: {name: "{name}"}}}
+    clean:
+      requests:
+        - {name: remove, remove: "apps.{namespace}.{name}"}
+        - {name: tell, http: {method: DELETE, url: "https://api.example/{name}"}}
+"#;
+    let namespaced = cluster
+        .replace("ClusterConfigurator", "Configurator")
+        .replace("name: demo", "name: demo, namespace: shop");
+    // Without the rules, the first step finds no object, and the scenario breaks off.
+    let steps = "http: [{url: '*'}]
+steps:
+  - delete: {apiVersion: v1, kind: ConfigMap, namespace: shop, name: web}
+  - delete: {apiVersion: v1, kind: ServiceAccount, namespace: shop, name: web}
+";
+    let mut all = String::new();
+    for operator in [cluster, namespaced] {
+        let sandbox = sandbox(&operator, steps)?;
+        let printed = simulate(&sandbox, "")?;
+        paste(&sandbox, &printed)?;
+        all += &printed;
+    }
+    expect![[r#"
+        ✗ test TIME
+          the ClusterConfigurator demo lacks rules; add them to its spec.capabilities:
+            configstore:
+              - {prefixes: [basic/apps.], verbs: [delete, update]}
+            http:
+              - {hosts: [api.example], methods: [DELETE]}
+            kubernetes:
+              - {apiGroups: [""], resources: [configmaps, secrets], namespaces: ["*"], verbs: [apply, delete, get, watch]}
+              - {apiGroups: [""], resources: [pods], namespaces: ["*"], verbs: [watch]}
+            secretstore:
+              - {names: ["db-*"], verbs: [create, get]}
+        0 passed, 1 failed
+        ✗ test TIME
+          the Configurator shop/demo lacks rules; add them to its spec.capabilities:
+            configstore:
+              - {prefixes: [basic/apps.], verbs: [delete, update]}
+            http:
+              - {hosts: [api.example], methods: [DELETE]}
+            kubernetes:
+              - {apiGroups: [""], resources: [configmaps, secrets], verbs: [apply, delete, get, watch]}
+              - {apiGroups: [""], resources: [pods], verbs: [watch]}
+            secretstore:
+              - {names: ["db-*"], verbs: [create, get]}
+        0 passed, 1 failed
+    "#]].assert_eq(&all);
+    Ok(())
+}
+
+#[test]
+fn a_tested_denial_is_not_a_missing_rule() -> Result<()> {
+    let operator = HEAD.to_owned()
+        + "  chain: {phases: [{name: root}]}
+  parameters:
+    root:
+      requests: [{name: read, listConfigMaps: shop}]
+      ifNamed: {bad: {requests: [{name: steal, readSecret: master}]}}
+";
+    let scenario = "  - {apiVersion: v1, kind: ServiceAccount, metadata: {name: bad, namespace: shop}}\nexpect: {failures: [shop/bad]}";
+    let sandbox = sandbox(&operator, scenario)?;
+    let printed = simulate(&sandbox, "--update")?;
+    expect![[r#"
+        ✗ test TIME
+          the ClusterConfigurator demo lacks rules; add them to its spec.capabilities:
+            kubernetes:
+              - {apiGroups: [""], resources: [configmaps], namespaces: ["*"], verbs: [list]}
+        0 passed, 1 failed
+    "#]]
+    .assert_eq(&printed);
+    assert!(!sandbox.path("test.golden.yaml").exists());
+    paste(&sandbox, &printed)
+}
+
+#[test]
+fn a_crash_comes_first_and_needs_a_flag_to_be_accepted() -> Result<()> {
+    let operator = format!(
+        "{HEAD}  chain: {{phases: [{{name: root}}]}}\n  parameters: {{root: {{misbehave: panic}}}}"
+    );
+    // The deletion hides the failure from `expect`.
+    let sandbox = sandbox(
+        &operator,
+        "steps: [delete: {apiVersion: v1, kind: ServiceAccount, namespace: shop, name: web}]",
+    )?;
+    let printed = simulate(&sandbox, "")?;
+    assert!(
+        printed.lines().nth(2).unwrap().contains("misbehavior.rs:"),
+        "{printed}"
+    );
+    assert!(!printed.contains("--update"), "{printed}");
+    assert!(simulate(&sandbox, "--update")?.ends_with("1 failed\n"));
+    assert!(!sandbox.path("test.golden.yaml").exists());
+    for flags in ["--update --accept-exceptions", "", "--update"] {
+        assert!(
+            simulate(&sandbox, flags)?.ends_with("0 failed\n"),
+            "{flags}"
+        );
+    }
+    Ok(())
+}
+
+#[test]
+fn a_long_diff_is_cut() -> Result<()> {
+    let operator = HEAD.to_owned()
+        + "  chain: {phases: [{name: root}]}
+  parameters: {root: {requests: [{name: 'put{number}', repeat: 30, put: {key: '{number}', value: before}}]}}
+  capabilities: {configstore: [{prefixes: [''], verbs: [update]}]}";
+    let sandbox = sandbox(&operator, "")?;
+    simulate(&sandbox, "--update")?;
+    sandbox.write("operator.yaml", &operator.replace("before", "after"))?;
+    let printed = simulate(&sandbox, "")?;
+    let lines = Vec::from_iter(printed.lines());
+    expect![[r#"
+        ✗ test TIME
+          the first difference: effects[0].after start.ServiceAccount shop/web[0].put basic 0 is "after", not "before"
+          … and 89 more; `configurator simulate --full` shows all lines
+        0 passed, 1 failed"#]].assert_eq(&[&lines[..2], &lines[42..]].concat().join("\n"));
+    assert!(simulate(&sandbox, "--full")?.lines().count() > 120);
+    Ok(())
+}
+
+#[test]
+fn a_file_with_several_configurators_works_in_each_command() -> Result<()> {
+    let first = HEAD.to_owned()
+        + "  chain: {phases: [{name: root}]}
+  parameters: {root: {requests: [{name: seen, put: {key: '{name}', value: demo}}]}}
+  capabilities: {configstore: [{prefixes: [''], verbs: [get, update]}]}
+";
+    let second = first
+        .replace("demo", "notes")
+        .replace("v1, kind: ServiceAccount", "example.org/v1, kind: Note");
+    let rest = "
+---
+{apiVersion: example.org/v1, kind: Note, metadata: {name: sample, namespace: default}}
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: notes.example.org}
+spec:
+  group: example.org
+  scope: Namespaced
+  names: {kind: Note, plural: notes}
+  versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object}}}]
+";
+    let operator = format!("{first}---{second}{rest}");
+    let sandbox = sandbox(&operator.replacen("scripted.wasm", "absent.wasm", 1), "")?;
+    assert!(simulate(&sandbox, "")?.contains("demo: the Configurator does not run"));
+    sandbox.write("operator.yaml", &operator)?;
+    assert!(simulate(&sandbox, "--update --explore --calls 30")?.ends_with("0 failed\n"));
+    expect![[r#"
+        effects:
+        - after start:
+            Note default/sample:
+            - put basic sample: notes
+            ServiceAccount shop/web:
+            - put basic web: demo
+        end:
+          config:
+            basic/sample: notes
+            basic/web: demo
+    "#]]
+    .assert_eq(&sandbox.read("test.golden.yaml")?);
+    for (command, flags) in [
+        ("validate", "--modules modules"),
+        ("rbac", "--separate -f"),
+        ("migrate", "-f"),
+    ] {
+        let printed = sandbox
+            .program(command, flags)
+            .arg("operator.yaml")
+            .succeeds()?;
+        assert!(
+            printed.contains("demo") && printed.contains("notes"),
+            "{printed}"
+        );
+    }
+
+    let cluster = Cluster::start_in(sandbox, "-f operator.yaml")?;
+    cluster.kubectl("wait clusterconfigurators --all --for=condition=Ready --timeout=60s")?;
+    cluster
+        .sandbox
+        .write("new.yaml", &operator.replace("value: notes", "value: new"))?;
+    let plan = |names: &str, code| -> Result<Value> {
+        let output = cluster
+            .sandbox
+            .program("plan", "-f new.yaml --data-dir data -o json")
+            .args(names)
+            .output()?;
+        assert_eq!(output.status.code(), Some(code), "{output:?}");
+        Ok(serde_json::from_slice(&output.stdout)?)
+    };
+    let all = plan("", 2)?;
+    assert_eq!(
+        [&all["demo"]["kind"], &all["notes"]["kind"]],
+        ["ServiceAccount", "Note"]
+    );
+    assert_eq!(plan("demo", 0)?["kind"], "ServiceAccount");
+    assert_eq!(plan("notes default/sample", 2)?["kind"], "Note");
+    Ok(())
+}
+
+#[test]
+fn source_of_the_guide_passes_and_an_exception_names_its_line() -> Result<()> {
+    let read = |path: &str| std::fs::read_to_string(guests::workspace().join(path));
+    let operator = read("examples/budgets/configurator.yaml")?;
+    assert!(read("docs/how-to/operators.md")?.contains(&operator));
+    let sandbox = sandbox(&operator, "")?;
+    let scenario = "examples/budgets/scenarios/each-kind-gets-a-budget";
+    sandbox.write(
+        "test.yaml",
+        &(read(&format!("{scenario}.yaml"))? + "configurator: operator.yaml"),
+    )?;
+    sandbox.write(
+        "test.golden.yaml",
+        &read(&format!("{scenario}.golden.yaml"))?,
+    )?;
+    assert!(simulate(&sandbox, "")?.ends_with("0 failed\n"));
+    sandbox.write(
+        "operator.yaml",
+        &operator.replace("spec.selector", "spec.no.selector"),
+    )?;
+    let printed = simulate(&sandbox, "")?;
+    let lines = Vec::from_iter(printed.lines());
+    assert!(
+        lines[1].contains("TypeError") && lines[2].contains("source.js:8"),
+        "{printed}"
+    );
+    assert!(
+        lines.len() < 10 && !printed.contains("--update"),
+        "{printed}"
+    );
+    Ok(())
+}
