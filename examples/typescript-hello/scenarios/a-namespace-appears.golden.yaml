@@ -1,49 +1,7 @@
-end:
-  config: {}
-  events: []
-  objects:
-  - apiVersion: v1
-    data:
-      greeting: hello, default
-    kind: ConfigMap
-    metadata:
-      name: hello
-      namespace: default
-  - apiVersion: v1
-    data:
-      greeting: hello, kube-node-lease
-    kind: ConfigMap
-    metadata:
-      name: hello
-      namespace: kube-node-lease
-  - apiVersion: v1
-    data:
-      greeting: hello, kube-public
-    kind: ConfigMap
-    metadata:
-      name: hello
-      namespace: kube-public
-  - apiVersion: v1
-    data:
-      greeting: hello, kube-system
-    kind: ConfigMap
-    metadata:
-      name: hello
-      namespace: kube-system
-  - apiVersion: v1
-    data:
-      greeting: hello, shop
-    kind: ConfigMap
-    metadata:
-      name: hello
-      namespace: shop
-  secrets: []
-runs:
-- calls:
-  - attempt: 1
-    phase: root
-    requests:
-    - body:
+effects:
+- after start:
+    Namespace default:
+    - apply configmaps default/hello:
         apiVersion: v1
         data:
           greeting: hello, default
@@ -51,17 +9,8 @@ runs:
         metadata:
           name: hello
           namespace: default
-      kubernetes: apply configmaps default/hello
-      name: hello
-  ends:
-  - succeeded
-  objects:
-  - Added default
-- calls:
-  - attempt: 1
-    phase: root
-    requests:
-    - body:
+    Namespace kube-node-lease:
+    - apply configmaps kube-node-lease/hello:
         apiVersion: v1
         data:
           greeting: hello, kube-node-lease
@@ -69,17 +18,8 @@ runs:
         metadata:
           name: hello
           namespace: kube-node-lease
-      kubernetes: apply configmaps kube-node-lease/hello
-      name: hello
-  ends:
-  - succeeded
-  objects:
-  - Added kube-node-lease
-- calls:
-  - attempt: 1
-    phase: root
-    requests:
-    - body:
+    Namespace kube-public:
+    - apply configmaps kube-public/hello:
         apiVersion: v1
         data:
           greeting: hello, kube-public
@@ -87,17 +27,8 @@ runs:
         metadata:
           name: hello
           namespace: kube-public
-      kubernetes: apply configmaps kube-public/hello
-      name: hello
-  ends:
-  - succeeded
-  objects:
-  - Added kube-public
-- calls:
-  - attempt: 1
-    phase: root
-    requests:
-    - body:
+    Namespace kube-system:
+    - apply configmaps kube-system/hello:
         apiVersion: v1
         data:
           greeting: hello, kube-system
@@ -105,17 +36,8 @@ runs:
         metadata:
           name: hello
           namespace: kube-system
-      kubernetes: apply configmaps kube-system/hello
-      name: hello
-  ends:
-  - succeeded
-  objects:
-  - Added kube-system
-- calls:
-  - attempt: 1
-    phase: root
-    requests:
-    - body:
+    Namespace shop:
+    - apply configmaps shop/hello:
         apiVersion: v1
         data:
           greeting: hello, shop
@@ -123,9 +45,11 @@ runs:
         metadata:
           name: hello
           namespace: shop
-      kubernetes: apply configmaps shop/hello
-      name: hello
-  ends:
-  - succeeded
+end:
   objects:
-  - Added shop
+    ConfigMap:
+    - default/hello
+    - kube-node-lease/hello
+    - kube-public/hello
+    - kube-system/hello
+    - shop/hello
