@@ -156,6 +156,8 @@ cases:
   steps:
   - {POST: "{flow}/flowschemas?dryRun=All", body: {metadata: {name: a}, spec: {priorityLevelConfiguration: {name: a}, rules: [{subjects: [{kind: User, user: {name: a}}], resourceRules: [{verbs: [get], apiGroups: [""], resources: [nodes], clusterScope: true}]}]}}}
   - {POST: "{flow}/prioritylevelconfigurations?dryRun=All", body: {metadata: {name: a}, spec: {type: Limited, limited: {limitResponse: {type: Queue, queuing: {}}}}}}
+  - {POST: "{flow}/flowschemas?dryRun=All", body: {metadata: {name: a}, spec: {priorityLevelConfiguration: {name: a}}}, accept: "application/json;as=Table;v=v1;g=meta.k8s.io", show: [/rows/0/cells/1, /rows/0/cells/2, /rows/0/cells/3, /rows/0/cells/5]}
+  - {POST: "{flow}/prioritylevelconfigurations?dryRun=All", body: {metadata: {name: a}, spec: {type: Limited, limited: {limitResponse: {type: Queue, queuing: {}}}}}, accept: "application/json;as=Table;v=v1;g=meta.k8s.io", show: [/rows/0/cells/2, /rows/0/cells/4]}
 - name: A definition may name any conversion webhook
   steps:
   - {POST: "{crds}?dryRun=All", body: "{crd}", with: {spec: {conversion: {strategy: Webhook, webhook: {conversionReviewVersions: [v1], clientConfig: {caBundle: "", service: {namespace: a, name: a}}}}}}, show: [/spec]}

@@ -24,11 +24,6 @@ end:
     metadata:
       annotations:
         helm.sh/hook: pre-install,pre-upgrade
-      labels:
-        batch.kubernetes.io/controller-uid: 4d8a0251-c2d7-4bff-8a0d-d64ca5fdc861
-        batch.kubernetes.io/job-name: migrate
-        controller-uid: 4d8a0251-c2d7-4bff-8a0d-d64ca5fdc861
-        job-name: migrate
       name: migrate
       namespace: default
     spec:

@@ -44,9 +44,9 @@ fn pods_are_validated() {
             spec.containers[0].name: Required value
             spec.containers[1].name: Invalid value: "A_b": a lowercase RFC 1123 label must consist of lower case alphanumeric characters or '-', and must start and end with an alphanumeric character (e.g. 'my-name',  or '123-abc', regex used for validation is '[a-z0-9]([-a-z0-9]*[a-z0-9])?')
             spec.containers[1].image: Required value
-            spec.containers[2].image: Invalid value: " x": must not have leading or trailing whitespace
             spec.containers[3].name: Duplicate value: "x"
             spec.containers[3].imagePullPolicy: Unsupported value: "Never ever": supported values: "Always", "IfNotPresent", "Never"
+            spec.containers[2].image: Invalid value: " x": must not have leading or trailing whitespace
         "#]],
     );
     check(

@@ -144,6 +144,37 @@ fn read_field(line: &str) -> Option<Field> {
 mod tests {
     use super::*;
 
+    /// The host relies on that list to skip writes.
+    #[test]
+    fn no_field_whose_zero_counts_is_listed_as_omitted() {
+        fn has_plain_field(message: &str, name: &str) -> bool {
+            table()
+                .fields(message)
+                .unwrap()
+                .iter()
+                .any(|field| match &field.scalar {
+                    Scalar::Message(inlined) if field.name == "." => has_plain_field(inlined, name),
+                    _ => field.name == name && !field.keeps_zero,
+                })
+        }
+        let list = include_str!("../../../schema/src/builtin/omitted.txt");
+        for line in list.lines().filter(|line| !line.starts_with('#')) {
+            let (definition, fields) = line.split_once(' ').unwrap();
+            let (group, kind) = definition.split_once('.').unwrap();
+            let message = match group {
+                "core" => kind.to_owned(),
+                "meta" => kind.replace("v1", "meta"),
+                "apps" | "autoscaling" | "batch" | "policy" => format!("{group}/{kind}"),
+                "flowcontrol" => format!("flowcontrol.apiserver.k8s.io/{kind}"),
+                "rbac" => format!("rbac.authorization.k8s.io/{kind}"),
+                _ => format!("{group}.k8s.io/{kind}"),
+            };
+            for name in fields.split(' ') {
+                assert!(has_plain_field(&message, name), "{definition}.{name}");
+            }
+        }
+    }
+
     #[test]
     fn every_line_parses_and_every_referenced_message_exists() {
         let lines = FILES.iter().flat_map(|text| text.lines());

@@ -73,7 +73,11 @@ fn omitted_if_zero(definition: &str) -> Box<[&'static str]> {
         .lines()
         .filter_map(|line| line.split_once(' '));
     lines
-        .find(|(name, _)| definition.ends_with(name))
+        .find(|(name, _)| {
+            definition
+                .strip_suffix(name)
+                .is_some_and(|package| package.ends_with('.'))
+        })
         .map(|(_, fields)| fields.split(' ').collect())
         .unwrap_or_default()
 }

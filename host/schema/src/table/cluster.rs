@@ -1,4 +1,4 @@
-//! The columns of the kinds that configure a cluster: storage drivers, address ranges, certificates and admission policies.
+//! The columns of the kinds that configure a cluster: storage drivers, address ranges, certificates, flow control and admission policies.
 
 use jiff::Timestamp;
 use serde_json::{Value, json};
@@ -45,9 +45,45 @@ pub(super) fn columns_of(group: &str, kind: &str) -> Option<(&'static str, Cells
         ("admissionregistration.k8s.io", "ValidatingAdmissionPolicyBinding") => {
             ("Name|PolicyName|ParamRef|Age", policy_binding)
         }
+        ("flowcontrol.apiserver.k8s.io", "FlowSchema") => (
+            "Name|PriorityLevel|MatchingPrecedence|DistinguisherMethod|Age|MissingPL",
+            flow_schema,
+        ),
+        ("flowcontrol.apiserver.k8s.io", "PriorityLevelConfiguration") => (
+            "Name|Type|NominalConcurrencyShares|Queues|HandSize|QueueLengthLimit|Age",
+            priority_level,
+        ),
         _ => return None,
     };
     Some(found)
+}
+
+fn flow_schema(o: &Value, now: Timestamp) -> Vec<Value> {
+    vec![
+        name(o),
+        text(o, "/spec/priorityLevelConfiguration/name"),
+        value_or_none(o, "/spec/matchingPrecedence"),
+        value_or_none(o, "/spec/distinguisherMethod/type"),
+        age(o, now),
+        json!(condition(o, "Dangling").unwrap_or("?")),
+    ]
+}
+
+fn priority_level(o: &Value, now: Timestamp) -> Vec<Value> {
+    let queuing = |field| value_or_none(o, &format!("/spec/limited/limitResponse/queuing/{field}"));
+    vec![
+        name(o),
+        text(o, "/spec/type"),
+        value_or_none(o, "/spec/limited/nominalConcurrencyShares"),
+        queuing("queues"),
+        queuing("handSize"),
+        queuing("queueLengthLimit"),
+        age(o, now),
+    ]
+}
+
+fn value_or_none(o: &Value, pointer: &str) -> Value {
+    o.pointer(pointer).cloned().unwrap_or(json!("<none>"))
 }
 
 fn signing_request(o: &Value, now: Timestamp) -> Vec<Value> {

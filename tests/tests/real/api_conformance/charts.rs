@@ -177,15 +177,13 @@ fn read() -> Result<Vec<(String, Value)>> {
             .split("\n---\n")
             .filter(|document| seen.insert((*document).to_owned()))
         {
-            for mut object in configurator_yaml::from_multiple::<Value>(&format!("{document}\n"))
-                .context(file.clone())?
-            {
-                let items = match object.get_mut("items").map(Value::take) {
-                    Some(Value::Array(items)) => items,
-                    _ => vec![object],
-                };
-                objects.extend(items.into_iter().map(|item| (file.clone(), item)));
-            }
+            // As in kubectl, the last value of a repeated key wins.
+            let (parsed, _) = configurator_yaml::read::<Value>(format!("{document}\n").as_bytes())
+                .context(file.clone())?;
+            let items = parsed
+                .into_iter()
+                .flat_map(|document| configurator_yaml::list::objects(document.value));
+            objects.extend(items.map(|item| (file.clone(), item)));
         }
     }
     Ok(objects)

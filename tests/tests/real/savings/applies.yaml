@@ -95,6 +95,17 @@ stateful:
     - {}
   doubtful:
     - spec: {volumeClaimTemplates: [{metadata: {name: a}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}]}
+# For these fields, a zero differs from an absent value. An apply of null owns the same fields as an apply of zero.
+zeros:
+  base: {apiVersion: batch/v1, kind: CronJob, spec: {schedule: "@daily", jobTemplate: {spec: {template: {spec: {restartPolicy: Never, containers: [{name: a, image: a}]}}}}}}
+  skipped:
+    - spec: {jobTemplate: {spec: {suspend: false}}}
+    - spec: {jobTemplate: {spec: {template: {spec: {securityContext: {runAsUser: 0}}}}}}
+    - spec: {jobTemplate: {spec: {template: {spec: {volumes: [{name: a, ephemeral: {volumeClaimTemplate: {spec: &claim {storageClassName: "", accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}}}]}}}}
+  doubtful:
+    - spec: {jobTemplate: {spec: {suspend: null}}}
+    - spec: {jobTemplate: {spec: {template: {spec: {securityContext: {runAsUser: null}}}}}}
+    - spec: {jobTemplate: {spec: {template: {spec: {volumes: [{name: a, ephemeral: {volumeClaimTemplate: {spec: {<<: *claim, storageClassName: null}}}}]}}}}
 binding:
   base: {apiVersion: rbac.authorization.k8s.io/v1, kind: RoleBinding, roleRef: {kind: Role, name: a}}
   skipped:
