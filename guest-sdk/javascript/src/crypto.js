@@ -17,7 +17,7 @@ export function createCrypto(randomBytes) {
    */
   function getRandomValues(array) {
     if (!isCalled) {
-      throw new Error('secure random numbers are unavailable while the module is built; draw them inside a handler');
+      throw new Error('secure random numbers are unavailable in top-level code; draw them inside a handler');
     }
     if (!ArrayBuffer.isView(array) || !/Int|Uint/.test(Object.prototype.toString.call(array))) {
       throw new TypeError('crypto.getRandomValues takes an array of integers, such as a Uint8Array');

@@ -9,8 +9,11 @@
 mod canonical;
 mod case;
 mod ecosystem;
+mod edit_loop;
 mod errors;
+mod javascript_source;
 mod paused_calls;
+mod python_source;
 mod scenarios;
 mod secure_random;
 mod templates;
@@ -25,29 +28,46 @@ use anyhow::Result;
 use configurator_guest::module::Module;
 use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::GuestRuntime;
+use configurator_guest::source::Interpreters;
 use configurator_tests::guests;
 use expect_test::expect_file;
 
 use crate::case::Case;
 
-/// Loads the conformance module of a language.
-fn load(language: &str) -> (GuestRuntime, Arc<Module>) {
-    let path = modules(language).join("conformance.wasm");
-    let bytes = std::fs::read(&path)
-        .unwrap_or_else(|error| panic!("{}: {error}: run `cargo xtask guests`", path.display()));
-    let runtime = GuestRuntime::new(GuestOptions {
+/// Returns the options of a runtime with the shared module cache and the interpreters.
+fn options() -> GuestOptions {
+    GuestOptions {
         parallel_calls: 1,
         module_cache: Some(guests::cache().unwrap().join("modules")),
+        interpreters: Interpreters::new(|language| {
+            let path = guests::folder().unwrap().join(language.interpreter_file());
+            std::fs::read(path).map_err(|error| format!("{error}: run `cargo xtask guests`"))
+        }),
         ..GuestOptions::default()
-    })
-    .unwrap();
+    }
+}
+
+/// Loads the conformance module of a language.
+fn load(language: &str) -> (GuestRuntime, Arc<Module>) {
+    load_from(language, &modules(language))
+}
+
+fn load_from(language: &str, folder: &Path) -> (GuestRuntime, Arc<Module>) {
+    let path = folder.join("conformance.wasm");
+    let bytes = std::fs::read(&path)
+        .unwrap_or_else(|error| panic!("{}: {error}: run `cargo xtask guests`", path.display()));
+    let runtime = GuestRuntime::new(options()).unwrap();
     let module = runtime.load_blocking(&bytes, language).unwrap();
     (runtime, module)
 }
 
 /// Checks the modules of a language against the golden files that all five languages share.
 fn check(language: &str) {
-    let (runtime, module) = load(language);
+    check_folder(language, &modules(language));
+}
+
+fn check_folder(language: &str, folder: &Path) {
+    let (runtime, module) = load_from(language, folder);
     let cases = cases();
     let mut text = transcript::render_description(module.description());
     for case in &cases {
@@ -65,7 +85,7 @@ fn check(language: &str) {
     if language != "c" {
         paused_calls::check(&runtime, &module);
     }
-    scenarios::check(language, modules(language));
+    scenarios::check(language, folder.to_owned());
 }
 
 /// Returns the folder with the modules of a language.

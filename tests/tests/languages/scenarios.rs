@@ -3,7 +3,6 @@
 use std::path::PathBuf;
 
 use anyhow::Result;
-use configurator_guest::options::GuestOptions;
 use configurator_host::modules::ModuleDirectory;
 use configurator_simulator::Simulator;
 use configurator_simulator::scenario::Scenario;
@@ -13,12 +12,7 @@ use serde_json::Value;
 
 /// Runs the scenarios of `workload-config`, of straight-line handlers and of the language's example with the modules in this folder.
 pub fn check(language: &str, modules: PathBuf) {
-    let simulator = Simulator::with_options(GuestOptions {
-        parallel_calls: 1,
-        module_cache: Some(guests::cache().unwrap().join("modules")),
-        ..GuestOptions::default()
-    })
-    .unwrap();
+    let simulator = Simulator::with_options(crate::options()).unwrap();
     let example = format!("examples/{language}-hello");
     let mut problems = Vec::new();
     let straight = (language != "c").then_some(("tests/modules/conformance/straight", 3));

@@ -1,9 +1,8 @@
 // Checks and rewrites imports and exports.
 
-import { simple } from 'acorn-walk';
-
 import { RUNTIME } from './edits.js';
 import { EXPORT_HANDLERS, SourceError } from './source-error.js';
+import { walk } from './walk.js';
 
 /** @import { Expression, Identifier, Literal, Program } from 'acorn' */
 /** @import { Edits } from './edits.js' */
@@ -62,7 +61,7 @@ function rewriteExpressions(program, edits, modules) {
   /** @type {Identifier[]} */
   const requires = [];
   let declaresRequire = false;
-  simple(program, {
+  walk(program, {
     ImportExpression({ start, source }) {
       resolve(source, modules);
       edits.update(start, start + 'import'.length, `${RUNTIME}.load`);

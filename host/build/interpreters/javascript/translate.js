@@ -1,12 +1,12 @@
 // Translates a module into a script, because the engine loads modules only at build time.
 
 import { parse } from 'acorn';
-import { ancestor } from 'acorn-walk';
 
 import { asyncVisitors } from './async-syntax.js';
 import { EDITION, Edits, RUNTIME } from './edits.js';
 import { rewriteModule } from './modules.js';
 import { SourceError } from './source-error.js';
+import { walk } from './walk.js';
 
 /** The words for which a build adds `crypto` to a module. */
 const CRYPTO = /getRandomValues|randomUUID|install-crypto/;
@@ -27,7 +27,7 @@ export function translate(text, modules, needsColumns) {
       edits.appendLeft(end, ';');
     }
   };
-  ancestor(program, { ...asyncVisitors(edits), Statement: terminate, PropertyDefinition: terminate });
+  walk(program, { ...asyncVisitors(edits), Statement: terminate, PropertyDefinition: terminate });
   const { imports, exported } = rewriteModule(program, edits, modules);
   for (const { start, loc } of program.body.filter(({ type }) => type !== 'FunctionDeclaration')) {
     edits.prependRight(start, `${RUNTIME}.line = ${loc?.start.line}; `);

@@ -5,7 +5,7 @@
 const early = typeof Result
 import { handlers, Output, 'Results' as Result } from 'configurator-sdk'
 import * as owners from 'configurator-sdk/owners'
-import 'configurator-sdk/http'
+import 'configurator-sdk/install-crypto'
 export * as quantities from 'configurator-sdk/quantities'
 export { log } from 'configurator-sdk'
 
@@ -40,7 +40,8 @@ class Derived extends Base {
   }
   async #hidden() { return 'hidden' }
   async async() { return this.#hidden() }
-  async name() { super.upper += await '!'; return (async () => super['name']())() }
+  // In a build, esbuild loses the receiver of an async arrow function that names `super` without `this`.
+  async name() { super.upper += await '!'; return (async () => this && super['name']())() }
   static async*kind() { yield super.kind() }
 }
 
