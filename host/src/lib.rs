@@ -53,6 +53,7 @@ pub mod run;
 pub mod seal;
 mod sets;
 pub mod shards;
+mod source_code;
 mod status_fields;
 pub mod store_restore;
 mod store_watches;

@@ -419,14 +419,32 @@ impl Permissions {
         }
     }
 
-    /// Grants read access to the sources of a Configurator's modules.
+    /// Grants read access to the sources of a Configurator's built modules.
     pub fn grant_modules(&mut self, spec: &resource::ConfiguratorSpec) {
         for (_, plural, ObjectRef { namespace, name }) in spec
             .all_modules()
+            .filter(|module| module.spec.source.is_none())
             .flat_map(|module| module.spec.references())
         {
             let scope = Scope::Namespace(namespace);
             self.grant(&scope, "", plural, &[&name], &["get"]);
+        }
+    }
+
+    /// Grants read access to the ConfigMaps with a Configurator's source code. Only the Configurator's account needs it.
+    pub fn grant_source_code(&mut self, spec: &resource::ConfiguratorSpec) {
+        for map in spec
+            .all_modules()
+            .filter_map(|module| module.spec.source_config_map())
+        {
+            let scope = Scope::Namespace(map.namespace.clone());
+            self.grant(
+                &scope,
+                "",
+                "configmaps",
+                &[&map.name],
+                &["get", "list", "watch"],
+            );
         }
     }
 

@@ -56,7 +56,7 @@ settings:
   compile_memory: 640Mi
 
 # The host's policy, which limits all Configurators. If it is empty, the host has no policy. docs/reference/program.md describes the fields. For example:
-#   modules: {registries: [ghcr.io/team/*]}
+#   modules: {registries: [ghcr.io/team/*], source: false}
 policy: {}
 
 # With a volume, the host records the runs of all Configurators, except those with `spec.record: false`. The volume must be larger than

@@ -10,6 +10,7 @@ use clap::Args;
 use configurator_build::rust_toolchain::{TARGET, Toolchain};
 use configurator_console::queries::hosts;
 use configurator_core::evidence::Doubt;
+use configurator_guest::source::SourceLanguage;
 use configurator_host::objects;
 use configurator_host::resource::{ClusterConfigurator, Configurator, key_of};
 use jiff::fmt::rfc2822::DateTimeParser;
@@ -93,6 +94,7 @@ pub fn doctor(args: &DoctorArgs) -> ExitCode {
             report_optional(TARGET, check_rust_target());
         }
     }
+    report_optional("interpreters", check_interpreters());
     let mut is_healthy = report("cache", check_cache(&args.cache));
     if !args.no_cluster {
         let checked = args
@@ -143,6 +145,13 @@ fn check_rust_target() -> Result<String> {
         anyhow!("not found; to build modules in Rust, run `rustup target add {TARGET}`")
     })?;
     Ok(format!("rustc {}", toolchain.version()))
+}
+
+fn check_interpreters() -> Result<String> {
+    for language in [SourceLanguage::JavaScript, SourceLanguage::Python] {
+        crate::builtin_modules::find_interpreter(language, &[]).map_err(anyhow::Error::msg)?;
+    }
+    Ok("JavaScript and Python run as module.source, without any tool".to_owned())
 }
 
 fn check_cache(args: &CacheFolderArgs) -> Result<String> {

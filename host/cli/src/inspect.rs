@@ -7,28 +7,43 @@ use anyhow::Context as _;
 use configurator_build::metadata::{self, Metadata};
 use configurator_core::configurator::SecureRandom;
 use configurator_core::handler::{Accepts, View};
+use configurator_guest::module::Module;
+use configurator_guest::source::Source;
 
-use crate::guest;
+use crate::escape::Escaped;
 use crate::style::{FAINT, NAME};
+use crate::{guest, source_code};
 
 /// Prints the metadata and the handlers of a module.
 ///
 /// # Errors
 /// Fails if the file is unreadable or is not a valid module.
 pub fn inspect(file: &Path) -> anyhow::Result<ExitCode> {
-    let bytes = configurator_files::read(file, configurator_host::modules::MAX_MODULE_SIZE)
+    let modules = source_code::read_modules(file)
         .with_context(|| format!("cannot read {}", file.display()))?;
-    let module = guest::load(&guest::runtime()?, &bytes, file)?;
+    let runtime = guest::runtime()?;
+    for (name, bytes) in modules {
+        if let Some(name) = name {
+            outln!("{NAME}{}{NAME:#}", Escaped(name));
+        }
+        print(&*guest::load(&runtime, &bytes, file)?, &bytes);
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+fn print(module: &Module, bytes: &[u8]) {
+    let language = Source::decode(bytes).map(|source| source.language.to_string());
     let Metadata {
         name,
         version,
         revision,
         built_with,
-    } = metadata::read(&bytes);
+    } = metadata::read(bytes);
     let fields = [
         ("name   ", name),
         ("version", version),
         ("source ", revision),
+        ("text in", language),
     ];
     for (title, field) in fields {
         if let Some(field) = field {
@@ -85,7 +100,6 @@ pub fn inspect(file: &Path) -> anyhow::Result<ExitCode> {
             );
         }
     }
-    Ok(ExitCode::SUCCESS)
 }
 
 /// Joins the lines of a description or of indented JSON.

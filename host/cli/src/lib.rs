@@ -20,6 +20,7 @@ mod escape;
 mod flow;
 mod guest;
 mod host_pods;
+mod idle_rules;
 mod input;
 mod inspect;
 mod junit;
@@ -33,6 +34,7 @@ pub mod plan_text;
 mod policy;
 mod probes;
 mod progress;
+mod project;
 mod proxy;
 mod rbac;
 mod recordings;
@@ -40,6 +42,7 @@ mod registry;
 mod replay;
 mod restore;
 mod run;
+mod scenario_modules;
 mod schema;
 mod servers;
 mod sets;
@@ -47,6 +50,7 @@ mod settings;
 mod shell;
 mod signals;
 mod simulate;
+mod source_code;
 mod stack_trace;
 mod store;
 mod stores;
@@ -100,7 +104,7 @@ enum Command {
     Validate(validate::ValidateArgs),
     /// Show a module's handlers, imports, digest and size.
     Inspect {
-        /// The module: a component file.
+        /// The module: a component, a JavaScript or Python file, or a manifest with `module.source`.
         module: PathBuf,
     },
     /// Push a module to an OCI registry, and optionally sign it.
@@ -173,6 +177,9 @@ enum Command {
         /// The compiler limits and the host options.
         arguments: Vec<u64>,
     },
+    /// Check and build a module after an edit. For internal use by `dev`.
+    #[command(hide = true)]
+    DevFollowUp(dev::follow_up::FollowUpArgs),
     /// Print the CustomResourceDefinitions of the host.
     Crds,
     /// Prepare and list the CRDs whose versions a ClusterConfigurator converts.
@@ -232,6 +239,7 @@ pub fn main() -> ExitCode {
         Command::New(args) => build::new(&args),
         Command::Build(args) => build::build(&args),
         Command::Dev(args) => dev::dev(args),
+        Command::DevFollowUp(args) => dev::follow_up::run(&args),
         Command::Run(args) => run::run(*args),
         Command::Simulate(args) => simulate::simulate(&args),
         Command::Test(args) => Ok(test::test(&args)),

@@ -14,7 +14,7 @@ use configurator_background::work::Background;
 use configurator_core::configurator::Watch;
 use configurator_core::request::api_version;
 use configurator_core::service_account::ServiceAccount;
-use configurator_host::permissions::{self, Permissions, WatchedResource};
+use configurator_host::permissions::{self, Permissions, Scope, WatchedResource};
 use configurator_host::{declaration, objects};
 use kube::Client;
 use kube::core::GroupVersionKind;
@@ -92,16 +92,19 @@ pub fn rbac(args: &RbacArgs) -> anyhow::Result<ExitCode> {
 }
 
 async fn render(args: &RbacArgs) -> anyhow::Result<String> {
-    let mut manifests = manifests::read(&args.files)?;
+    let manifests = manifests::read_with_definitions(&args.files)?;
     let flows = manifests::flows(&manifests)?;
     let configurators: Vec<Manifest> = manifests
-        .extract_if(.., |manifest| manifest.is_configurator())
+        .iter()
+        .filter(|manifest| manifest.is_configurator())
+        .cloned()
         .collect();
     ensure!(
         !configurators.is_empty() || args.files.is_empty(),
         "there is no Configurator in these files"
     );
-    let client = discovery_client(&args.connection, manifests).await?;
+    let client = discovery_client(&args.connection, manifests.clone()).await?;
+    crate::idle_rules::warn(&client, &manifests).await;
     let would_revoke = args.output == Format::Values && !args.separate && appends_to_permissions();
     if would_revoke {
         crate::input::warn(
@@ -131,6 +134,13 @@ async fn render(args: &RbacArgs) -> anyhow::Result<String> {
     let mut texts = Vec::new();
     for (owner, configurators) in groups {
         let all = permissions(args, &client, &flows, configurators).await?;
+        if reads_all_secrets(&all.host) {
+            crate::input::warn(format_args!(
+                "{} lets the host read every Secret of the cluster. To narrow that, list the `namespaces` of each rule and watch for \
+                 Secrets, or use a Configurator in a namespace, which acts as its own ServiceAccount",
+                owner.as_deref().unwrap_or("a ClusterConfigurator")
+            ));
+        }
         texts.push(match args.output {
             Format::Manifests => all.manifests(args, owner.as_deref())?,
             Format::Values => all.values(owner.as_deref())?,
@@ -140,6 +150,20 @@ async fn render(args: &RbacArgs) -> anyhow::Result<String> {
         Format::Manifests => "---\n",
         Format::Values => "",
     }))
+}
+
+fn reads_all_secrets(permissions: &Permissions) -> bool {
+    let mut granted = permissions
+        .granted
+        .get(&Scope::Everywhere)
+        .into_iter()
+        .flatten();
+    granted.any(|(target, verbs)| {
+        target.group.is_empty()
+            && target.resource == "secrets"
+            && target.names.is_empty()
+            && (verbs.contains("get") || verbs.contains("list"))
+    })
 }
 
 /// Returns whether the standard output is a file that may already have the key `rbac`. Helm silently takes the last of two equal keys.
@@ -192,6 +216,7 @@ async fn permissions(
             None => &mut all.host,
         };
         permissions.grant_modules(&read.spec);
+        permissions.grant_source_code(&read.spec);
         permissions.grant_parameters(&read.spec.parameters_from);
         permissions.grant_endpoints(&configurator);
         permissions.grant_marks(&configurator, &watched);
@@ -221,7 +246,7 @@ async fn discovery_client(
     let client = Client::new(server, "default");
     let definitions = manifests
         .into_iter()
-        .filter(|manifest| manifest.kind() == "CustomResourceDefinition")
+        .filter(Manifest::is_definition)
         .collect();
     manifests::apply(&client, definitions).await?;
     Ok(client)

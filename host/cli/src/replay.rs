@@ -195,7 +195,7 @@ pub(super) fn folder_of(path: &Path, recording: &Recording) -> PathBuf {
 }
 
 pub(super) fn load(guest: &GuestRuntime, file: &Path) -> anyhow::Result<Arc<Module>> {
-    let bytes = configurator_files::read(file, configurator_host::modules::MAX_MODULE_SIZE)
+    let bytes = crate::source_code::read_module(file)
         .with_context(|| format!("cannot read the module {}", file.display()))?;
     guest::load(guest, &bytes, file)
 }

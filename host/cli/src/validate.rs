@@ -11,6 +11,7 @@ use std::process::ExitCode;
 
 use clap::Args;
 use configurator_core::count::counted;
+use configurator_guest::load::LoadError;
 use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::GuestRuntime;
 use configurator_host::configurator::reconciler::{
@@ -27,8 +28,9 @@ use self::rules::{Rules, schema_errors};
 use crate::escape::Escaped;
 use crate::manifests::{self, Manifest};
 use crate::settings::ByteSize;
+use crate::source_code::Text;
 use crate::style::{BAD, FAINT, GOOD};
-use crate::{guest, progress};
+use crate::{builtin_modules, guest, progress};
 
 /// The API groups whose objects the command checks.
 const GROUPS: [&str; 2] = ["configurator.dev", "infra.testplane.io"];
@@ -99,10 +101,11 @@ fn validate_manifests(
     modules: &[PathBuf],
     guest_memory: Option<ByteSize>,
 ) -> anyhow::Result<usize> {
-    let manifests = manifests::read(files)?;
+    let manifests = manifests::read_with_definitions(files)?;
     let rules = Rules::new(&manifests)?;
     let guest = GuestRuntime::new(GuestOptions {
         memory: guest_memory.map_or(u64::MAX, |memory| memory.0),
+        interpreters: builtin_modules::interpreters(modules),
         ..guest::options()
     })?;
     let runtime = tokio::runtime::Builder::new_current_thread()
@@ -135,15 +138,21 @@ fn validate_manifests(
         if errors.is_empty() && manifest.is_configurator() {
             let mut folders = modules.to_vec();
             folders.extend(manifest.file.parent().map(PathBuf::from));
-            errors = runtime.block_on(load_errors(manifest, &rules.flows, &guest, folders));
-            if manifest.object.pointer("/spec/module/file").is_none() {
-                note = " without its module, which is not a local file";
-            }
+            builtin_modules::add_released(&mut folders);
+            errors = runtime.block_on(load_errors(
+                manifest,
+                &manifests,
+                &rules.flows,
+                &guest,
+                folders,
+            ));
+            note = unchecked_note(manifest, &manifests).unwrap_or_default();
         }
         invalid += usize::from(!errors.is_empty());
         let name = format!("{} {}", manifest.file.display(), manifest.name());
         print_result(&name, note, &errors);
     }
+    runtime.block_on(crate::idle_rules::warn(&api.client, &manifests));
     crate::conversions::warn_about_missing_placeholders(&manifests);
     if !others.is_empty() {
         let kinds = BTreeSet::from_iter(others.iter().map(|manifest| manifest.kind()));
@@ -154,9 +163,24 @@ fn validate_manifests(
     Ok(invalid)
 }
 
+/// Returns the note for a Configurator with a module that only a host can fetch.
+fn unchecked_note(manifest: &Manifest, all: &[Manifest]) -> Option<&'static str> {
+    let spec = manifest.configurator().ok()?.spec;
+    if spec.module.file.is_none() && spec.module.source.is_none() {
+        return Some(" without its module, which is not a local file");
+    }
+    let mut sources = spec
+        .all_modules()
+        .filter_map(|module| module.spec.source.as_ref());
+    sources
+        .any(|source| matches!(Text::find(source, manifest, all), Ok(None)))
+        .then_some(" without its source code, whose ConfigMap is not in these files")
+}
+
 /// Returns the errors that a host with these flows and module folders finds when it loads a Configurator.
 async fn load_errors(
     manifest: &Manifest,
+    all: &[Manifest],
     flows: &FlowSet,
     guest: &GuestRuntime,
     folders: Vec<PathBuf>,
@@ -174,22 +198,32 @@ async fn load_errors(
     }
     let directory = ModuleDirectory::of(folders);
     let mut errors = Vec::new();
-    // Only a host can fetch from a registry or a cluster.
-    for declared in resource
-        .spec
-        .all_modules()
-        .filter(|module| module.spec.file.is_some())
-    {
+    for declared in resource.spec.all_modules() {
         let loading = async {
-            let fetched = directory
-                .fetch(declared.spec, &ModulePolicies::default())
-                .await?;
+            let text = match &declared.spec.source {
+                Some(source) => Text::find(source, manifest, all)?,
+                None => None,
+            };
+            let policies = ModulePolicies::default();
+            let bytes = match (&text, &declared.spec.file) {
+                (Some(text), _) => text.module(),
+                (None, Some(_)) => directory.fetch(declared.spec, &policies).await?.bytes,
+                // Only a host can fetch from a registry or a cluster.
+                (None, None) => return Ok(None),
+            };
             let location = declared.spec.display_name();
             let _spinner = progress::spinner(format!("compiling {location}"));
-            anyhow::Ok(guest.load(fetched.bytes, &location).await?)
+            let loaded = guest.load(bytes, &location).await;
+            if let (Err(LoadError::Source { message, .. }), Some(text)) = (&loaded, &text)
+                && let Some(place) = text.locate(message)
+            {
+                anyhow::bail!("{place}: {message}");
+            }
+            anyhow::Ok(Some(loaded?))
         };
         errors.extend(match loading.await {
-            Ok(module) => check_module(declared, &configurator, &module)
+            Ok(None) => None,
+            Ok(Some(module)) => check_module(declared, &configurator, &module)
                 .and_then(|()| match declared.key {
                     None => check_webhook_handlers(&resource, &module),
                     Some(_) => Ok(()),

@@ -98,6 +98,7 @@ impl Cause {
             | "PolicyDenied" => Some(Self::Permission),
             "QuotaExceeded" => Some(Self::Quota),
             "RolledBack" => Some(Self::RolledBack),
+            "Pinned" => Some(Self::Overridden),
             "StateKeyLost" | "StateKeyReplaced" => Some(Self::StateKey),
             "ObjectsRestored" => Some(Self::Restored),
             "SourceUnavailable" => Some(Self::Server),

@@ -66,18 +66,24 @@ impl Module {
         self.metadata.size
     }
 
+    /// Returns whether the module is text that an interpreter runs.
+    #[must_use]
+    pub const fn is_source(&self) -> bool {
+        self.pre.has_program()
+    }
+
     /// Returns the imports as the component names them, such as `configurator:handler/log@0.1.0`.
     #[must_use]
     pub fn imports(&self) -> &[String] {
         &self.metadata.imports
     }
 
-    /// Returns whether the module imports `wasi:random/random`, the source of secure random numbers.
+    /// Returns whether the module imports `wasi:random/random`, the source of secure random numbers. An interpreter's import counts
+    /// only if the text can use it.
     #[must_use]
     pub fn imports_secure_random(&self) -> bool {
-        self.imports()
-            .iter()
-            .any(|name| name.starts_with("wasi:random/random"))
+        let is_secure = |name: &String| name.starts_with("wasi:random/random");
+        !self.metadata.features.no_secure_random && self.imports().iter().any(is_secure)
     }
 
     /// Returns the secure random numbers that the module declares. A Configurator can override them.

@@ -18,13 +18,15 @@ async fn catch_panic<T>(
     request: impl Future<Output = Result<T, SourceError>> + Send,
 ) -> Result<T, SourceError> {
     let result = AssertUnwindSafe(request).catch_unwind().await;
-    result.unwrap_or_else(|_| {
-        // A panic message may contain anything, so omit it. It appears on the host's standard error.
-        Err(SourceError::Unavailable(
-            "the module source panicked, which is a bug; see the host's standard error for the location"
-                .to_owned(),
-        ))
-    })
+    result.map_err(|_| panicked())?
+}
+
+fn panicked() -> SourceError {
+    // A panic message may contain anything, so omit it. It appears on the host's standard error.
+    SourceError::Unavailable(
+        "the module source panicked, which is a bug; see the host's standard error for the location"
+            .to_owned(),
+    )
 }
 
 #[async_trait]
@@ -48,6 +50,10 @@ impl ModuleSource for PanicGuard {
     fn interval(&self, module: &ModuleSpec) -> Duration {
         let interval = catch_unwind(AssertUnwindSafe(|| self.0.interval(module)));
         interval.unwrap_or(Duration::from_secs(1))
+    }
+
+    fn check_source_code(&self) -> Result<(), SourceError> {
+        catch_unwind(AssertUnwindSafe(|| self.0.check_source_code())).map_err(|_| panicked())?
     }
 }
 

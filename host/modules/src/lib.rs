@@ -9,6 +9,8 @@ mod guarded;
 pub mod oci;
 mod permitted;
 mod policy;
+#[doc(hidden)]
+pub mod source_code;
 mod sources;
 
 use std::path::PathBuf;
@@ -55,7 +57,8 @@ impl From<Vec<u8>> for FetchedModule {
     }
 }
 
-/// Fetches the bytes of modules. An embedder can provide its own source.
+/// Fetches the bytes of modules. An embedder can provide its own source. The host reads `spec.module.source` itself, and asks no source
+/// for it.
 #[async_trait]
 pub trait ModuleSource: Send + Sync + 'static {
     /// Fetches the module that a Configurator names, if the policies for its namespace allow it. The host checks the digest.
@@ -85,6 +88,15 @@ pub trait ModuleSource: Send + Sync + 'static {
     /// Returns how often the host polls this module's version. Default: every second.
     fn interval(&self, _module: &ModuleSpec) -> Duration {
         Duration::from_secs(1)
+    }
+
+    /// Checks that the host may run modules that are source code, wherever they come from. The default allows them. A wrapper must forward
+    /// this method.
+    ///
+    /// # Errors
+    /// Fails if the source's own policy forbids source code.
+    fn check_source_code(&self) -> Result<(), SourceError> {
+        Ok(())
     }
 }
 

@@ -5,12 +5,14 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use configurator_core::capability::Capabilities;
+use configurator_guest::source::Source;
 use configurator_resource::ModuleSpec;
 
 use super::{FetchedModule, ModulePolicies, ModuleSource, PolicyError, SourceError};
 
 /// A source that fetches a module only if the host's policy allows reading the objects that the module's spec refers to. The author of a
-/// Configurator has no permissions of their own in the namespaces that `configMap` and `pullSecret` name.
+/// Configurator has no permissions of their own in the namespaces that `configMap` and `pullSecret` name. The source also refuses fetched
+/// source code that a policy forbids.
 pub struct PolicyCheckedSource {
     /// The source that fetches a module after the check.
     pub source: Arc<dyn ModuleSource>,
@@ -40,7 +42,12 @@ impl ModuleSource for PolicyCheckedSource {
         policies: &ModulePolicies,
     ) -> Result<FetchedModule, SourceError> {
         self.check(module)?;
-        self.source.fetch(module, policies).await
+        let fetched = self.source.fetch(module, policies).await?;
+        if Source::decode(&fetched.bytes).is_some() {
+            policies.check_source_code()?;
+            self.check_source_code()?;
+        }
+        Ok(fetched)
     }
 
     async fn version(
@@ -54,6 +61,10 @@ impl ModuleSource for PolicyCheckedSource {
 
     fn interval(&self, module: &ModuleSpec) -> Duration {
         self.source.interval(module)
+    }
+
+    fn check_source_code(&self) -> Result<(), SourceError> {
+        self.source.check_source_code()
     }
 }
 

@@ -44,6 +44,8 @@ pub struct ModulePolicy {
     /// Public keys in PEM. If you list any keys, every module that is not a file needs a signature from one of them.
     #[serde(default)]
     signers: Vec<Signer>,
+    /// Allows or forbids source code. If you omit it, a policy that restricts registries forbids source code.
+    source: Option<bool>,
 }
 
 /// A violation of a module policy.
@@ -75,6 +77,14 @@ pub enum PolicyError {
         /// The details of the missing signature.
         reason: String,
     },
+    /// The module is source code, which the policy forbids.
+    #[error("{policy} allows no source code as a module: {reason}")]
+    SourceCode {
+        /// The violated policy.
+        policy: PolicyOwner,
+        /// The field that forbids it, and what to do.
+        reason: &'static str,
+    },
 }
 
 impl PolicyError {
@@ -82,7 +92,9 @@ impl PolicyError {
     #[must_use]
     pub const fn owner(&self) -> &PolicyOwner {
         match self {
-            Self::Registry { policy, .. } | Self::Unsigned { policy, .. } => policy,
+            Self::Registry { policy, .. }
+            | Self::Unsigned { policy, .. }
+            | Self::SourceCode { policy, .. } => policy,
             Self::Reference { .. } => &PolicyOwner::Host,
         }
     }
@@ -104,6 +116,31 @@ impl ModulePolicy {
             owner: PolicyOwner::Resource(name.to_owned()),
             registries,
             signers: signers.map_err(|error| error.to_string())?,
+            source: None,
+        })
+    }
+
+    /// Sets `modules.source`.
+    #[must_use]
+    pub const fn with_source(mut self, is_allowed: Option<bool>) -> Self {
+        self.source = is_allowed;
+        self
+    }
+
+    pub(crate) fn check_source_code(&self) -> Result<(), PolicyError> {
+        let reason = match (self.source, &self.registries) {
+            _ if !self.signers.is_empty() => {
+                "it has modules.signers; build the module, and push it with a signature"
+            }
+            (Some(false), _) => "modules.source is false; use a built module",
+            (None, Some(_)) => {
+                "it has modules.registries; use a built module, or set `modules.source: true` in the policy"
+            }
+            (Some(true), _) | (None, None) => return Ok(()),
+        };
+        Err(PolicyError::SourceCode {
+            policy: self.owner.clone(),
+            reason,
         })
     }
 
@@ -194,6 +231,15 @@ impl ModulePolicies {
         self.iter()
             .try_for_each(|policy| policy.check_unsigned(module))
     }
+
+    /// Checks that a module may be source code, wherever it comes from.
+    ///
+    /// # Errors
+    /// Fails with the error of the first policy that forbids source code.
+    pub fn check_source_code(&self) -> Result<(), PolicyError> {
+        self.iter()
+            .try_for_each(|policy| policy.check_source_code())
+    }
 }
 
 #[cfg(test)]
@@ -229,6 +275,32 @@ mod tests {
                 ..ModulePolicy::default()
             };
             assert!(policy.check_repository(other).is_err(), "{other}");
+        }
+    }
+
+    #[test]
+    #[cfg(feature = "oci")]
+    fn a_policy_that_confines_modules_forbids_source_code() {
+        let signer = [include_str!("oci/testdata/cosign.pub").to_owned()];
+        for (registries, signers, expected) in [
+            (None, &[][..], [true, true, false]),
+            (Some(vec![]), &[], [false, true, false]),
+            (Some(vec!["a/*".to_owned()]), &[], [false, true, false]),
+            (None, &signer, [false; 3]),
+        ] {
+            let policy = ModulePolicy::of_resource("p", registries, signers).unwrap();
+            let allows = |source| {
+                policy
+                    .clone()
+                    .with_source(source)
+                    .check_source_code()
+                    .is_ok()
+            };
+            assert_eq!(
+                [None, Some(true), Some(false)].map(allows),
+                expected,
+                "{policy:?}"
+            );
         }
     }
 

@@ -64,7 +64,7 @@ impl ModuleSources {
         self
     }
 
-    /// Sets the policy for files and ConfigMaps. The registry source carries its own policy.
+    /// Sets the policy for files, ConfigMaps and source code. The registry source carries its own policy.
     #[must_use]
     pub fn policy(mut self, policy: Arc<ModulePolicy>) -> Self {
         self.policy = policy;
@@ -184,6 +184,14 @@ impl ModuleSource for ModuleSources {
             .map_or(Duration::from_secs(1), |(_, source)| {
                 source.interval(module)
             })
+    }
+
+    fn check_source_code(&self) -> Result<(), SourceError> {
+        #[cfg(feature = "oci")]
+        self.registries
+            .iter()
+            .try_for_each(Registries::check_source_code)?;
+        Ok(self.policy.check_source_code()?)
     }
 }
 

@@ -26,6 +26,7 @@ mod scope;
 mod secure_random;
 mod sets;
 pub mod size;
+mod source;
 mod status;
 mod stored;
 mod watch;
@@ -59,6 +60,7 @@ pub use self::reading::parse;
 pub use self::scope::{get, is_configurator, key_of, kind_of, read, segment_of};
 pub use self::secure_random::{SecureRandomSpec, SecureRandomStatus};
 pub use self::sets::{SetsSpec, UndoSpec};
+pub use self::source::{LanguageSpec, SourceConfigMapSpec, SourceSpec};
 pub use self::status::{
     CanaryStatus, ConfiguratorStatus, CountsStatus, DegradedStatus, DelayStatus, FailureStatus,
     HostCanaryStatus, HostCondition, HostStatus, MissingPermission, ModeStatus, RolledBackStatus,
@@ -111,7 +113,7 @@ pub struct ConfiguratorSpec {
     /// Answers the reads of handlers from watches, and runs an object again when something changes that it read.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cache: Option<CacheSpec>,
-    /// The WebAssembly component with the handlers.
+    /// The handlers: a WebAssembly component, or source code.
     pub module: ModuleSpec,
     /// Additional modules for pipeline steps, by name. You can name at most 16 modules. They share the Configurator's capabilities and
     /// limits, and cannot have a canary.

@@ -6,12 +6,14 @@ use kube::core::Duration;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The source of the module. Set exactly one of `file`, `configMap` and `oci`.
+use crate::source::{SourceConfigMapSpec, SourceSpec};
+
+/// The source of the module. Set exactly one of `file`, `configMap`, `oci` and `source`.
 #[derive(KubeSchema, Serialize, Deserialize, Clone, Debug, PartialEq, Default)]
 #[serde(rename_all = "camelCase")]
 #[x_kube(
-    validation = Rule::new("[has(self.file), has(self.configMap), has(self.oci)].exists_one(named, named)")
-        .message("a module needs one source: file, configMap or oci"),
+    validation = Rule::new("[has(self.file), has(self.configMap), has(self.oci), has(self.source)].exists_one(named, named)")
+        .message("a module needs one source: file, configMap, oci or source"),
     validation = Rule::new("!has(self.configMap) || has(self.digest)")
         .message("a module in a ConfigMap needs a digest")
 )]
@@ -25,6 +27,9 @@ pub struct ModuleSpec {
     /// An artifact in an OCI registry.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub oci: Option<OciSpec>,
+    /// Handlers as JavaScript or Python text, which needs no build. Set exactly one of `inline` and `configMap`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub source: Option<SourceSpec>,
     /// The digest that the module must have: `sha256:` followed by 64 hexadecimal digits.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(regex(pattern = "^sha256:[0-9a-f]{64}$"))]
@@ -35,15 +40,17 @@ pub struct ModuleSpec {
 }
 
 impl ModuleSpec {
-    /// Returns the objects that the source refers to (`configMap` and `oci.pullSecret`), each with its field name and the plural of its
-    /// kind.
+    /// Returns the objects that the source refers to (`configMap`, `oci.pullSecret` and `source.configMap`), each with its field name and
+    /// the plural of its kind.
     pub fn references(&self) -> impl Iterator<Item = (&'static str, &'static str, ObjectRef)> {
         let map = self.config_map.as_ref();
         let map = map.map(|map| ("configMap", "configmaps", &map.namespace, &map.name));
         let secret = self.oci.as_ref().and_then(|oci| oci.pull_secret.as_ref());
         let secret =
             secret.map(|secret| ("oci.pullSecret", "secrets", &secret.namespace, &secret.name));
-        let references = map.into_iter().chain(secret);
+        let text = self.source_config_map();
+        let text = text.map(|map| ("source.configMap", "configmaps", &map.namespace, &map.name));
+        let references = map.into_iter().chain(secret).chain(text);
         references.map(|(field, plural, namespace, name)| {
             let object = ObjectRef {
                 namespace: namespace.clone(),
@@ -53,9 +60,18 @@ impl ModuleSpec {
         })
     }
 
-    /// Returns a display name: the file, the location in the ConfigMap, or the OCI reference.
+    /// Returns `source.configMap`.
+    #[must_use]
+    pub fn source_config_map(&self) -> Option<&SourceConfigMapSpec> {
+        self.source.as_ref()?.config_map.as_ref()
+    }
+
+    /// Returns a display name: the file, the location in the ConfigMap, the OCI reference, or the language of inline text.
     #[must_use]
     pub fn display_name(&self) -> String {
+        if let Some(source) = &self.source {
+            return source.display_name();
+        }
         if let Some(ConfigMapSpec {
             namespace,
             name,

@@ -90,6 +90,10 @@ pub struct ModulePolicySpec {
     /// then refuses them. Module files need no signature.
     #[serde(default)]
     pub signers: Vec<String>,
+    /// Allows or forbids modules that are source code, such as `spec.module.source`. Defaults to true, or to false if you set `registries`.
+    /// A policy with `signers` always forbids them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub source: Option<bool>,
 }
 
 /// Limits on the combined usage of all Configurators in a namespace. If several policies apply, the lowest value wins.

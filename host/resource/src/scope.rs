@@ -20,11 +20,18 @@ impl Configurator {
                 .chain([&mut self.spec.module]);
             let module_namespaces = modules.flat_map(
                 |ModuleSpec {
-                     config_map, oci, ..
+                     config_map,
+                     oci,
+                     source,
+                     ..
                  }| {
                     let map = config_map.as_mut().map(|map| &mut map.namespace);
                     let secret = oci.as_mut().and_then(|oci| oci.pull_secret.as_mut());
+                    let text = source
+                        .as_mut()
+                        .and_then(|source| source.config_map.as_mut());
                     map.into_iter()
+                        .chain(text.map(|map| &mut map.namespace))
                         .chain(secret.map(|secret| &mut secret.namespace))
                 },
             );
@@ -100,6 +107,11 @@ pub fn is_configurator(object: &Value) -> bool {
 /// # Errors
 /// Fails if the object does not have the structure of a Configurator.
 pub fn read(object: Value) -> Result<Configurator, serde_json::Error> {
+    if object.pointer("/spec/watch").is_some_and(Value::is_array) {
+        return Err(serde::de::Error::custom(
+            "spec.watch: must be one kind, not a list: use one Configurator for each kind; they can share a module and a file",
+        ));
+    }
     let resource = counterpart::read::<Configurator, ClusterConfigurator>(object)?;
     Ok(resource.resolved())
 }

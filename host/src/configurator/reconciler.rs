@@ -25,6 +25,7 @@ mod remaining_sets;
 mod replace;
 mod rollout;
 mod source;
+mod source_code;
 mod terminating;
 mod webhooks;
 

@@ -21,6 +21,7 @@ use crate::resource::{
 use crate::tenancy::permissions::PermissionVerdict;
 
 const HOT_LOOP: &str = "HotLoop";
+pub(super) const PINNED: &str = "Pinned";
 
 /// The maximum size of a list of objects in a status, in bytes. Servers reject objects above about 1.5 MiB.
 const MAX_LIST_SIZE: usize = 64 << 10;
@@ -56,6 +57,10 @@ pub struct ObservedState {
     pub local_canary: Option<HostCanaryStatus>,
     /// The canary that was rolled back last.
     pub rolled_back: Option<RolledBackStatus>,
+    /// True if a module of the newest generation has `source`. The Configurator is then ready only while the declared code runs.
+    pub has_source_code: bool,
+    /// The message, while `spec.module.digest` pins another text than the declared one.
+    pub pinned: Option<String>,
     /// The reason why the running module may be older than the module at its source.
     pub source_error: Option<String>,
     /// The error of the running generation's source. `source_error` is about the newest generation.
@@ -87,14 +92,16 @@ pub struct ObservedState {
 }
 
 impl ObservedState {
-    /// Returns the refusal that keeps the newest generation from running. Returns `None` if the host refused only a newer module of the
-    /// running generation, because that generation continues with its current module.
+    /// Returns the refusal that keeps the newest generation from running. Returns `None` if the host refused only a newer built module of
+    /// the running generation, because that generation continues with its current module.
     fn blocking_refusal(&self) -> Option<&Refusal> {
         let runs_newest = self
             .running
             .as_ref()
             .is_some_and(|(generation, _)| *generation == self.generation);
-        self.refusal.as_ref().filter(|_| !runs_newest)
+        self.refusal
+            .as_ref()
+            .filter(|_| !runs_newest || self.has_source_code)
     }
 }
 
@@ -142,11 +149,7 @@ pub fn status_of(
             )
         }))
         .map(|(name, (status, reason, message))| {
-            let message = match reason {
-                // A deletion does not wait for the delay.
-                HOT_LOOP => message,
-                _ => obstacles::with_way_out(state, (name, status), message),
-            };
+            let message = obstacles::with_way_out(state, others, (name, status, reason), message);
             let since = Transition::of(before, name, status);
             let since = since.cloned().unwrap_or_else(|| to_kubernetes_time(now));
             Condition {
@@ -294,6 +297,9 @@ fn ready<'a>(state: &ObservedState, others: &'a [HostStatus]) -> (bool, &'a str,
                 ),
             }
         }
+        (Some((generation, _)), Some(refusal)) if *generation == state.generation => {
+            running_earlier_text(refusal.reason)
+        }
         (Some((generation, _)), Some(refusal)) => (
             false,
             "RunningPrevious",
@@ -307,8 +313,16 @@ fn ready<'a>(state: &ObservedState, others: &'a [HostStatus]) -> (bool, &'a str,
             "Suspended",
             "spec.suspend is true: no new runs start".into(),
         ),
-        (Some(_), None) => (true, "Running", "runs start when objects change".into()),
+        (Some(_), None) => match module_loaded(state) {
+            (false, reason, _) if state.has_source_code => running_earlier_text(reason),
+            _ => (true, "Running", "runs start when objects change".into()),
+        },
     }
+}
+
+fn running_earlier_text(reason: &str) -> (bool, &'static str, String) {
+    let message = format!("an earlier module runs instead of the declared source code: {reason}");
+    (false, "RunningPrevious", message)
 }
 
 /// Converts the `Ready` condition like [`boolean_condition`], but returns `Unknown` while the Configurator is starting.
@@ -329,7 +343,9 @@ fn reconciling<'a>(state: &ObservedState, others: &'a [HostStatus]) -> (bool, &'
         };
     }
     match ready(state, others) {
-        (false, reason, message) if reason != "Suspended" => (true, reason, message),
+        (false, reason, message) if !matches!(reason, "Suspended" | "RunningPrevious") => {
+            (true, reason, message)
+        }
         _ => (false, "AsExpected", String::new()),
     }
 }
@@ -361,9 +377,10 @@ fn module_loaded(state: &ObservedState) -> (bool, &'static str, String) {
                 format!("{message}; {digest} continues to run"),
             )
         }
-        (None, Some((_, digest))) => match &state.source_error {
-            None => (true, "Loaded", format!("{digest} is loaded")),
-            Some(error) => (
+        (None, Some((_, digest))) => match (&state.pinned, &state.source_error) {
+            (Some(message), _) => (false, PINNED, message.clone()),
+            (None, None) => (true, "Loaded", format!("{digest} is loaded")),
+            (None, Some(error)) => (
                 true,
                 "SourceUnavailable",
                 format!("{digest} is loaded, but may be stale: {error}"),
@@ -416,6 +433,9 @@ fn degraded(state: &ObservedState, others: &[HostStatus]) -> (bool, &'static str
     }
     if let Some(error) = &report.watch_error {
         return (true, "WatchFailed", error.clone());
+    }
+    if let (Some(message), Some(_)) = (&state.pinned, &state.running) {
+        return (true, PINNED, message.clone());
     }
     if let Some((host, degraded)) = others
         .iter()

@@ -3,7 +3,7 @@
 use configurator_core::configurator::Configurator;
 
 use super::{DeclarationError, invalid_field};
-use crate::resource::{ConfiguratorSpec, DeclaredModule};
+use crate::resource::{ConfiguratorSpec, DeclaredModule, SourceSpec};
 
 const MAX_MODULES: usize = 16;
 
@@ -58,7 +58,8 @@ fn check_source(module: DeclaredModule<'_>) -> Result<(), DeclarationError> {
         .map(|oci| ("oci", oci.reference.is_empty()));
     let map = spec.config_map.as_ref();
     let map = map.map(|map| ("configMap", map.namespace.is_empty() || map.name.is_empty()));
-    let mut sources = [file, oci, map].into_iter().flatten();
+    let code = spec.source.as_ref().map(|_| ("source", false));
+    let mut sources = [file, oci, map, code].into_iter().flatten();
     match (sources.next(), sources.next()) {
         (Some((_, false)), None) => {}
         (Some((name, true)), None) => {
@@ -70,7 +71,7 @@ fn check_source(module: DeclaredModule<'_>) -> Result<(), DeclarationError> {
         _ => {
             return Err(invalid_field(
                 &path,
-                "a module needs one source: file, configMap or oci",
+                "a module needs one source: file, configMap, oci or source",
             ));
         }
     }
@@ -86,5 +87,19 @@ fn check_source(module: DeclaredModule<'_>) -> Result<(), DeclarationError> {
             "only spec.module can have a canary",
         ));
     }
-    Ok(())
+    spec.source
+        .iter()
+        .try_for_each(|source| check_source_code(&path, source))
+}
+
+fn check_source_code(path: &str, source: &SourceSpec) -> Result<(), DeclarationError> {
+    let (field, problem) = match (&source.inline, &source.config_map) {
+        (Some(_), Some(_)) | (None, None) => ("", "set exactly one of inline and configMap"),
+        (None, Some(map)) if map.namespace.is_empty() => (
+            ".configMap.namespace",
+            "is required in a ClusterConfigurator",
+        ),
+        _ => return Ok(()),
+    };
+    Err(invalid_field(&format!("{path}.source{field}"), problem))
 }

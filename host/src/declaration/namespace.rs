@@ -130,17 +130,11 @@ pub(super) fn check_module(
     declared: DeclaredModule<'_>,
     namespace: &str,
 ) -> Result<(), DeclarationError> {
-    let (path, module) = (declared.path(), declared.spec);
-    let map = module.config_map.as_ref().map(|map| &map.namespace);
-    check(&format!("{path}.configMap.namespace"), map, namespace)?;
-    let oci = module.oci.as_ref();
-    let secret = oci.and_then(|oci| oci.pull_secret.as_ref());
-    let secret = secret.map(|secret| &secret.namespace);
-    check(
-        &format!("{path}.oci.pullSecret.namespace"),
-        secret,
-        namespace,
-    )
+    for (field, _, object) in declared.spec.references() {
+        let path = format!("{}.{field}.namespace", declared.path());
+        check(&path, [&object.namespace], namespace)?;
+    }
+    Ok(())
 }
 
 /// Checks that the Configurator reads no parameters from another namespace.

@@ -164,6 +164,7 @@ impl Policy {
         let ModulePolicySpec {
             registries,
             signers,
+            source,
         } = &spec.modules;
         let modules = ModulePolicy::of_resource(name, registries.clone(), signers);
         let modules = modules.map_err(|error| invalid_field("spec.modules.signers", &error))?;
@@ -172,7 +173,7 @@ impl Policy {
             service_accounts: spec.service_accounts.clone(),
             capabilities: Arc::new(capabilities(&spec.capabilities)?),
             limits,
-            modules: Arc::new(modules),
+            modules: Arc::new(modules.with_source(*source)),
             weight: spec.weight,
             webhooks: spec.webhooks,
             quotas: Quotas {

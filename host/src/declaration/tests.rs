@@ -45,7 +45,7 @@ fn errors_name_the_path_of_the_invalid_field() {
     );
     check(
         |object| object["spec"]["module"] = json!({}),
-        expect!["spec.module: a module needs one source: file, configMap or oci"],
+        expect!["spec.module: a module needs one source: file, configMap, oci or source"],
     );
     check(
         |object| object["spec"]["chain"]["phases"] = json!([]),

@@ -94,13 +94,27 @@ impl Previewer {
 
 async fn preview(
     host: &HostContext,
-    request: PreviewRequest,
+    mut request: PreviewRequest,
     executes: bool,
 ) -> Result<Preview, PreviewError> {
     let (declared, stored) = declaration(&host.client, &request).await?;
-    let loaded = load(host, &declared, &stored, request.module.map(Into::into))
-        .await
-        .map_err(|refusal| PreviewError::Invalid(refusal.message))?;
+    let manifests = match &mut request.subject {
+        Subject::Applied(manifests) => manifests,
+        _ => &mut Vec::new(),
+    };
+    let given = manifests.len();
+    let loaded = load(
+        host,
+        &declared,
+        &stored,
+        request.module.map(Into::into),
+        manifests,
+    )
+    .await
+    .map_err(|refusal| PreviewError::Invalid(refusal.message))?;
+    if given > 0 && manifests.is_empty() {
+        request.subject = Subject::All;
+    }
     let client = match request.user {
         Some(user) => acting_as_user(&host.client, user, request.groups),
         None => acting_as(&host.client, loaded.configurator.service_account.as_ref()),

@@ -42,7 +42,8 @@ pub enum Subject {
     All,
     /// These objects, as they are stored.
     Stored(Vec<ObjectRef>),
-    /// The objects of these manifests, as if they were applied.
+    /// The objects of these manifests, as if they were applied. A ConfigMap with the Configurator's source code changes the module instead.
+    /// If there are only such ConfigMaps, the preview covers all objects.
     Applied(Vec<Value>),
     /// These objects, as if they were deleted.
     Deleted(Vec<ObjectRef>),

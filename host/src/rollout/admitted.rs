@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use configurator_guest::module::Module;
 use parking_lot::Mutex;
 
 use crate::modules::{ModulePolicies, ModuleSource, SourceError};
@@ -13,16 +14,18 @@ const FETCH_TIMEOUT: Duration = Duration::from_secs(20);
 /// The origin of a loaded module, and the policies that allowed it last.
 pub(crate) struct AdmittedModule {
     spec: ModuleSpec,
+    is_source: bool,
     policies: Mutex<ModulePolicies>,
 }
 
 impl AdmittedModule {
-    pub(crate) fn new(spec: &ModuleSpec, digest: String, policies: ModulePolicies) -> Self {
+    pub(crate) fn new(spec: &ModuleSpec, module: &Module, policies: ModulePolicies) -> Self {
         Self {
             spec: ModuleSpec {
-                digest: Some(digest),
+                digest: Some(module.digest().to_string()),
                 ..spec.clone()
             },
+            is_source: module.is_source(),
             policies: Mutex::new(policies),
         }
     }
@@ -38,7 +41,12 @@ impl AdmittedModule {
         policies: &ModulePolicies,
     ) -> Result<(), String> {
         let before = self.policies.lock().clone();
-        if before == *policies || self.spec.file.is_some() {
+        if self.is_source {
+            policies
+                .check_source_code()
+                .map_err(|error| error.to_string())?;
+        }
+        if before == *policies || self.spec.file.is_some() || self.spec.source.is_some() {
             return Ok(());
         }
         let unproven =

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use configurator_background::owners::Owner;
 use configurator_core::handler::CallLimits;
 use configurator_core::module::RunModule;
+use configurator_guest::bytes::ModuleBytes;
 use configurator_guest::module::Module;
 use configurator_guest::owner::owner_of;
 use configurator_guest::runtime::GuestRuntime;
@@ -13,9 +14,10 @@ use parking_lot::{Mutex, MutexGuard};
 use super::admitted::demands_another_signature;
 use crate::call_mode::CallMode;
 use crate::host_context::HostContext;
-use crate::modules::{ModulePolicies, ModuleSource};
+use crate::modules::{ModulePolicies, ModuleSource, SourceError};
 use crate::recording::Recorder;
 use crate::resource::{Configurator, ModuleSpec};
+use crate::source_code::history::SourceHistory;
 use crate::tenancy::policies::Policies;
 
 /// The maximum number of cached modules.
@@ -24,6 +26,7 @@ const MAX_CACHED: usize = 8;
 /// The earlier modules of one Configurator that are still available.
 pub(crate) struct PinnedModules {
     source: Arc<dyn ModuleSource>,
+    history: SourceHistory,
     guest: GuestRuntime,
     /// The owner on whose behalf modules queue for compilation.
     owner: Owner,
@@ -58,6 +61,7 @@ impl PinnedModules {
         let limits = limits.owned_by(uid).with_namespace(&namespace);
         Self {
             source: host.handlers.modules.clone(),
+            history: SourceHistory::new(host.stores.config_store.clone(), uid),
             guest: host.handlers.guest.clone(),
             owner: owner_of(&limits),
             call_mode: host.handlers.call_mode.clone(),
@@ -81,13 +85,21 @@ impl PinnedModules {
         cached.push(module.clone());
     }
 
-    /// Locks the cache. Empties it if the policies demand another signature, so that each module passes its source again.
+    /// Locks the cache. Empties it if the policies demand another signature, so that each module passes its source again. Drops
+    /// source code that they forbid.
     fn allowed(&self) -> MutexGuard<'_, Vec<RunModule>> {
         let mut cached = self.cached.lock();
         let current = &self.policies.of(&self.namespace).modules;
         let before = std::mem::replace(&mut *self.admitted_by.lock(), current.clone());
         if self.spec.file.is_none() && demands_another_signature(current, &before) {
             cached.clear();
+        }
+        if current.check_source_code().is_err() {
+            cached.retain(|module| {
+                module
+                    .get::<Module>()
+                    .is_none_or(|module| !module.is_source())
+            });
         }
         cached
     }
@@ -124,9 +136,8 @@ impl PinnedModules {
             digest: Some(digest.to_owned()),
             ..self.spec.clone()
         };
-        let policy = self.policies.of(&self.namespace);
-        let fetched = self.source.fetch(&spec, &policy.modules).await;
-        let bytes = fetched.map_err(|error| error.to_string())?.bytes;
+        let fetched = self.fetch(&spec, digest).await;
+        let bytes = fetched.map_err(|error| error.to_string())?;
         let found = bytes.digest();
         if found.to_string() != digest {
             return Err(format!(
@@ -147,5 +158,17 @@ impl PinnedModules {
             }
         };
         loaded.map_err(|error| error.to_string())
+    }
+
+    async fn fetch(&self, spec: &ModuleSpec, digest: &str) -> Result<ModuleBytes, SourceError> {
+        let policy = self.policies.of(&self.namespace);
+        if spec.source.is_none() {
+            return Ok(self.source.fetch(spec, &policy.modules).await?.bytes);
+        }
+        policy.modules.check_source_code()?;
+        self.source.check_source_code()?;
+        let missing =
+            || SourceError::Refused("the config store has no text with this digest".to_owned());
+        self.history.get(digest).await?.ok_or_else(missing)
     }
 }

@@ -434,6 +434,7 @@ pub(crate) async fn review_refused(
 ) -> Option<PermissionVerdict> {
     let mut references = Permissions::default();
     references.grant_modules(spec);
+    references.grant_source_code(spec);
     references.grant_parameters(&spec.parameters_from);
     let account = configurator.service_account.clone();
     let mut needed = needed_permissions(&Subject {

@@ -116,7 +116,13 @@ fn host_accepts(stored: &Value) -> serde_json::Result<bool> {
                 .spec
                 .all_modules()
                 .any(|module| module.spec.file.is_some());
-            !has_files && declaration::check(&resource.resolved(), &flows).is_ok()
+            // Nor is any mutant's text a program.
+            let has_text = resource
+                .spec
+                .all_modules()
+                .filter_map(|module| module.spec.source.as_ref())
+                .any(|source| source.inline.is_some());
+            !has_files && !has_text && declaration::check(&resource.resolved(), &flows).is_ok()
         }
         "Flow" => declaration::check_flow(resource::parse::<flow::Flow>(stored)?, &flows)
             .err()

@@ -140,6 +140,7 @@ fn only_the_listed_files_read_without_the_shared_limits_and_decoder() {
             host/files/src/reading.rs
             host/guest/src/compiler.rs
             host/modules/src/directory.rs
+            host/modules/src/source_code.rs
             host/src/manifest_files.rs
             host/src/redaction/encodings.rs
             host/yaml/src/stream.rs"#]],

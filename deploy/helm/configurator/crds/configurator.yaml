@@ -1430,7 +1430,7 @@ spec:
                   message: phase names must be unique
                   rule: self.phases.all(p, self.phases.exists_one(q, q.name == p.name))
               module:
-                description: The WebAssembly component with the handlers.
+                description: "The handlers: a WebAssembly component, or source code."
                 properties:
                   configMap:
                     description: A key of a ConfigMap that holds the module.
@@ -1541,15 +1541,64 @@ spec:
                             type: integer
                         type: object
                     type: object
+                  source:
+                    description: >-
+                      Handlers as JavaScript or Python text, which needs no build. Set exactly one of
+                      `inline` and `configMap`.
+                    nullable: true
+                    properties:
+                      configMap:
+                        description: >-
+                          A key of a ConfigMap that holds the text. The host swaps the module when the
+                          text changes.
+                        nullable: true
+                        properties:
+                          key:
+                            description: The key in `data`.
+                            minLength: 1
+                            type: string
+                          name:
+                            description: The name.
+                            minLength: 1
+                            type: string
+                          namespace:
+                            description: >-
+                              The namespace. Defaults to the Configurator's namespace. Required in a
+                              ClusterConfigurator.
+                            type: string
+                        required:
+                        - key
+                        - name
+                        type: object
+                      inline:
+                        description: The text.
+                        maxLength: 1048576
+                        minLength: 1
+                        nullable: true
+                        type: string
+                      language:
+                        description: The language of the text.
+                        enum:
+                        - javascript
+                        - python
+                        type: string
+                    required:
+                    - language
+                    type: object
+                    x-kubernetes-validations:
+                    - message: set exactly one of inline and configMap
+                      rule: has(self.inline) != has(self.configMap)
                 type: object
                 x-kubernetes-validations:
-                - message: "a module needs one source: file, configMap or oci"
-                  rule: "[has(self.file), has(self.configMap), has(self.oci)].exists_one(named, named)"
+                - message: "a module needs one source: file, configMap, oci or source"
+                  rule: "[has(self.file), has(self.configMap), has(self.oci), has(self.source)].exists_one(named, named)"
                 - message: a module in a ConfigMap needs a digest
                   rule: "!has(self.configMap) || has(self.digest)"
               modules:
                 additionalProperties:
-                  description: The source of the module. Set exactly one of `file`, `configMap` and `oci`.
+                  description: >-
+                    The source of the module. Set exactly one of `file`, `configMap`, `oci` and
+                    `source`.
                   properties:
                     configMap:
                       description: A key of a ConfigMap that holds the module.
@@ -1660,10 +1709,57 @@ spec:
                               type: integer
                           type: object
                       type: object
+                    source:
+                      description: >-
+                        Handlers as JavaScript or Python text, which needs no build. Set exactly one of
+                        `inline` and `configMap`.
+                      nullable: true
+                      properties:
+                        configMap:
+                          description: >-
+                            A key of a ConfigMap that holds the text. The host swaps the module when the
+                            text changes.
+                          nullable: true
+                          properties:
+                            key:
+                              description: The key in `data`.
+                              minLength: 1
+                              type: string
+                            name:
+                              description: The name.
+                              minLength: 1
+                              type: string
+                            namespace:
+                              description: >-
+                                The namespace. Defaults to the Configurator's namespace. Required in a
+                                ClusterConfigurator.
+                              type: string
+                          required:
+                          - key
+                          - name
+                          type: object
+                        inline:
+                          description: The text.
+                          maxLength: 1048576
+                          minLength: 1
+                          nullable: true
+                          type: string
+                        language:
+                          description: The language of the text.
+                          enum:
+                          - javascript
+                          - python
+                          type: string
+                      required:
+                      - language
+                      type: object
+                      x-kubernetes-validations:
+                      - message: set exactly one of inline and configMap
+                        rule: has(self.inline) != has(self.configMap)
                   type: object
                   x-kubernetes-validations:
-                  - message: "a module needs one source: file, configMap or oci"
-                    rule: "[has(self.file), has(self.configMap), has(self.oci)].exists_one(named, named)"
+                  - message: "a module needs one source: file, configMap, oci or source"
+                    rule: "[has(self.file), has(self.configMap), has(self.oci), has(self.source)].exists_one(named, named)"
                   - message: a module in a ConfigMap needs a digest
                     rule: "!has(self.configMap) || has(self.digest)"
                 description: |-
@@ -4419,7 +4515,7 @@ spec:
                   message: phase names must be unique
                   rule: self.phases.all(p, self.phases.exists_one(q, q.name == p.name))
               module:
-                description: The WebAssembly component with the handlers.
+                description: "The handlers: a WebAssembly component, or source code."
                 properties:
                   configMap:
                     description: A key of a ConfigMap that holds the module.
@@ -4530,15 +4626,64 @@ spec:
                             type: integer
                         type: object
                     type: object
+                  source:
+                    description: >-
+                      Handlers as JavaScript or Python text, which needs no build. Set exactly one of
+                      `inline` and `configMap`.
+                    nullable: true
+                    properties:
+                      configMap:
+                        description: >-
+                          A key of a ConfigMap that holds the text. The host swaps the module when the
+                          text changes.
+                        nullable: true
+                        properties:
+                          key:
+                            description: The key in `data`.
+                            minLength: 1
+                            type: string
+                          name:
+                            description: The name.
+                            minLength: 1
+                            type: string
+                          namespace:
+                            description: >-
+                              The namespace. Defaults to the Configurator's namespace. Required in a
+                              ClusterConfigurator.
+                            type: string
+                        required:
+                        - key
+                        - name
+                        type: object
+                      inline:
+                        description: The text.
+                        maxLength: 1048576
+                        minLength: 1
+                        nullable: true
+                        type: string
+                      language:
+                        description: The language of the text.
+                        enum:
+                        - javascript
+                        - python
+                        type: string
+                    required:
+                    - language
+                    type: object
+                    x-kubernetes-validations:
+                    - message: set exactly one of inline and configMap
+                      rule: has(self.inline) != has(self.configMap)
                 type: object
                 x-kubernetes-validations:
-                - message: "a module needs one source: file, configMap or oci"
-                  rule: "[has(self.file), has(self.configMap), has(self.oci)].exists_one(named, named)"
+                - message: "a module needs one source: file, configMap, oci or source"
+                  rule: "[has(self.file), has(self.configMap), has(self.oci), has(self.source)].exists_one(named, named)"
                 - message: a module in a ConfigMap needs a digest
                   rule: "!has(self.configMap) || has(self.digest)"
               modules:
                 additionalProperties:
-                  description: The source of the module. Set exactly one of `file`, `configMap` and `oci`.
+                  description: >-
+                    The source of the module. Set exactly one of `file`, `configMap`, `oci` and
+                    `source`.
                   properties:
                     configMap:
                       description: A key of a ConfigMap that holds the module.
@@ -4649,10 +4794,57 @@ spec:
                               type: integer
                           type: object
                       type: object
+                    source:
+                      description: >-
+                        Handlers as JavaScript or Python text, which needs no build. Set exactly one of
+                        `inline` and `configMap`.
+                      nullable: true
+                      properties:
+                        configMap:
+                          description: >-
+                            A key of a ConfigMap that holds the text. The host swaps the module when the
+                            text changes.
+                          nullable: true
+                          properties:
+                            key:
+                              description: The key in `data`.
+                              minLength: 1
+                              type: string
+                            name:
+                              description: The name.
+                              minLength: 1
+                              type: string
+                            namespace:
+                              description: >-
+                                The namespace. Defaults to the Configurator's namespace. Required in a
+                                ClusterConfigurator.
+                              type: string
+                          required:
+                          - key
+                          - name
+                          type: object
+                        inline:
+                          description: The text.
+                          maxLength: 1048576
+                          minLength: 1
+                          nullable: true
+                          type: string
+                        language:
+                          description: The language of the text.
+                          enum:
+                          - javascript
+                          - python
+                          type: string
+                      required:
+                      - language
+                      type: object
+                      x-kubernetes-validations:
+                      - message: set exactly one of inline and configMap
+                        rule: has(self.inline) != has(self.configMap)
                   type: object
                   x-kubernetes-validations:
-                  - message: "a module needs one source: file, configMap or oci"
-                    rule: "[has(self.file), has(self.configMap), has(self.oci)].exists_one(named, named)"
+                  - message: "a module needs one source: file, configMap, oci or source"
+                    rule: "[has(self.file), has(self.configMap), has(self.oci), has(self.source)].exists_one(named, named)"
                   - message: a module in a ConfigMap needs a digest
                     rule: "!has(self.configMap) || has(self.digest)"
                 description: |-
@@ -7115,6 +7307,12 @@ spec:
                     items:
                       type: string
                     type: array
+                  source:
+                    description: |-
+                      Allows or forbids modules that are source code, such as `spec.module.source`. Defaults to true, or to false if you set `registries`.
+                      A policy with `signers` always forbids them.
+                    nullable: true
+                    type: boolean
                 type: object
               namespaceSelector:
                 default: {}

@@ -2,7 +2,7 @@
 
 use configurator_host::configurator::reconciler::RETRY_ANNOTATION;
 use configurator_host::objects;
-use configurator_host::resource::{Configurator, kind_of};
+use configurator_host::resource::{Configurator, ConfiguratorStatus, kind_of};
 use configurator_host::rollout::canary::ROLLBACK_ANNOTATION;
 use kube::api::{Patch, PatchParams};
 use kube::{Client, ResourceExt as _};
@@ -42,7 +42,8 @@ pub async fn set_suspended(
     patch(client, found, json!({"spec": {"suspend": suspend}})).await
 }
 
-/// Pins the Configurator to a module, and returns its digest. The default is the previous module, or the stable one during a canary.
+/// Pins the Configurator to a module, and returns its digest. The default is the previous module, or the stable one during a canary and
+/// after a failed edit of source code.
 ///
 /// # Errors
 /// Fails if no such module is known, if it is already pinned, or if the cluster rejects the change.
@@ -65,13 +66,12 @@ pub async fn roll_back(
 
 pub(crate) fn rollback_target(found: &Configurator, to: Option<&str>) -> Result<String, Error> {
     let name = found.key();
-    let default = found
-        .status
-        .as_ref()
-        .and_then(|status| match status.canary {
-            Some(_) => status.module_digest.as_deref(),
-            None => status.previous_module_digest.as_deref(),
-        });
+    let default = found.status.as_ref().and_then(|status| {
+        match status.canary.is_some() || is_ahead_of_stable(found, status) {
+            true => status.module_digest.as_deref(),
+            false => status.previous_module_digest.as_deref(),
+        }
+    });
     let Some(target) = to.or(default).map(str::to_owned) else {
         return Err(Error::conflict(format!(
             "{name} has no previous module; pass --to with a digest from `configurator inspect`"
@@ -86,6 +86,16 @@ pub(crate) fn rollback_target(found: &Configurator, to: Option<&str>) -> Result<
         )));
     }
     Ok(target)
+}
+
+/// Returns whether the declared source code has failed to replace the stable module. The previous module is then two edits back.
+fn is_ahead_of_stable(found: &Configurator, status: &ConfiguratorStatus) -> bool {
+    let module = &found.spec.module;
+    let mut conditions = status.conditions.iter();
+    module.source.is_some()
+        && module.digest != status.module_digest
+        && conditions
+            .any(|condition| condition.type_ == "ModuleLoaded" && condition.status == "False")
 }
 
 /// Sends a JSON merge patch.

@@ -415,6 +415,10 @@ impl ModuleSource for Registries {
         let interval = module.oci.as_ref().map(|oci| oci.interval());
         interval.unwrap_or(MIN_INTERVAL).max(MIN_INTERVAL)
     }
+
+    fn check_source_code(&self) -> Result<(), SourceError> {
+        Ok(self.policy.check_source_code()?)
+    }
 }
 
 #[cfg(test)]

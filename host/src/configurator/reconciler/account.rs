@@ -32,6 +32,7 @@ pub(super) async fn check_account(
     )?;
     let mut permissions = Permissions::default();
     permissions.grant_modules(spec);
+    permissions.grant_source_code(spec);
     permissions.grant_parameters(&spec.parameters_from);
     permissions.grant_endpoints(configurator);
     check_permissions(host, configurator, &permissions).await

@@ -22,6 +22,7 @@ use crate::parameters::SourcedParameters;
 use crate::partitions::{self, Access};
 use crate::resource;
 use crate::sinks::partitions::namespace_uid;
+use crate::source_code::SourceTexts;
 use crate::tenancy::policies::NamespacePolicy;
 
 /// The reason of a refusal that `configurator restore` ends.
@@ -35,10 +36,11 @@ pub(super) struct CheckedConfigurator {
     pub(super) client: Client,
     /// The parameters from other objects, if there are any.
     pub(super) parameters: Option<SourcedParameters>,
+    pub(super) texts: SourceTexts,
 }
 
 /// Checks the declaration, the namespace's policies, the Configurator quota, the ServiceAccount and any remaining desired sets. Then reads
-/// the parameters.
+/// the parameters and the source code.
 pub(super) async fn check(
     host: &HostContext,
     flows: &FlowSet,
@@ -94,6 +96,7 @@ pub(super) async fn check(
     }
     check_memory(&configurator, host.handlers.guest.memory().limit())?;
     Ok(CheckedConfigurator {
+        texts: SourceTexts::read(&client, &resource.spec).await?,
         configurator,
         policy,
         client,

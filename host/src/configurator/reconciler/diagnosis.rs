@@ -204,13 +204,9 @@ async fn review(
 impl Running {
     /// Polls the sources until their error differs from `known`, and returns the new one.
     async fn probe(mut self, host: Arc<HostContext>, known: Option<String>) -> Option<String> {
-        let interval = self
-            .resource
-            .spec
-            .all_modules()
-            .map(|module| host.handlers.modules.interval(module.spec))
-            .max()
-            .unwrap_or_default();
+        let Some(interval) = source::interval(&*host.handlers.modules, &self.resource.spec) else {
+            return std::future::pending().await;
+        };
         // An error whose text varies must not shorten the interval.
         if known.is_some() {
             host.clock.sleep(interval).await;
@@ -234,7 +230,7 @@ impl Running {
         let policy = host.tenancy.policies.of(&self.resource.key().namespace);
         let version = source::version(modules, spec, &policy.modules).await?;
         if version != self.version {
-            for module in spec.all_modules() {
+            for module in source::fetched_modules(spec) {
                 if let Some(reason) = modules
                     .fetch(module.spec, &policy.modules)
                     .await?

@@ -31,6 +31,8 @@ pub(super) enum ReconcilerEvent {
     Policies,
     /// A source of the Configurator's parameters has changed.
     Parameters,
+    /// The source code in a ConfigMap has changed.
+    SourceCode,
     /// The registration of webhooks has changed.
     Registration,
     /// A fact that only the status needs has changed.
@@ -193,7 +195,7 @@ impl Reconciler {
                     }
                 }
             }
-            ReconcilerEvent::Parameters => {
+            ReconcilerEvent::Parameters | ReconcilerEvent::SourceCode => {
                 let resource = self.desired.borrow().clone();
                 if resource.metadata.deletion_timestamp.is_none() {
                     self.loads.reset_backoff();

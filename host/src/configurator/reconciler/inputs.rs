@@ -1,7 +1,8 @@
-//! Detects the changes that do not raise a Configurator's generation: those of flows, parameters and annotations.
+//! Detects the changes that do not raise a Configurator's generation: those of flows, parameters, source code and annotations.
 
 use std::sync::Arc;
 
+use futures::future::BoxFuture;
 use kube::ResourceExt as _;
 use tokio::sync::watch;
 
@@ -10,6 +11,7 @@ use super::events::ReconcilerEvent;
 use super::{RETRY_ANNOTATION, Reconciler};
 use crate::declaration::{self, FlowSet};
 use crate::host_context::HostContext;
+use crate::mailbox::take_output;
 use crate::parameters::ParameterSources;
 use crate::resource;
 use crate::rollout::canary::ROLLBACK_ANNOTATION;
@@ -21,6 +23,8 @@ pub(super) struct Inputs {
     /// The change count of the flows at the last check.
     flow_changes: u64,
     parameters: Option<ParameterSources>,
+    /// A future that ends when the source code in a ConfigMap changes.
+    pub(super) edited: Option<BoxFuture<'static, ()>>,
     /// `None` unless the Configurator serves webhooks to a cluster.
     pub(super) registration: Option<watch::Receiver<Registration>>,
     pub(super) diagnosis: Diagnosis,
@@ -35,6 +39,7 @@ impl Inputs {
             flows: host.flows.subscribe(),
             flow_changes: 0,
             parameters: None,
+            edited: None,
             registration: None,
             diagnosis: Diagnosis::new(host),
             last_retry_request: None,
@@ -51,6 +56,7 @@ impl Inputs {
             biased;
             Ok(()) = self.flows.changed() => ReconcilerEvent::Flows,
             () = if_some(self.parameters.as_mut().map(ParameterSources::changed)) => ReconcilerEvent::Parameters,
+            () = take_output(&mut self.edited) => ReconcilerEvent::SourceCode,
             Ok(()) = if_some(self.registration.as_mut().map(|changes| Box::pin(changes.changed()))) => ReconcilerEvent::Registration,
             () = self.diagnosis.changed() => ReconcilerEvent::Diagnosis,
         }

@@ -8,6 +8,7 @@ use configurator_core::authorization::check_all_rules;
 use configurator_core::ceiling::Ceiling;
 use configurator_core::configurator::{Configurator, StateLocation};
 use configurator_core::request::{ObjectRef, api_version};
+use configurator_guest::bytes::ModuleBytes;
 use configurator_guest::module::Module;
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::api::ApiResource;
@@ -42,6 +43,8 @@ pub(super) struct LoadedConfigurator {
     pub(super) stable: Option<Arc<Module>>,
     pub(super) configurator: Configurator,
     pub(super) module: Arc<Module>,
+    /// The text that `spec.module.source` declares, if it exists. A digest may pin another one.
+    pub(super) declared_text: Option<ModuleBytes>,
     /// The policies that allowed the modules.
     pub(super) admitted_by: ModulePolicies,
     pub(super) resource: ApiResource,
@@ -77,6 +80,7 @@ pub(super) async fn load(
         policy,
         client,
         parameters,
+        texts,
     } = checked;
     let key = resource.key();
     let selector = declaration::namespace_selector(resource);
@@ -102,6 +106,7 @@ pub(super) async fn load(
         policy: &policy,
         configurator: &configurator,
         recorder: recorder.as_ref(),
+        texts: &texts,
     };
     let LoadedModules {
         main: module,
@@ -130,7 +135,9 @@ pub(super) async fn load(
     check_objects(host, &policy, declared, &configurator, &resource).await?;
     check_state(&host.client, &configurator, &resource).await?;
     super::webhooks::prepare(host, &policy, declared, &configurator, &watched, &module).await?;
+    let source = declared.spec.module.source.as_ref();
     Ok(LoadedConfigurator {
+        declared_text: source.and_then(|source| texts.module(source).ok()),
         admitted_by: policy.modules.clone(),
         fallback_reason,
         stable,

@@ -9,6 +9,7 @@ use configurator_core::configurator::Configurator;
 use configurator_core::module::RunModule;
 use configurator_guest::bytes::ModuleBytes;
 use configurator_guest::digest::Digest;
+use configurator_guest::load::LoadError;
 use configurator_guest::module::Module;
 use configurator_guest::owner::owner_of;
 
@@ -18,7 +19,9 @@ use crate::configurator::status::Refusal;
 use crate::host_context::HostContext;
 use crate::modules::{FetchedModule, PolicyError, PolicyOwner, SourceError};
 use crate::recording::Recorder;
-use crate::resource::{ConfiguratorSpec, DeclaredModule};
+use crate::resource::{ConfiguratorSpec, DeclaredModule, SourceSpec};
+use crate::source_code::SourceTexts;
+use crate::source_code::history::SourceHistory;
 use crate::tenancy::policies::NamespacePolicy;
 
 /// Loads modules on behalf of one Configurator.
@@ -27,6 +30,7 @@ pub(super) struct ModuleLoader<'a> {
     pub(super) policy: &'a NamespacePolicy,
     pub(super) configurator: &'a Configurator,
     pub(super) recorder: Option<&'a Arc<Recorder>>,
+    pub(super) texts: &'a SourceTexts,
 }
 
 /// The modules of a Configurator.
@@ -87,16 +91,39 @@ impl ModuleLoader<'_> {
     }
 
     async fn fetch(&self, declared: DeclaredModule<'_>) -> Result<FetchedModule, Refusal> {
-        let fetched = self
-            .host
-            .handlers
-            .modules
-            .fetch(declared.spec, &self.policy.modules)
-            .await;
+        let modules = &self.host.handlers.modules;
+        let fetched = match &declared.spec.source {
+            Some(source) => self.text(declared, source).await.map(FetchedModule::from),
+            None => modules.fetch(declared.spec, &self.policy.modules).await,
+        };
         let fetched = fetched.map_err(|error| fetch_refusal(declared, &error))?;
         // Compiling a module also calls it, so check the digest first.
         check_digest(declared, fetched.bytes.digest())?;
         Ok(fetched)
+    }
+
+    /// Returns the declared text, or the earlier one that `spec.module.digest` pins.
+    async fn text(
+        &self,
+        declared: DeclaredModule<'_>,
+        source: &SourceSpec,
+    ) -> Result<ModuleBytes, SourceError> {
+        self.policy.modules.check_source_code()?;
+        self.host.handlers.modules.check_source_code()?;
+        let text = self.texts.module(source).map_err(SourceError::Refused);
+        let history = SourceHistory::new(
+            self.host.stores.config_store.clone(),
+            &self.configurator.uid,
+        );
+        if let (None, Some(pinned)) = (declared.key, &declared.spec.digest)
+            && !text
+                .as_ref()
+                .is_ok_and(|text| text.digest().to_string() == *pinned)
+            && let Some(earlier) = history.get(pinned).await?
+        {
+            return Ok(earlier);
+        }
+        text
     }
 
     async fn compile(
@@ -117,7 +144,13 @@ impl ModuleLoader<'_> {
             }
             CallMode::Inline | CallMode::Charged(_) => guest.load_blocking(bytes, source),
         };
-        let module = loaded.map_err(|error| Refusal::new("ModuleInvalid", error.to_string()))?;
+        let module = loaded.map_err(|error| match error {
+            // The interpreter may arrive later, or compile at the next attempt.
+            LoadError::Host { .. } if declared.spec.source.is_some() => {
+                Refusal::temporary("ModuleNotFound", error.to_string())
+            }
+            _ => Refusal::new("ModuleInvalid", error.to_string()),
+        })?;
         check_handlers(
             self.configurator,
             Some(&self.policy.ceiling),
@@ -141,8 +174,14 @@ pub fn check_module(
 fn check_digest(declared: DeclaredModule<'_>, digest: &Digest) -> Result<(), Refusal> {
     match &declared.spec.digest {
         Some(pinned) if *pinned != digest.to_string() => {
+            let remedy = match declared.spec.source {
+                Some(_) => {
+                    "the pinned text is unavailable, so remove the digest, or declare the pinned module again"
+                }
+                None => "update the digest, or restore the pinned module",
+            };
             let message = format!(
-                "{}.digest is {pinned}, but the module has {digest}; update the digest, or restore the pinned module",
+                "{}.digest is {pinned}, but the module has {digest}; {remedy}",
                 declared.path()
             );
             Err(Refusal::temporary("DigestMismatch", message))

@@ -9,6 +9,7 @@ use configurator_core::module::RunModule;
 use configurator_guest::bytes::ModuleBytes;
 use kube::api::ApiResource;
 use kube::core::Selector;
+use serde_json::Value;
 
 use super::check::{CheckedConfigurator, check};
 use super::load::{check_state, select_namespaces, watched_kinds};
@@ -36,30 +37,38 @@ pub(crate) struct PreviewConfigurator {
     pub(crate) namespaces: Option<SelectedNamespaces>,
 }
 
-/// Checks and loads a Configurator. `stored` is its spec in the cluster. `module` replaces its main module.
+/// Checks and loads a Configurator. `stored` is its spec in the cluster. `module` replaces its main module. The function takes
+/// the ConfigMaps with its source code out of `manifests`, and assumes that they are applied.
 pub(crate) async fn load(
     host: &HostContext,
     declared: &resource::Configurator,
     stored: &resource::ConfiguratorSpec,
     module: Option<ModuleBytes>,
+    manifests: &mut Vec<Value>,
 ) -> Result<PreviewConfigurator, Refusal> {
     let flows = host.flows.borrow().clone().unwrap_or_default();
     let CheckedConfigurator {
         mut configurator,
         policy,
         client,
+        mut texts,
         ..
     } = check(host, &flows, declared).await?;
+    let source = declared.spec.module.source.as_ref();
+    let stored_text = source.map(|source| texts.module(source));
+    manifests.retain(|manifest| !texts.assume(manifest));
+    let is_edited = stored_text != source.map(|source| texts.module(source));
     let loader = ModuleLoader {
         host,
         policy: &policy,
         configurator: &configurator,
         recorder: None,
+        texts: &texts,
     };
     let status = declared
         .status
         .as_ref()
-        .filter(|_| module.is_none() && stored.module == declared.spec.module);
+        .filter(|_| module.is_none() && !is_edited && stored.module == declared.spec.module);
     let mut modules = loader.load_all(&declared.spec, module).await?;
     // During a canary and after a rollback, the source does not have the stable module.
     if let Some(status) = status

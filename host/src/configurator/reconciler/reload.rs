@@ -5,12 +5,13 @@ use std::time::Duration;
 
 use configurator_core::backoff::jittered;
 use configurator_core::time::Timestamp;
-use futures::FutureExt as _;
 use futures::future::BoxFuture;
+use futures::{FutureExt as _, TryFutureExt as _};
 
 use super::check::{PARTITION_HELD, check};
 use super::load::{LoadedConfigurator, load};
 use super::quotas::QUOTA_EXCEEDED;
+use super::source_code::keep_text;
 use super::{Reconciler, source};
 use crate::configurator::status::Refusal;
 use crate::mailbox::take_output;
@@ -30,6 +31,8 @@ pub(super) struct LoadResult {
     resource: Arc<resource::Configurator>,
     /// The version that the source reported before the fetch. A change during the fetch therefore triggers another fetch.
     version: Result<Option<String>, SourceError>,
+    /// A future that ends when the source code in a ConfigMap changes. A refused text needs it too.
+    edited: Option<BoxFuture<'static, ()>>,
     loaded: Result<LoadedConfigurator, Refusal>,
 }
 
@@ -89,6 +92,13 @@ impl Reconciler {
             .stable
             .clone()
             .filter(|_| self.worker.is_none());
+        let in_use = Vec::from_iter(
+            self.observed
+                .stable
+                .iter()
+                .chain(&self.observed.previous)
+                .cloned(),
+        );
         let series = self.series.clone();
         let loading = async move {
             // The host sends no request on behalf of a Configurator that is not allowed to run.
@@ -98,18 +108,23 @@ impl Reconciler {
                     return LoadResult {
                         resource,
                         version: Ok(None),
+                        edited: None,
                         loaded: Err(refusal),
                     };
                 }
             };
             let modules = &checked.policy.modules;
             let version = source::version(&*host.handlers.modules, &resource.spec, modules).await;
+            let edited = checked.texts.edited(&checked.client, host.seed);
             let started_at = host.clock.now();
-            let loaded = load(&host, checked, &resource, stable_digest).await;
+            let loaded = load(&host, checked, &resource, stable_digest)
+                .and_then(|loaded| keep_text(&host, loaded, &in_use))
+                .await;
             series.module_loaded(host.clock.now().since(started_at));
             LoadResult {
                 resource,
                 version,
+                edited,
                 loaded,
             }
         };
@@ -123,6 +138,7 @@ impl Reconciler {
         let LoadResult {
             resource,
             version,
+            edited,
             loaded,
         } = result;
         self.observed.generation = resource.metadata.generation.unwrap_or_default();
@@ -132,7 +148,12 @@ impl Reconciler {
         });
         self.observed.has_volatile_keys = self.host.has_volatile_config_store
             && !resource.spec.capabilities.configstore.is_empty();
+        self.observed.has_source_code = resource
+            .spec
+            .all_modules()
+            .any(|module| module.spec.source.is_some());
         self.on_fetched(version);
+        self.inputs.edited = edited.map(in_background);
         match loaded.and_then(|loaded| self.attach_stable_module(&resource, loaded)) {
             Ok(mut loaded) => {
                 self.diagnose_loaded(&resource, &loaded);
@@ -144,6 +165,7 @@ impl Reconciler {
                     self.source.forget_version();
                 }
                 self.report_source_error(loaded.fallback_reason.clone());
+                self.report_pin(&resource, &loaded);
                 self.follow_grants(&resource, &loaded);
                 self.serve_webhooks(&resource, &loaded);
                 self.roll_out(&resource, loaded).await;

@@ -9,8 +9,25 @@ use futures::future::BoxFuture;
 use super::Reconciler;
 use crate::mailbox::take_output;
 use crate::modules::{ModulePolicies, ModuleSource, SourceError};
-use crate::resource::ConfiguratorSpec;
+use crate::resource::{ConfiguratorSpec, DeclaredModule};
 use crate::tasks::in_background;
+
+/// Returns the modules that come from the host's [`ModuleSource`].
+pub(super) fn fetched_modules(spec: &ConfiguratorSpec) -> Vec<DeclaredModule<'_>> {
+    Vec::from_iter(
+        spec.all_modules()
+            .filter(|module| module.spec.source.is_none()),
+    )
+}
+
+/// Returns the time between two polls, or `None` if there is nothing to poll. This is the longest interval, so that a file module does not
+/// make the host poll the registry of another module every second.
+pub(super) fn interval(source: &dyn ModuleSource, spec: &ConfiguratorSpec) -> Option<Duration> {
+    fetched_modules(spec)
+        .iter()
+        .map(|module| source.interval(module.spec))
+        .max()
+}
 
 /// Returns a string that changes whenever any module of a Configurator changes, or `None` if no source reports versions.
 pub(super) async fn version(
@@ -19,7 +36,7 @@ pub(super) async fn version(
     policies: &ModulePolicies,
 ) -> Result<Option<String>, SourceError> {
     let mut versions = Vec::new();
-    for module in spec.all_modules() {
+    for module in fetched_modules(spec) {
         versions.extend(source.version(module.spec, policies).await?);
     }
     Ok((!versions.is_empty()).then(|| versions.join("\n")))
@@ -97,12 +114,7 @@ impl Reconciler {
 
     pub(super) fn source_interval(&self) -> Duration {
         let resource = self.desired.borrow().clone();
-        // Use the longest interval, so that a file module does not make the host poll the registry of another module every second.
-        let intervals = resource
-            .spec
-            .all_modules()
-            .map(|module| self.host.handlers.modules.interval(module.spec));
-        intervals.max().unwrap_or_default()
+        interval(&*self.host.handlers.modules, &resource.spec).unwrap_or_default()
     }
 
     /// Reports once that the source is unavailable and that the running module may be outdated. `None` clears the report.

@@ -50,6 +50,7 @@ pub(super) fn to_listing(host: &HostStatus) -> Option<(&str, String)> {
                 | "SinkUnavailable"
                 | "FinalizersRemain"
                 | super::HOT_LOOP
+                | super::PINNED
         );
     (!is_unrelated).then(|| {
         (
@@ -81,11 +82,25 @@ pub(super) fn missing_permissions(state: &ObservedState) -> Vec<MissingPermissio
 /// Adds the command that ends deletions to the message of a condition that may hold them up.
 pub(super) fn with_way_out(
     state: &ObservedState,
-    condition: (&str, &str),
+    others: &[HostStatus],
+    condition: (&str, &str, &str),
     message: String,
 ) -> String {
-    match (&state.release_command, condition) {
-        (Some(command), (READY, "False") | (DEGRADED, "True")) => format!(
+    let holds_up = match condition {
+        (_, _, super::HOT_LOOP | "RunningPrevious") => false,
+        // In these states, the host does not see which objects are being deleted.
+        (READY, "False", _) | (DEGRADED, "True", "ObjectsRestored" | "WatchFailed") => true,
+        (DEGRADED, "True", _) => {
+            // Other hosts do not report their deletions.
+            let is_unknown = |host: &HostStatus| host.shards > 0 && host.degraded.is_some();
+            state.report.has_deletions
+                || state.unreleased.is_some()
+                || others.iter().any(is_unknown)
+        }
+        _ => false,
+    };
+    match &state.release_command {
+        Some(command) if holds_up => format!(
             "{message}. If this holds up a deletion, `{command}` ends it without the cleanup"
         ),
         _ => message,

@@ -4,5 +4,6 @@ mod canary;
 mod files;
 mod machine;
 mod restart;
+mod source_code;
 mod storm;
 mod swap;

@@ -159,6 +159,18 @@ async fn a_module_is_read_with_the_permissions_of_the_service_account() -> Resul
     )
     .await?;
 
+    let source = json!({"language": "python", "configMap": {"name": "code", "key": "main"}});
+    from_config_map["spec"]["module"] = json!({"source": source});
+    world.apply(&from_config_map).await?;
+    check_ready(&world, "ServiceAccountForbidden", expect!["the ServiceAccount team-a/reader may not list configmaps code in team-a: grant the permission with a Role and a RoleBinding; the host retries"]).await?;
+    grant(&world, "reader", "reader", &["get", "list", "watch"]).await?;
+    check_ready(
+        &world,
+        "ModuleNotFound",
+        expect!["the ConfigMap team-a/code does not exist"],
+    )
+    .await?;
+
     let mut from_registry = copier(Some("reader"));
     let secret = json!({"name": "registry"});
     from_registry["spec"]["module"] =

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use configurator_core::configurator::Configurator;
+use configurator_guest::module::Module;
 use kube::api::ApiResource;
 use parking_lot::Mutex;
 
@@ -36,21 +37,18 @@ impl Generation {
         loaded: &LoadedConfigurator,
         earlier: Option<&Self>,
     ) -> Self {
-        let admitted = |spec: &resource::ModuleSpec, digest: String| {
+        let admitted = |spec: &resource::ModuleSpec, module: &Module| {
             Arc::new(AdmittedModule::new(
                 spec,
-                digest,
+                module,
                 loaded.admitted_by.clone(),
             ))
         };
-        let mut modules = vec![admitted(
-            &declared.spec.module,
-            loaded.module.digest().to_string(),
-        )];
+        let mut modules = vec![admitted(&declared.spec.module, &loaded.module)];
         modules.extend(declared.spec.modules.iter().filter_map(|(key, spec)| {
             Some(admitted(
                 spec,
-                loaded.configurator.modules.get(key)?.digest().to_owned(),
+                &*loaded.configurator.modules.get(key)?.get::<Module>()?,
             ))
         }));
         let predecessor = loaded.stable.as_ref().map(|stable| {
@@ -59,7 +57,7 @@ impl Generation {
                 .into_iter()
                 .flat_map(Self::modules)
                 .find(|module| module.has_digest(&digest));
-            known.unwrap_or_else(|| admitted(&declared.spec.module, digest))
+            known.unwrap_or_else(|| admitted(&declared.spec.module, stable))
         });
         Self {
             declared: declared.clone(),
