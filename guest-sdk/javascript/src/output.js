@@ -1,5 +1,8 @@
 import { text } from './document.js';
 import { milliseconds } from './error.js';
+import { log } from './log.js';
+
+const isEventType = (word) => typeof word === 'string' && ['normal', 'warning'].includes(word.toLowerCase());
 
 /**
  * The output of a handler: requests and related data. Each method returns the output itself, so you can chain calls.
@@ -83,7 +86,13 @@ export class Output {
    * Adds a Kubernetes Event about the object. The host publishes it once the requests of this phase have succeeded. In a batch, `of` names
    * the object.
    */
-  event(reason, message, { type = 'normal', of } = {}) {
+  event(reason, message, options = {}) {
+    if (typeof options !== 'object' || options instanceof Error) {
+      // Go's SDK and client-go take the type first.
+      if (isEventType(reason)) return this.event(message, String(options), { type: reason.toLowerCase() });
+      log.warn("event() ignores its third argument: write event(reason, message, { type: 'warning' })");
+    }
+    const { type = 'normal', of } = options;
     this.#wire.events.push({ of, eventType: type, reason, message });
     return this;
   }

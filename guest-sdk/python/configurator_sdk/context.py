@@ -1,5 +1,6 @@
 """Information about a call and its cause."""
 
+from datetime import datetime
 from typing import Any
 
 from . import document, wire
@@ -69,6 +70,11 @@ class Context:
         """A random seed below 2^53. It is derived from the run's id, the node and the entry, so it is the same on a retry."""
         self.run_id: str = context.run_id
         """Stable for one run of one object. Use it in names that must not change on a retry."""
+
+    @property
+    def time(self) -> datetime:
+        """`now` as a `datetime` in UTC."""
+        return datetime.fromisoformat(self.now)
 
     @cached_property
     def cause(self) -> Cause:

@@ -17,6 +17,10 @@ from configurator_sdk.kubernetes import POD
 
 
 class TestOutput(unittest.TestCase):
+    def test_an_event_with_the_type_first_is_refused(self):
+        with self.assertRaises(TypeError):
+            Output().event("Normal", "Restarting", "text")
+
     def test_the_defaults_are_left_to_the_host(self):
         output = Output().to_wire()
         self.assertEqual(output.requests, wire.Requests(None, [], None))
