@@ -22,6 +22,9 @@ pub mod rust_toolchain;
 #[cfg(feature = "languages")]
 pub mod scaffold;
 #[cfg(feature = "languages")]
+#[doc(hidden)]
+pub mod sources;
+#[cfg(feature = "languages")]
 pub mod template;
 
 #[cfg(feature = "languages")]
@@ -36,7 +39,11 @@ mod git;
 #[cfg(feature = "languages")]
 mod go;
 #[cfg(feature = "languages")]
+mod interpreter;
+#[cfg(feature = "languages")]
 mod javascript;
+#[cfg(feature = "languages")]
+mod module_file;
 #[cfg(feature = "languages")]
 mod name;
 mod output;
@@ -52,6 +59,8 @@ mod sdk;
 mod segments;
 #[cfg(feature = "languages")]
 mod tool;
+#[cfg(feature = "languages")]
+mod typescript;
 #[cfg(feature = "languages")]
 mod venv;
 

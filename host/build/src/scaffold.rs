@@ -2,12 +2,17 @@
 //!
 //! This crate embeds the SDKs. A new module therefore matches the host that created it, and needs no published SDK or download.
 
+mod kind;
+mod renaming;
+
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use rust_embed::Embed;
 use toml::{Table, Value};
 
+pub use self::kind::{CustomKind, InvalidKind};
+use self::renaming::Renaming;
 use crate::error::BuildError;
 use crate::language::Language;
 use crate::name;
@@ -84,6 +89,14 @@ impl Scaffold {
     /// # Errors
     /// Fails if the name is invalid, the language lacks the template, the folder is not empty, or writing a file fails.
     pub fn create(&self) -> Result<Vec<PathBuf>, BuildError> {
+        self.create_with(None)
+    }
+
+    /// Works like [`create`](Self::create). If the template defines a kind, `kind` replaces it.
+    ///
+    /// # Errors
+    /// Fails like [`create`](Self::create).
+    pub fn create_with(&self, kind: Option<&CustomKind>) -> Result<Vec<PathBuf>, BuildError> {
         name::check(&self.name, self.language)?;
         if self.template == Template::Operator {
             self.check_operator()?;
@@ -94,7 +107,7 @@ impl Scaffold {
                 folder: self.folder.clone(),
             });
         }
-        let mut files = self.module_files();
+        let mut files = self.module_files(kind);
         files.extend(self.sdk());
         files.push((".gitignore".to_owned(), self.gitignore().into()));
         files.sort();
@@ -125,7 +138,13 @@ impl Scaffold {
         let (language, name) = (self.language, self.name.clone());
         let reserved: &[&str] = match self.dialect() {
             "rust" => &["k8s-openapi", "kube", "schemars", "serde-saphyr"],
-            "python" => &["app-types", "generate-crd", "mashumaro", "yaml"],
+            "python" => &[
+                "app-types",
+                "generate-crd",
+                "mashumaro",
+                "resource-types",
+                "yaml",
+            ],
             "go" | "typescript" => &[],
             _ => return Err(BuildError::NoOperatorTemplate { language }),
         };
@@ -164,16 +183,23 @@ impl Scaffold {
         }
     }
 
-    fn module_files(&self) -> Vec<(String, Vec<u8>)> {
+    fn module_files(&self, kind: Option<&CustomKind>) -> Vec<(String, Vec<u8>)> {
         let example = format!("{}-hello", self.dialect());
         let mut files = self.renamed(embedded::<Examples>(&example), &example);
         if self.template != Template::Chain {
             files.retain(|(name, _)| {
                 name == self.language.manifest() || COMPILER_SETTINGS.contains(&name.as_str())
             });
-            for part in ["common", self.dialect()] {
-                let folder = format!("templates/{}/{part}", self.template.name());
-                let added = self.renamed(embedded::<Sdks>(&folder), PLACEHOLDER);
+            let parts = ["common", self.dialect()].map(|part| {
+                embedded::<Sdks>(&format!("templates/{}/{part}", self.template.name()))
+            });
+            let kinds = self.template.kind().zip(kind);
+            let renaming = kinds.map(|(old, new)| Renaming::new(old, new, &parts.concat()));
+            for mut part in parts {
+                if let Some(renaming) = &renaming {
+                    part = part.into_iter().map(|file| renaming.apply(file)).collect();
+                }
+                let added = self.renamed(part, PLACEHOLDER);
                 files.retain(|(name, _)| added.iter().all(|(other, _)| other != name));
                 files.extend(added);
             }
@@ -407,7 +433,7 @@ mod tests {
         {
             let mut scaffold = Scaffold::within(Path::new(""), language, "off");
             scaffold.template = template;
-            let files = scaffold.module_files().into_iter();
+            let files = scaffold.module_files(None).into_iter();
             let yaml = files.filter(|(name, _)| name.ends_with(".yaml"));
             let text = String::from_utf8(yaml.flat_map(|(_, content)| content).collect()).unwrap();
             assert!(

@@ -32,6 +32,15 @@ impl Template {
             Self::Operator => "operator",
         }
     }
+
+    /// Returns the kind that the template defines, or `None` if it watches a built-in kind.
+    pub(crate) fn kind(self) -> Option<&'static str> {
+        match self {
+            Self::Chain | Self::Batch => None,
+            Self::Machine => Some("Release"),
+            Self::Graph | Self::Operator => Some("App"),
+        }
+    }
 }
 
 /// The error for an unknown template.

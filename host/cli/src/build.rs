@@ -5,12 +5,16 @@ use std::process::ExitCode;
 use std::time::Instant;
 
 use clap::Args;
+use clap::builder::ArgPredicate::IsPresent;
+use configurator_build::scaffold::CustomKind;
 use configurator_build::{
     Build, BuildError, BuiltModule, Language, Progress, Scaffold, Template, Tools,
 };
 
+use crate::project::fingerprint::Fingerprint;
 use crate::settings::user_folder;
 use crate::style::{BAD, FAINT, GOOD, NAME};
+use crate::table::table;
 use crate::{load_spinner, progress, schema};
 
 /// Build a module.
@@ -28,6 +32,9 @@ pub struct BuildArgs {
     /// Omit the git revision from the component, so that a new commit alone does not change the digest.
     #[arg(long)]
     no_revision: bool,
+    /// Build the interpreter of this language for a release, instead of a module.
+    #[arg(long, hide = true, conflicts_with = "language")]
+    interpreter: Option<Language>,
 }
 
 /// Create a module.
@@ -39,9 +46,20 @@ pub struct NewArgs {
     /// Name of the module: lower-case letters, digits and hyphens.
     name: String,
     /// Starting point: chain (one handler), machine (steps with an approval), batch (many objects per call), graph (dependent objects)
-    /// or operator (a typed custom resource with its CRD).
+    /// or operator (a typed custom resource with its CRD). With --group, --kind or --plural, the default is operator, or graph in C and
+    /// JavaScript.
     #[arg(long, default_value = "chain")]
-    template: Template,
+    #[arg(default_value_ifs = ["group", "kind", "plural"].map(|flag| (flag, IsPresent, None)))]
+    template: Option<Template>,
+    /// API group of the custom resource. Default: example.org.
+    #[arg(long)]
+    group: Option<String>,
+    /// Kind of the custom resource, such as Database. Default: App, or Release in the template machine.
+    #[arg(long)]
+    kind: Option<String>,
+    /// Plural of the kind, in lower case. Default: the English plural.
+    #[arg(long)]
+    plural: Option<String>,
     /// Folder to create. Default: the name of the module.
     #[arg(long, value_name = "DIR")]
     folder: Option<PathBuf>,
@@ -75,7 +93,14 @@ pub fn build(args: &BuildArgs) -> anyhow::Result<ExitCode> {
         with_revision: !args.no_revision,
         tools: Tools::from_env(),
     };
-    match run_with_progress(&build) {
+    let built = match args.interpreter {
+        Some(language) => with_progress(|progress| build.run_interpreter(language, progress)),
+        None => with_progress(|progress| {
+            build.check_types(progress)?;
+            run_and_record(&build, progress)
+        }),
+    };
+    match built {
         Ok(built) => {
             print_built(&built, started_at);
             Ok(ExitCode::SUCCESS)
@@ -100,7 +125,27 @@ pub(super) fn work_folder() -> PathBuf {
 
 /// Runs a build, and prints its steps and the compiler output.
 pub(super) fn run_with_progress(build: &Build) -> Result<BuiltModule, BuildError> {
-    with_progress(|progress| build.run(progress))
+    with_progress(|progress| run_and_record(build, progress))
+}
+
+/// Runs a build, and records its sources, so that other commands notice when the module is outdated.
+pub(super) fn run_and_record(
+    build: &Build,
+    progress: &mut dyn FnMut(Progress<'_>),
+) -> Result<BuiltModule, BuildError> {
+    let is_project = build.language.is_some() || Language::of(&build.folder).is_ok();
+    let sources =
+        (is_project && build.output.is_none()).then(|| Fingerprint::of(&build.folder, &[]));
+    let built = build.run(progress)?;
+    if let Some(sources) = sources {
+        sources.record(build, &built.path);
+    }
+    Ok(built)
+}
+
+/// Prints a step that is about to start.
+pub(super) fn announce(step: impl std::fmt::Display) {
+    load_spinner::suspend(|| errln!("{FAINT}…{FAINT:#} {step}"));
 }
 
 /// Calls `build` with a callback that prints steps and compiler output.
@@ -145,15 +190,24 @@ pub fn new(args: &NewArgs) -> anyhow::Result<ExitCode> {
         },
         name,
         template,
+        group,
+        kind,
+        plural,
         folder,
     } = args;
     let mut scaffold = Scaffold::within(Path::new(""), *language, name);
     scaffold.typescript = *typescript;
-    scaffold.template = *template;
+    let [group, kind, plural] = [group, kind, plural].map(Option::as_deref);
+    let is_custom = group.or(kind).or(plural).is_some();
+    scaffold.template = template.unwrap_or(match language {
+        Language::C | Language::JavaScript if !typescript => Template::Graph,
+        _ => Template::Operator,
+    });
+    let kind = is_custom.then(|| CustomKind::new(scaffold.template, group, kind, plural));
     if let Some(folder) = folder {
         scaffold.folder.clone_from(folder);
     }
-    let files = scaffold.create()?;
+    let files = scaffold.create_with(kind.transpose()?.as_ref())?;
     schema::add_to_module(&scaffold.folder)?;
     for file in files.iter().filter(|file| !file.starts_with("sdk")) {
         outln!("{FAINT}+{FAINT:#} {}", scaffold.folder.join(file).display());
@@ -164,15 +218,44 @@ pub fn new(args: &NewArgs) -> anyhow::Result<ExitCode> {
             scaffold.folder.join(subfolder).display()
         );
     }
+    let language = match typescript {
+        true => "TypeScript".to_owned(),
+        false => language.to_string(),
+    };
     out!("\n{GOOD}✓{GOOD:#} {NAME}{name}{NAME:#}, a module in {language}. Next steps:\n\n");
     let mut steps = vec![format!("cd {}", shell_word(&scaffold.folder))];
     steps.extend(scaffold.setup_command());
-    steps.push("configurator build        # compiles the module".to_owned());
-    steps.push("configurator simulate .   # runs its scenarios, without a cluster".to_owned());
+    steps.extend(table(&commands(&scaffold)).lines().map(str::to_owned));
     for step in steps {
         outln!("  {step}");
     }
     Ok(ExitCode::SUCCESS)
+}
+
+/// Returns the commands for working on a new module, each with a comment.
+fn commands(scaffold: &Scaffold) -> [[String; 2]; 4] {
+    let test = match scaffold.language {
+        Language::Rust => "cargo test",
+        Language::Go => "go test",
+        Language::JavaScript => "npm test",
+        Language::Python => "PYTHONPATH=sdk .venv/bin/python -m unittest",
+        Language::C => "sh sdk/test.sh .",
+    };
+    let dev = match scaffold.template {
+        Template::Chain | Template::Batch => "configurator dev",
+        Template::Machine | Template::Graph => "configurator dev -f crd.yaml",
+        Template::Operator => "configurator dev -f crds",
+    };
+    [
+        [test, "# runs the unit tests"],
+        ["configurator build", "# compiles the module"],
+        [
+            "configurator simulate .",
+            "# runs its scenarios, without a cluster",
+        ],
+        [dev, "# runs the module, and tests each change"],
+    ]
+    .map(|row| row.map(str::to_owned))
 }
 
 /// Quotes a path for a shell, if needed.

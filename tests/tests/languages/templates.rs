@@ -21,7 +21,13 @@ cp my-graph/my_graph.wasm my-batch/my_batch.wasm
 fn check(language: &str, test: &str, build: &str) -> Result<()> {
     let folder = shell::empty_folder(&format!("templates-{language}"))?;
     for template in TEMPLATES {
-        let new = format!("configurator new {language} my-{template} --template {template}");
+        // The sources of the template already use this name.
+        let kind = if template == "machine" {
+            "--group acme.io --kind Output"
+        } else {
+            ""
+        };
+        let new = format!("configurator new {language} my-{template} --template {template} {kind}");
         shell::run(&folder, &format!("{new}; cd my-{template}; {test}"))?;
     }
     shell::run(&folder, build)?;
@@ -52,6 +58,18 @@ fn typescript() -> Result<()> {
 }
 
 #[test]
+fn a_type_error_fails_the_tests_and_the_build() -> Result<()> {
+    let script = r#"configurator new typescript typed; cd typed; npm install
+        echo "new Output().event('Normal', 'Restarting', 'text');" >> index.ts
+        if npm test || configurator build; then exit 1; fi
+        sed -i.old /checkTypes/d package.json
+        configurator build --no-revision"#;
+    let printed = shell::run(&shell::empty_folder("type-error")?, script)?;
+    ensure!(printed.matches("error TS").count() == 2, "{printed}");
+    Ok(())
+}
+
+#[test]
 fn python() -> Result<()> {
     let test = "python3 -m venv .venv; PYTHONPATH=sdk python3 -m unittest";
     check("python", test, BUILD_PYTHON_ONCE)
@@ -66,7 +84,7 @@ fn c() -> Result<()> {
 /// Runs the commands of the template `operator`. They must generate the CRD that it ships, and run its unit tests.
 fn check_operator(language: &str, commands: &str) -> Result<()> {
     let script = format!(
-        "configurator new {language} shop --template operator; cd shop
+        "configurator new {language} shop --group acme.io --kind Cluster --plural clusterz; cd shop
         mv crds ../shipped; mkdir crds
         {commands}
         diff -r ../shipped crds

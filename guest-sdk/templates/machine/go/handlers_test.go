@@ -7,7 +7,7 @@ import (
 	"configurator.dev/sdk/configuratortest"
 )
 
-func TestAReleaseWaitsForItsApproval(t *testing.T) {
+func TestTheStepWaitsForAnApproval(t *testing.T) {
 	output, err := configurator.Call("approve", configuratortest.Input(object{}))
 	if err != nil {
 		t.Fatal(err)

@@ -12,6 +12,7 @@ import (
 //go:generate sh -c "cat conversion.txt >>crds/example.org_apps.yaml"
 
 // App is an application that runs one image.
+// +kubebuilder:resource:path=apps
 // +kubebuilder:subresource:status
 type App struct {
 	metav1.TypeMeta   `json:",inline"`

@@ -10,7 +10,7 @@ import (
 
 var web = &App{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web", UID: "1"}, Spec: AppSpec{Image: "nginx:1"}}
 
-func TestAnAppIsAvailableWhenItsDeploymentIs(t *testing.T) {
+func TestAvailabilityFollowsTheDeployment(t *testing.T) {
 	for _, want := range []string{"True", "False"} {
 		member := configurator.JSON(`{"status": {"conditions": [{"type": "Available", "status": "` + want + `"}]}}`)
 		fake := configuratortest.FakeCluster{Members: map[string]any{"deployment": member}}

@@ -2,7 +2,6 @@
 
 from typing import Any
 
-from app_types import AppSpec
 from configurator_sdk import Output, conditions, owners, request
 from configurator_sdk.cluster import Cluster, Object, desired, reconciler
 from configurator_sdk.configstore import Basic
@@ -11,11 +10,10 @@ from configurator_sdk.configstore import Basic
 @reconciler
 def reconcile(app: Object, cluster: Cluster) -> Output:
     """Returns what should exist for an App, and its status."""
-    spec = AppSpec.from_dict(app.spec)
     is_available = conditions.is_true(cluster.member("deployment"), "Available")
     available = conditions.for_object(app, cluster.input.context.now, "Available", is_available, "Running" if is_available else "Waiting")
-    publish = request("publish", key(app).put(spec.image))
-    return desired(deployment=deployment(app, spec)).request(publish).status({"conditions": [available]})
+    publish = request("publish", key(app).put(app.spec["image"]))
+    return desired(deployment=deployment(app)).request(publish).status({"conditions": [available]})
 
 
 @reconciler
@@ -28,15 +26,15 @@ def key(app: Object) -> Basic:
     return Basic(f"apps.{app.namespace}.{app.name}")
 
 
-def deployment(app: Object, spec: AppSpec) -> dict[str, Any]:
+def deployment(app: Object) -> dict[str, Any]:
     labels = {"app": app.name}
     return {
         "apiVersion": "apps/v1",
         "kind": "Deployment",
         "metadata": {"name": app.name, "ownerReferences": [owners.reference(app)]},
         "spec": {
-            "replicas": spec.replicas,
+            "replicas": app.spec["replicas"],
             "selector": {"matchLabels": labels},
-            "template": {"metadata": {"labels": labels}, "spec": {"containers": [{"name": "app", "image": spec.image}]}},
+            "template": {"metadata": {"labels": labels}, "spec": {"containers": [{"name": "app", "image": app.spec["image"]}]}},
         },
     }

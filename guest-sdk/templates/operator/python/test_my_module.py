@@ -9,7 +9,7 @@ from configurator_sdk.testing import FakeCluster
 from my_module import cleanup, reconcile
 
 METADATA = {"namespace": "shop", "name": "web", "uid": "1"}
-APP = {"apiVersion": "example.org/v1", "kind": "App", "metadata": METADATA, "spec": {"image": "nginx:1"}}
+APP = {"apiVersion": "example.org/v1", "kind": "App", "metadata": METADATA, "spec": {"image": "nginx:1", "replicas": 1}}
 
 
 class TestHandlers(unittest.TestCase):

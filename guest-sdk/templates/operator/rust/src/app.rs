@@ -8,7 +8,8 @@ use serde::{Deserialize, Serialize};
 
 /// The desired state of an App.
 #[derive(CustomResource, Clone, Debug, Deserialize, Serialize, JsonSchema)]
-#[kube(group = "example.org", version = "v1", kind = "App", namespaced)]
+#[kube(group = "example.org", version = "v1", namespaced)]
+#[kube(kind = "App", root = "App", plural = "apps")]
 #[kube(status = "AppStatus", doc = "An application that runs one image.")]
 #[serde(rename_all = "camelCase")]
 pub struct AppSpec {
