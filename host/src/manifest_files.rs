@@ -10,6 +10,14 @@ use configurator_yaml::limits::MAX_BYTES;
 const EXTENSIONS: [&str; 3] = ["yaml", "yml", "json"];
 /// The subfolders that belong to the usual layout of a module, next to its `configurator.yaml`.
 const MODULE_FOLDERS: [&str; 3] = ["tests", "testdata", "example"];
+/// The files of npm and TypeScript that have one of these extensions.
+const TOOL_FILES: [&str; 5] = [
+    "package.json",
+    "package-lock.json",
+    "pnpm-lock.yaml",
+    "tsconfig.json",
+    "jsconfig.json",
+];
 /// The number of entries of a subfolder in which [`skip_warnings`] looks for a manifest.
 const MAX_SEARCHED_ENTRIES: usize = 1_000;
 
@@ -77,7 +85,9 @@ fn entries(folder: &Path) -> io::Result<Vec<PathBuf>> {
 
 fn is_manifest(path: &Path) -> bool {
     let extension = path.extension().unwrap_or_default();
-    EXTENSIONS.iter().any(|known| extension == *known) && !path.is_dir()
+    let is_tool_file =
+        TOOL_FILES.iter().any(|name| path.ends_with(name)) && !mentions_api_version(path);
+    EXTENSIONS.iter().any(|known| extension == *known) && !path.is_dir() && !is_tool_file
 }
 
 fn seems_to_hold_manifests(path: &Path) -> bool {

@@ -49,6 +49,11 @@ impl Manifest {
         resource::is_configurator(&self.object)
     }
 
+    /// Returns whether the object is a CustomResourceDefinition.
+    pub fn is_definition(&self) -> bool {
+        self.kind() == "CustomResourceDefinition"
+    }
+
     /// Parses the object as a Configurator.
     ///
     /// # Errors
@@ -63,6 +68,50 @@ impl Manifest {
 /// # Errors
 /// Fails if a file cannot be read or contains a document that is not a Kubernetes object, or if the paths have no object at all.
 pub fn read(paths: &[PathBuf]) -> anyhow::Result<Vec<Manifest>> {
+    read_paths(paths, paths)
+}
+
+/// Works like [`read`], and adds the CustomResourceDefinitions in the subfolder `crds` of each folder. A definition in the paths themselves
+/// takes precedence. Commands that write to a cluster use [`read`], so that they replace only the definitions that the user names.
+///
+/// # Errors
+/// Fails like [`read`]. An unreadable file in `crds` causes only a warning.
+pub fn read_with_definitions(paths: &[PathBuf]) -> anyhow::Result<Vec<Manifest>> {
+    let folders = Vec::from_iter(
+        paths
+            .iter()
+            .map(|path| path.join("crds"))
+            .filter(|folder| folder.is_dir()),
+    );
+    let mut manifests = read_paths(paths, &[paths, &folders].concat())?;
+    let mut found = Vec::new();
+    let skip = |error: &anyhow::Error| input::warn(format_args!("{error:#}"));
+    for folder in &folders {
+        for file in input::files_at(folder)
+            .inspect_err(skip)
+            .unwrap_or_default()
+        {
+            read_file(&file, &mut found).unwrap_or_else(|error| skip(&error));
+        }
+    }
+    for manifest in found {
+        let is_same =
+            |other: &Manifest| other.kind() == manifest.kind() && other.name() == manifest.name();
+        match (manifests.iter().any(is_same), manifest.is_definition()) {
+            (true, _) => {}
+            (false, true) => manifests.push(manifest),
+            (false, false) => input::warn(format_args!(
+                "skipped the {} in {}; name the path to read it",
+                manifest.kind(),
+                manifest.file.display()
+            )),
+        }
+    }
+    Ok(manifests)
+}
+
+/// Reads `paths`, and does not warn about the subfolders among `named`.
+fn read_paths(paths: &[PathBuf], named: &[PathBuf]) -> anyhow::Result<Vec<Manifest>> {
     let mut files = Vec::new();
     let mut empty = Vec::new();
     for path in paths {
@@ -71,7 +120,7 @@ pub fn read(paths: &[PathBuf]) -> anyhow::Result<Vec<Manifest>> {
             empty.push(path.as_path());
         }
         files.extend(found);
-        manifest_files::skip_warnings(path, paths)
+        manifest_files::skip_warnings(path, named)
             .iter()
             .for_each(input::warn);
     }

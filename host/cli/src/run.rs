@@ -67,7 +67,10 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
     if let Some(folder) = &settings.data_dir {
         configurator_store::format::check_folder(folder)?;
     }
-    let objects = manifests::read(&args.files)?;
+    let objects = match is_cluster {
+        true => manifests::read(&args.files)?,
+        false => manifests::read_with_definitions(&args.files)?,
+    };
     crate::validate::check(&objects)?;
     let stores = Stores::outside_cluster(settings).await?;
     let mut awaited_url = None;
@@ -95,7 +98,8 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
         };
         (cluster, listener)
     };
-    let mut module_folders = settings.modules.clone();
+    let mut module_folders =
+        Vec::from_iter(args.dev_modules.iter().chain(&settings.modules).cloned());
     let mut keys = Vec::new();
     for manifest in objects.iter().filter(|manifest| manifest.is_configurator()) {
         keys.push(manifest.configurator()?.key());
@@ -115,6 +119,7 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
     if settings.workloads {
         builtin_modules::provide(&mut module_folders, &[workloads::MODULE], "--workloads")?;
     }
+    builtin_modules::add_released(&mut module_folders);
     let client = cluster.client.clone();
     let modules = ModuleDirectory::of(module_folders);
     let modules = match args.poll_interval {

@@ -140,3 +140,44 @@ fn a_settings_file_can_be_utf_16() -> Result<()> {
         .succeeds()
         .map(drop)
 }
+
+#[test]
+fn commands_read_the_folder_of_a_new_operator() -> Result<()> {
+    let sandbox = Sandbox::new()?;
+    let printed = sandbox
+        .program("new", "typescript db --group acme.io --kind Proxy")
+        .succeeds()?;
+    for part in ["in TypeScript", "npm test", "dev -f crds"] {
+        assert!(printed.contains(part), "{printed}");
+    }
+    let printed = sandbox.program("rbac", "-f db").succeeds()?;
+    assert!(
+        printed.contains("proxies/status") && !printed.contains("warning"),
+        "{printed}"
+    );
+    Ok(())
+}
+
+#[test]
+fn validate_and_rbac_explain_mistakes_in_a_configurator() -> Result<()> {
+    let rule = "  capabilities: {kubernetes: [{apiGroups: [''], resources: [nodes], namespaces: [a], verbs: [get]}]}";
+    let list = IDLE.replace(
+        "{apiVersion: v1, kind: Secret}",
+        "[{apiVersion: v1, kind: Pod}]",
+    );
+    let sandbox = sandbox_with(&[("rule", &format!("{IDLE}{rule}")), ("list", &list)])?;
+    for (command, flags) in [("validate", "--modules modules"), ("rbac", "-f")] {
+        let printed = sandbox.program(command, flags).arg("rule").succeeds()?;
+        assert!(
+            printed.contains("a cluster-scoped resource needs"),
+            "{printed}"
+        );
+        assert_eq!(printed.contains("every Secret"), command == "rbac");
+        let printed = sandbox.program(command, flags).arg("list").fails()?;
+        assert!(
+            printed.contains("one Configurator for each kind"),
+            "{printed}"
+        );
+    }
+    Ok(())
+}

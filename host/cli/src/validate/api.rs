@@ -13,7 +13,7 @@ use crate::settings::Settings;
 
 /// An API in memory.
 pub struct ScratchApi {
-    client: Client,
+    pub client: Client,
     /// The names of the applied definitions.
     defined: HashSet<String>,
 }

@@ -144,6 +144,13 @@ pub fn is_own(manifest: &Manifest) -> bool {
 
 /// Removes unknown fields, fills in the defaults, and returns the unknown and invalid fields.
 pub fn schema_errors(schema: &Schema, object: &mut Value) -> Vec<String> {
+    // The parser explains a list of kinds better than the schema does.
+    if object.pointer("/spec/watch").is_some_and(Value::is_array)
+        && resource::is_configurator(object)
+        && let Err(error) = resource::read(object.clone())
+    {
+        return vec![error.to_string()];
+    }
     let mut errors: Vec<String> = unknown_fields(schema, object);
     schema.default(object);
     errors.extend(
