@@ -129,6 +129,8 @@ pub struct WorkerReport {
     pub is_bootstrapped: bool,
     /// The object counts.
     pub counts: Counts,
+    /// True if a deleted object waits for its cleanup.
+    pub has_deletions: bool,
     /// True if nothing is running, queued or waiting for a retry.
     pub is_settled: bool,
     /// True if runs have been polling for a while for objects that are still not ready.

@@ -71,6 +71,12 @@ impl RunContext {
         cached: Option<Value>,
     ) -> Result<Option<Value>, Fault> {
         let (configurator, member) = (update.configurator, update.member);
+        if update.has_conditions && update.fields.as_ref().is_some_and(conditions::lacks_gate) {
+            tracing::warn!(
+                configurator = %configurator.key,
+                "spec.statusConditions replaces the handler's condition Ready; to keep the object from being ready, give it the type configurator.dev/Ready"
+            );
+        }
         if !update.has_conditions
             && !update.keeps_fields
             && let Some(fields) = update.fields.take()

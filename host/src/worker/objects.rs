@@ -280,6 +280,9 @@ impl Worker {
         match object.observe(&self.parts.configurator, &finalizer) {
             Ok(observed) => {
                 let now = self.now();
+                if observed.deleting_since.is_some() {
+                    self.reporting.mark_deleting(&observed.key, &observed.uid);
+                }
                 if let Some(inbox) = self.machines.inbox(&observed.key) {
                     let known = self.queue.known(&observed.key);
                     if observed.deleting_since.is_some() {

@@ -199,9 +199,22 @@ fn section<const N: usize>(
     }
 }
 
+/// Formats a table. Further lines of a last cell stay in its column, so a message cannot imitate a row.
 fn escaped_table<const N: usize>(rows: impl Iterator<Item = [String; N]>) -> String {
-    let rows = rows.map(|row| row.map(|cell| Escaped(cell).to_string()));
-    table(&Vec::from_iter(rows))
+    let mut lines = Vec::new();
+    for row in rows {
+        let Some((last, first)) = row.split_last() else {
+            continue;
+        };
+        let mut first = Vec::from_iter(first.iter().map(|cell| Escaped(cell).to_string()));
+        for line in last.trim_end().replace("\r\n", "\n").split('\n') {
+            let line = Escaped(line.replace('\t', "    ")).to_string();
+            lines.push(Vec::from_iter(
+                first.iter_mut().map(std::mem::take).chain([line]),
+            ));
+        }
+    }
+    table(&lines)
 }
 
 fn object_name(namespace: &str, name: &str) -> String {
@@ -210,4 +223,18 @@ fn object_name(namespace: &str, name: &str) -> String {
         name: name.to_owned(),
     };
     key.to_string()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_lines_of_a_message_stay_in_its_column() {
+        let rows = [["a\nb", "trap\r\n\tat \x1b[2J\rf\n"], ["c", ""]];
+        assert_eq!(
+            escaped_table(rows.into_iter().map(|row| row.map(String::from))),
+            "a\\nb  trap\n          at \\u{1b}[2J\\rf\nc\n"
+        );
+    }
 }

@@ -8,6 +8,24 @@ use crate::report::verdicts::conditions::{READY, RECONCILING, STALLED};
 use crate::report::verdicts::to_kubernetes_time;
 use crate::run::progress::{MAX_MESSAGE, Progress};
 
+/// The condition with which a handler keeps its object from being ready. It has a type of its own, because handlers may copy the host's
+/// `Ready` from the object, and because it must outlast the attempts that overwrite `Ready`.
+const GATE: &str = "configurator.dev/Ready";
+
+/// Returns the condition of this type, unless it is true.
+fn unmet<'a>(status: &'a Value, name: &str) -> Option<&'a Value> {
+    let mut conditions = items(status, "/conditions").iter();
+    conditions
+        .find(|condition| text(condition, "/type") == name && text(condition, "/status") != "True")
+}
+
+/// Returns whether a handler's status denies `Ready` in a way that has no effect. A copy of the host's conditions has `Reconciling` too.
+pub(super) fn lacks_gate(status: &Value) -> bool {
+    let mut conditions = items(status, "/conditions").iter();
+    unmet(status, READY).is_some()
+        && !conditions.any(|condition| [GATE, RECONCILING].contains(&text(condition, "/type")))
+}
+
 /// Sets the host's conditions and `observedGeneration` in a status. Without `progress`, copies them from the status `before`.
 pub(super) fn update(
     status: &mut Value,
@@ -32,7 +50,18 @@ pub(super) fn update(
         None => conditions.extend(earlier.iter().filter(is_own).cloned()),
         Some(progress) => {
             let (holding, reason, message) = match progress {
-                Progress::Ready => (READY, "Succeeded", String::new()),
+                Progress::Ready => match unmet(status, GATE) {
+                    None => (READY, "Succeeded", String::new()),
+                    Some(gate) => {
+                        let reason =
+                            Some(text(gate, "/reason")).filter(|reason| !reason.is_empty());
+                        (
+                            RECONCILING,
+                            reason.unwrap_or("Progressing"),
+                            text(gate, "/message").to_owned(),
+                        )
+                    }
+                },
                 Progress::Waiting(message) => (RECONCILING, "Progressing", message.clone()),
                 Progress::Retrying(failure, ..) => {
                     (RECONCILING, "Retrying", failure.fault.to_string())
@@ -61,5 +90,47 @@ pub(super) fn update(
     if let Value::Object(status) = status {
         status.insert("conditions".to_owned(), conditions.into());
         status.extend(generation.map(|generation| ("observedGeneration".to_owned(), generation)));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_gate_keeps_a_successful_object_from_being_ready() {
+        let failed = Progress::Failed(String::new());
+        for (name, value, progress, expected) in [
+            (GATE, "False", &Progress::Ready, (RECONCILING, "Upgrading")),
+            (
+                GATE,
+                "Unknown",
+                &Progress::Ready,
+                (RECONCILING, "Upgrading"),
+            ),
+            (GATE, "True", &Progress::Ready, (READY, "Succeeded")),
+            (GATE, "False", &failed, (STALLED, "Failed")),
+            (GATE, "True", &failed, (STALLED, "Failed")),
+            (READY, "False", &Progress::Ready, (READY, "Succeeded")),
+        ] {
+            let mut status =
+                json!({"conditions": [{"type": name, "status": value, "reason": "Upgrading"}]});
+            assert_eq!(lacks_gate(&status), name == READY);
+            update(
+                &mut status,
+                &json!({}),
+                Some(progress),
+                None,
+                Timestamp::default(),
+            );
+            assert!(!lacks_gate(&status));
+            let holding = items(&status, "/conditions")
+                .iter()
+                .filter(|one| one["type"] != GATE && one["status"] == "True");
+            assert_eq!(
+                Vec::from_iter(holding.map(|one| (text(one, "/type"), text(one, "/reason")))),
+                [expected]
+            );
+        }
     }
 }

@@ -52,6 +52,59 @@ async fn the_first_failure_shows_at_once() -> Result<()> {
     scene.world.stop().await
 }
 
+#[tokio::test(start_paused = true)]
+async fn only_a_failing_deletion_advises_a_release() -> Result<()> {
+    let scene = Scene::embedded("shop").await?;
+    // The first effect places the finalizer.
+    let entries = [crate::sets::scene::entry("settings", "a")];
+    run(&scene, json!({"desired": {"entries": entries}}), json!({})).await?;
+    pass(2).await;
+    let script = json!({"fail": {"message": "no database", "afterMs": 30_000}});
+    run(
+        &scene,
+        script,
+        json!({"deletion": {"by": "Finalizer", "phases": [{"name": "root"}]}}),
+    )
+    .await?;
+    let status = async || {
+        pass(40).await;
+        anyhow::Ok(scene.existing(CONFIGURATOR, "shop").await?["status"].to_string())
+    };
+    let retrying = status().await?;
+    assert!(
+        retrying.contains("no database") && !retrying.contains("configurator release"),
+        "{retrying}"
+    );
+    scene
+        .api(THING.0, THING.1)
+        .await?
+        .delete("orders-db", &kube::api::DeleteParams::default())
+        .await?;
+    let deleting = status().await?;
+    assert!(deleting.contains("`configurator release "), "{deleting}");
+    scene.world.stop().await
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_handler_keeps_its_object_from_being_ready() -> Result<()> {
+    let script = |status| json!({"status": {"conditions": [{"type": "configurator.dev/Ready", "status": status, "reason": "Upgrading"}]}});
+    let spec = json!({"statusConditions": true, "watch": {"apiVersion": THING.0, "kind": THING.1}});
+    let scene = Scene::embedded("shop").await?;
+    for (status, reason) in [("False", "Upgrading"), ("True", "Succeeded")] {
+        run(&scene, script(status), spec.clone()).await?;
+        let found = until(&scene, "/status/conditions/1/reason", json!(reason)).await?;
+        assert_eq!(found["conditions"][1]["status"], status);
+    }
+    scene
+        .configure(|object| {
+            configurator_tests::configurator::make_machine(object, script("False"));
+            json_patch::merge(&mut object["spec"], &spec);
+        })
+        .await?;
+    until(&scene, "/status/conditions/1/reason", json!("Upgrading")).await?;
+    scene.world.stop().await
+}
+
 on_both!(conditions_name_the_awaited_member, async |scene: Scene| {
     let spec = json!({"statusConditions": true, "watch": {"fields": [".spec.size"]}});
     run(&scene, json!({"status": {"id": 7}, "desired": {"entries": [thing_entry("disk", "has(object.status)")]}}), spec.clone()).await?;
