@@ -49,7 +49,7 @@ fn conformance() -> Vec<u8> {
 
 fn load(runtime: &GuestRuntime, files: &[(&str, &str)]) -> Result<Arc<Module>, LoadError> {
     let files = files.iter().map(|&(file, text)| (file.into(), text.into()));
-    runtime.load_blocking(&encode(files.collect()), "text")
+    runtime.load_blocking(encode(files.collect()), "text")
 }
 
 /// Returns the output of a handler, or its error and its log.
@@ -75,7 +75,7 @@ fn call(
 #[test]
 fn numbers_sets_and_tracebacks_equal_those_of_the_built_module() {
     let (runtime, built) = crate::load("python");
-    let text = runtime.load_blocking(&conformance(), "text").unwrap();
+    let text = runtime.load_blocking(conformance(), "text").unwrap();
     let same = |runtime: &GuestRuntime, handler: &str| {
         let result = call(runtime, &text, handler, 1);
         assert_eq!(result, call(runtime, &built, handler, 1), "{handler}");
