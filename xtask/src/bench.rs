@@ -12,6 +12,7 @@ use crate::go::{Optimize, Program};
 use crate::{cache, cargo, chainsaw, controlplane, guests, kopf, kubectl, languages};
 
 const GRAPH_PARTS: [&str; 5] = ["plan", "embedded", "real", "operator", "memory"];
+const AUTHORING_PARTS: [&str; 4] = ["typescript", "python", "go", "source"];
 const PEER_PARTS: [&str; 6] = [
     "template",
     "five-reads",
@@ -68,6 +69,15 @@ enum Benchmark {
     Modules {
         /// Additional components for which to measure the load time from the cache.
         files: Vec<PathBuf>,
+    },
+    /// Measure the time from an edit to the scenario's result in `dev`, and a load and a call as source and as a built module.
+    Authoring {
+        /// Parts to measure: an edit in each language, and the cost of source.
+        #[arg(value_parser = AUTHORING_PARTS, default_values = AUTHORING_PARTS)]
+        parts: Vec<String>,
+        /// Measure this build of the program, with the interpreters that it finds. `--profile` then does not affect the figures.
+        #[arg(long, value_name = "FILE")]
+        program: Option<PathBuf>,
     },
     /// Measure how long healthy objects wait, with and without each kind of object that fails or runs slowly.
     Fairness {
@@ -238,6 +248,9 @@ impl Bench {
                 }
                 parts
             }
+            Benchmark::Authoring { parts, program } => {
+                return measure_authoring(&self.profile, parts, program);
+            }
             Benchmark::Fairness { kinds } => {
                 let kinds = kinds.into_iter().map(|kind| format!("kind={kind}"));
                 std::iter::once("fairness".to_owned())
@@ -288,22 +301,47 @@ impl Bench {
             }
         };
         guests::build_optimized(&["pod-config", "nothing", "scripted"])?;
-        let packages = match self.profile.as_str() {
-            // The features of the whole workspace let the benchmark reuse the build of the tests.
-            "dev" if has_program => "--workspace",
-            _ => "--package=configurator-tests",
-        };
-        let mut arguments = vec![
-            "bench",
-            profile.as_str(),
-            packages,
-            "--bench",
-            "chain",
-            "--",
-        ];
-        arguments.extend(parts.iter().map(String::as_str));
-        languages::run(cargo::in_workspace()?.args(arguments).envs(variables))
+        languages::run(
+            command(&self.profile, has_program)?
+                .args(parts)
+                .envs(variables),
+        )
     }
+}
+
+/// Returns the command that builds and starts the benchmark.
+fn command(profile: &str, has_program: bool) -> Result<Command> {
+    let packages = match profile {
+        // The features of the whole workspace let the benchmark reuse the build of the tests.
+        "dev" if has_program => "--workspace",
+        _ => "--package=configurator-tests",
+    };
+    let mut command = cargo::in_workspace()?;
+    command.args([
+        "bench",
+        "--profile",
+        profile,
+        packages,
+        "--bench=chain",
+        "--",
+    ]);
+    Ok(command)
+}
+
+/// Runs the benchmark of edits and source, which needs no Rust module.
+fn measure_authoring(profile: &str, parts: Vec<String>, program: Option<PathBuf>) -> Result<()> {
+    languages::tools()?;
+    let mut command = command(profile, program.is_some())?;
+    command.arg("authoring").args(parts);
+    if let Some(file) = program {
+        // The measurement runs in another folder.
+        command.arg(format!("program={}", std::path::absolute(file)?.display()));
+    } else {
+        build_program(&format!("--profile={profile}"))?;
+        cargo::build_program()?;
+        guests::build_interpreters()?;
+    }
+    languages::run(&mut command)
 }
 
 /// Runs the comparison with kopf. It measures no time, so it uses the program and the modules of the tests.

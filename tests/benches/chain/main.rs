@@ -33,6 +33,7 @@ use futures::StreamExt as _;
 use kube::api::{Api, DynamicObject, PostParams};
 use serde_json::{Value, json};
 
+mod authoring;
 mod baseline;
 mod cluster;
 mod console;
@@ -88,6 +89,9 @@ fn main() -> Result<()> {
     }
     if is_named("peers") {
         return runtime.block_on(peers::measure(&arguments));
+    }
+    if is_named("authoring") {
+        return authoring::measure(&arguments);
     }
     if is_named("modules") {
         let others = arguments
