@@ -165,7 +165,7 @@ fn validate_reports_every_error_with_its_location() -> Result<()> {
         .fails()?
         .replace(&folder, "FOLDER");
     expect![[r#"
-        error: FOLDER/configurator.yaml: spec.module must be `{file: …}` without a digest, because `dev` runs the module that it builds. Use a separate manifest for other module sources
+        error: FOLDER/configurator.yaml: spec.module must be `{file: …}` or `{source: …}` without a digest, because `dev` runs the module that you edit. Use a separate manifest for other module sources
     "#]]
     .assert_eq(&error_output);
     // Validate an invalid manifest together with a valid one.
