@@ -101,11 +101,11 @@ zeros:
   skipped:
     - spec: {jobTemplate: {spec: {suspend: false}}}
     - spec: {jobTemplate: {spec: {template: {spec: {securityContext: {runAsUser: 0}}}}}}
-    - spec: {jobTemplate: {spec: {template: {spec: {volumes: [{name: a, ephemeral: {volumeClaimTemplate: {spec: &claim {storageClassName: "", accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}}}]}}}}
+    - spec: {jobTemplate: {spec: {template: {spec: {volumes: [{name: a, ephemeral: {volumeClaimTemplate: {spec: &claim {storageClassName: "", accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}}}]}}}}}
   doubtful:
     - spec: {jobTemplate: {spec: {suspend: null}}}
     - spec: {jobTemplate: {spec: {template: {spec: {securityContext: {runAsUser: null}}}}}}
-    - spec: {jobTemplate: {spec: {template: {spec: {volumes: [{name: a, ephemeral: {volumeClaimTemplate: {spec: {<<: *claim, storageClassName: null}}}}]}}}}
+    - spec: {jobTemplate: {spec: {template: {spec: {volumes: [{name: a, ephemeral: {volumeClaimTemplate: {spec: {<<: *claim, storageClassName: null}}}}]}}}}}
 binding:
   base: {apiVersion: rbac.authorization.k8s.io/v1, kind: RoleBinding, roleRef: {kind: Role, name: a}}
   skipped:
