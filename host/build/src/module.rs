@@ -10,7 +10,7 @@ use serde::de::DeserializeOwned;
 use crate::component::Metadata;
 use crate::error::BuildError;
 use crate::language::Language;
-use crate::{c, component, contract, git, go, javascript, name, python, rust, tool};
+use crate::{c, component, contract, git, go, interpreter, javascript, name, python, rust, tool};
 
 /// The inputs and options of a build.
 #[derive(Debug, Clone)]
@@ -91,6 +91,8 @@ pub(crate) struct BuildContext<'w> {
     /// The folder for intermediate files.
     pub(crate) work: &'w Path,
     pub(crate) tools: &'w Tools,
+    /// True if the module also exports the interface of an interpreter.
+    pub(crate) is_interpreter: bool,
     progress: &'w mut dyn FnMut(Progress<'_>),
 }
 
@@ -101,30 +103,64 @@ impl Build {
     /// # Errors
     /// Fails if the folder is not a module, a tool is missing, or the sources do not compile.
     pub fn run(&self, progress: &mut dyn FnMut(Progress<'_>)) -> Result<BuiltModule, BuildError> {
+        self.compile(false, progress)
+    }
+
+    pub(crate) fn compile(
+        &self,
+        is_interpreter: bool,
+        progress: &mut dyn FnMut(Progress<'_>),
+    ) -> Result<BuiltModule, BuildError> {
+        self.with_context(
+            &self.cache,
+            is_interpreter,
+            progress,
+            |language, context| self.write_module(language, context),
+        )
+    }
+
+    /// Calls `action` while it holds the lock of the module's work folder below `cache`.
+    pub(crate) fn with_context<T>(
+        &self,
+        cache: &Path,
+        is_interpreter: bool,
+        progress: &mut dyn FnMut(Progress<'_>),
+        action: impl FnOnce(Language, &mut BuildContext<'_>) -> Result<T, BuildError>,
+    ) -> Result<T, BuildError> {
         let folder = self
             .folder
             .canonicalize()
             .map_err(BuildError::file("find", &self.folder))?;
         let language = self.language.map_or_else(|| Language::of(&folder), Ok)?;
         crate::compat::check_sdk(&folder, language)?;
-        let work = self.cache.join(work_name(&folder));
+        let work = cache.join(work_name(&folder));
         fs::create_dir_all(&work).map_err(BuildError::file("create", &work))?;
         let _lock = lock_work_folder(&work, progress)?;
         let mut context = BuildContext {
             folder: &folder,
             work: &work,
             tools: &self.tools,
+            is_interpreter,
             progress,
         };
+        action(language, &mut context)
+    }
+
+    fn write_module(
+        &self,
+        language: Language,
+        context: &mut BuildContext<'_>,
+    ) -> Result<BuiltModule, BuildError> {
+        let folder = context.folder;
         let compiled = match language {
-            Language::Rust => rust::build(&mut context),
-            Language::Go => go::build(&mut context),
-            Language::JavaScript => javascript::build(&mut context),
-            Language::Python => python::build(&mut context),
-            Language::C => c::build(&mut context),
+            Language::Rust => rust::build(context),
+            Language::Go => go::build(context),
+            Language::JavaScript => javascript::build(context),
+            Language::Python => python::build(context),
+            Language::C => c::build(context),
         }?;
         let revision = match self.with_revision {
-            true => git::revision(&folder, language.manifest()),
+            true => git::revision(folder, language.manifest()),
             false => None,
         };
         let file = name::file_stem(&compiled.name)
@@ -133,8 +169,8 @@ impl Build {
             name: compiled.name,
             version: compiled
                 .version
-                .or_else(|| revision.as_ref().and_then(|_| git::version(&folder))),
-            source: revision.as_ref().and_then(|_| git::source(&folder)),
+                .or_else(|| revision.as_ref().and_then(|_| git::version(folder))),
+            source: revision.as_ref().and_then(|_| git::source(folder)),
             revision,
             language: (language.to_string(), compiled.compiler),
             sdk: compiled.sdk,
@@ -184,6 +220,9 @@ impl BuildContext<'_> {
     pub(crate) fn contract(&self) -> Result<PathBuf, BuildError> {
         let folder = self.work.join("wit");
         contract::write(&folder)?;
+        if self.is_interpreter {
+            self.write("wit/deps/interpreter.wit", interpreter::WIT.as_bytes())?;
+        }
         Ok(folder)
     }
 

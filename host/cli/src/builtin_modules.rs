@@ -1,16 +1,18 @@
-//! Finds the modules that the program itself runs: the workload simulation and the controllers of tests.
+//! Finds the modules that the program itself runs: the interpreters, the workload simulation and the controllers of tests.
 //!
 //! The first of these places that has a module wins:
 //!
 //! 1. the user's module folders;
 //! 2. `share/configurator/modules` of a release;
 //! 3. the output folder of `cargo xtask guests`;
-//! 4. the user's cache, into which the program builds the module on first use.
+//! 4. the user's cache, into which the program builds a Rust module on first use.
 
 use std::path::PathBuf;
 
 use anyhow::Context as _;
 use configurator_build::builtin;
+use configurator_guest::source::{Interpreters, SourceLanguage};
+use configurator_host::modules::MAX_MODULE_SIZE;
 use configurator_host::workloads;
 
 use crate::build::with_progress;
@@ -24,12 +26,26 @@ const RELEASED: &str = "share/configurator/modules";
 /// # Errors
 /// Fails if no folder has a module, and the program cannot build it.
 pub fn provide(folders: &mut Vec<PathBuf>, files: &[&str], needed_by: &str) -> anyhow::Result<()> {
+    // A Stage can appear at any time, so its module accompanies the workloads.
+    let adds_stages =
+        files.contains(&workloads::MODULE) && !files.contains(&workloads::STAGES_MODULE);
+    provide_with(
+        folders,
+        files,
+        adds_stages.then_some(workloads::STAGES_MODULE),
+        needed_by,
+    )
+}
+
+/// Works like [`provide`], and adds no module but `companion`, whose absence alone does not start a build.
+pub fn provide_with(
+    folders: &mut Vec<PathBuf>,
+    files: &[&str],
+    companion: Option<&str>,
+    needed_by: &str,
+) -> anyhow::Result<()> {
     let has = |folder: &PathBuf, file: &str| folder.join(file).is_file();
-    let mut missing = files.to_vec();
-    // A Stage can appear at any time, so its module accompanies the workloads. Its absence alone does not start a build.
-    if files.contains(&workloads::MODULE) && !files.contains(&workloads::STAGES_MODULE) {
-        missing.push(workloads::STAGES_MODULE);
-    }
+    let mut missing = Vec::from_iter(files.iter().copied().chain(companion));
     missing.retain(|file| !folders.iter().any(|folder| has(folder, file)));
     for folder in release_folders().into_iter().chain(checkout_folder()) {
         if missing.iter().any(|file| has(&folder, file)) {
@@ -45,6 +61,45 @@ pub fn provide(folders: &mut Vec<PathBuf>, files: &[&str], needed_by: &str) -> a
         })?);
     }
     Ok(())
+}
+
+/// Returns the interpreters of the user's `folders`, a release or a checkout.
+pub fn interpreters(folders: &[PathBuf]) -> Interpreters {
+    let folders = folders.to_vec();
+    Interpreters::new(move |language| {
+        let path = find_interpreter(language, &folders)?;
+        configurator_files::read(&path, MAX_MODULE_SIZE)
+            .map_err(|error| format!("cannot read {}: {error}", path.display()))
+    })
+}
+
+/// Returns the file of an interpreter, or says how to get it.
+pub fn find_interpreter(language: SourceLanguage, folders: &[PathBuf]) -> Result<PathBuf, String> {
+    let file = language.interpreter_file();
+    let own = release_folders().into_iter().chain(checkout_folder());
+    let mut paths = folders
+        .iter()
+        .cloned()
+        .chain(own)
+        .map(|folder| folder.join(file));
+    paths.find(|path| path.is_file()).ok_or_else(|| {
+        format!(
+            "no module folder has {file}; extract the whole archive of a release, or run `cargo xtask guests interpreters` in a checkout"
+        )
+    })
+}
+
+/// Appends the module folder of a release, so that a Configurator can name its modules, such as `manifests.wasm`.
+pub fn add_released(folders: &mut Vec<PathBuf>) {
+    let last = folders.last().cloned();
+    for folder in release_folders()
+        .into_iter()
+        .filter(|folder| folder.is_dir())
+    {
+        folders.push(folder);
+        // The error for a missing module names the last folder, which must be the user's.
+        folders.extend(last.clone());
+    }
 }
 
 /// Returns the output folder of `cargo xtask guests`.

@@ -8,7 +8,7 @@ use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::GuestRuntime;
 
 use crate::settings::user_folder;
-use crate::{progress, user_cache};
+use crate::{builtin_modules, progress, user_cache};
 
 /// Returns the options of a runtime that executes one call at a time, and uses the user's cache of compiled modules.
 pub fn options() -> GuestOptions {
@@ -17,6 +17,7 @@ pub fn options() -> GuestOptions {
         // The result must not depend on the memory of the computer.
         memory: u64::MAX,
         module_cache: user_cache::modules(),
+        interpreters: builtin_modules::interpreters(&[]),
         ..GuestOptions::default()
     }
 }
@@ -25,6 +26,17 @@ pub fn options() -> GuestOptions {
 #[must_use]
 pub fn default_module_cache() -> Option<PathBuf> {
     Some(user_folder("XDG_CACHE_HOME", ".cache")?.join("modules"))
+}
+
+/// Announces the compilation of a module that is large enough to take seconds.
+pub fn announce_compilation(name: &str, size: usize) {
+    const MEGABYTE: usize = 1_000_000;
+    if size > MEGABYTE {
+        crate::build::announce(format_args!(
+            "compiling {name} ({} MB); later runs take it from the module cache",
+            size.div_ceil(MEGABYTE)
+        ));
+    }
 }
 
 /// Creates a runtime with [`options`].

@@ -6,12 +6,13 @@
 //!
 //! A *tick* is the interval at which the runtime interrupts running calls.
 
+use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use configurator_background::budget::{MemoryBudget, Reservation, Wait};
-use configurator_core::handler::{CallFault, CallLimits, HandlerInput, ModuleDescription};
+use configurator_core::handler::{CallFault, CallLimits, HandlerInput};
 use configurator_core::time::Timestamp;
 use wasmtime::{Engine, Store, UpdateDeadline};
 
@@ -19,7 +20,7 @@ use crate::deadline::Stopwatch;
 use crate::drive::{drive_blocking, yields_every_tick};
 use crate::idle::{IdleInstances, Instance};
 use crate::input_size::input_size;
-use crate::limiter::{MemoryLimiter, TABLES_SIZE};
+use crate::limiter::MemoryLimiter;
 use crate::log::{CallLog, LogSink, no_log};
 use crate::module::Module;
 use crate::options::LogLimits;
@@ -28,9 +29,12 @@ use crate::report::CallReport;
 use crate::slots::Slots;
 use crate::state::CallState;
 use crate::ticker::Ticker;
-use crate::trap::{classify, transfer_limit};
-use crate::v0_1::{HandleError, PreparedModule};
+use crate::trap::{Step, classify, transfer_limit};
+use crate::v0_1::HandleError;
 use crate::wasi::{CallKeys, Random, Wasi};
+
+/// Guest code that runs while a module loads.
+type LoadStep<'s, T> = Pin<Box<dyn Future<Output = Result<T, HandleError>> + Send + 's>>;
 
 /// A pending call.
 pub(crate) struct PendingCall {
@@ -70,6 +74,8 @@ pub(crate) struct Caller {
     pub(crate) log_limits: LogLimits,
     /// The memory budget of all guests.
     pub(crate) budget: MemoryBudget,
+    /// The maximum total size of the tables of a call, in bytes.
+    pub(crate) tables_limit: u64,
     pub(crate) idle: Arc<IdleInstances>,
     /// The instance slots for blocking callers.
     pub(crate) slots: Arc<Slots>,
@@ -119,7 +125,7 @@ impl Caller {
         limits: &CallLimits,
         need: InstanceRequirement,
     ) -> u64 {
-        let max_memory = max_memory(limits, &self.budget);
+        let max_memory = self.max_memory(limits);
         match need {
             InstanceRequirement::FullMemory => max_memory,
             InstanceRequirement::Any | InstanceRequirement::New => {
@@ -187,7 +193,7 @@ impl Caller {
         let (mut store, live, calls) = match start {
             Start::New(memory) => {
                 let wasi = Wasi::new(context.now, random);
-                let limiter = MemoryLimiter::new(limits.memory, memory);
+                let limiter = MemoryLimiter::new(limits.memory, self.tables_limit, memory);
                 (self.store(CallState::new(limiter, log, wasi)), None, 0)
             }
             Start::Reused(instance) => {
@@ -230,7 +236,9 @@ impl Caller {
             Err(_) if store.data().limiter.budget_exhausted() => {
                 return Err(InstanceRequirement::FullMemory);
             }
-            Err(HandleError::Wasm(error)) => Err(classify(&error, limits, store.data())),
+            Err(HandleError::Wasm(error)) => {
+                Err(classify(&error, limits, store.data(), Step::Handle))
+            }
             Err(HandleError::Fault(fault)) => Err(fault),
         };
         let mut cost = store.data().cost();
@@ -253,12 +261,12 @@ impl Caller {
         Ok(CallReport { result, cost })
     }
 
-    /// Calls `describe` on this thread. Also returns the memory that the call used, in bytes.
-    pub(crate) fn describe(
+    /// Runs a step of a module's load, such as `describe`, on this thread. Also returns the memory that the step used, in bytes.
+    pub(crate) fn at_load<T: Send>(
         &self,
-        pre: &PreparedModule,
         limits: &CallLimits,
-    ) -> Result<(ModuleDescription, u64), CallFault> {
+        step: impl Fn(&mut Store<CallState>) -> LoadStep<'_, T> + Sync,
+    ) -> Result<(T, u64), CallFault> {
         let limits = CallLimits {
             memory: limits.memory.min(self.budget.limit()),
             ..*limits
@@ -267,40 +275,39 @@ impl Caller {
         loop {
             let memory = self.wait_for(bytes)?.blocking();
             let _slot = self.slots.take();
-            let described = self.try_describe(pre, &limits, memory);
-            match drive_blocking(Box::pin(described)).unwrap_or_else(|error| Ok(Err(error.into())))
-            {
-                Ok(description) => return description,
+            let attempt = self.try_at_load(&step, &limits, memory);
+            match drive_blocking(Box::pin(attempt)).unwrap_or_else(|error| Ok(Err(error.into()))) {
+                Ok(result) => return result,
                 Err(
                     InstanceRequirement::Any
                     | InstanceRequirement::New
                     | InstanceRequirement::FullMemory,
-                ) => bytes = max_memory(&limits, &self.budget),
+                ) => bytes = self.max_memory(&limits),
             }
         }
     }
 
-    async fn try_describe(
+    async fn try_at_load<T>(
         &self,
-        pre: &PreparedModule,
+        step: impl Fn(&mut Store<CallState>) -> LoadStep<'_, T>,
         limits: &CallLimits,
         memory: Reservation,
-    ) -> Result<Result<(ModuleDescription, u64), CallFault>, InstanceRequirement> {
+    ) -> Result<Result<(T, u64), CallFault>, InstanceRequirement> {
         let log = CallLog::new(self.log_limits, no_log());
         let wasi = Wasi::new(Timestamp::default(), Random::default());
         let stopwatch = Stopwatch::start();
         let _running = self.ticker.running();
-        let limiter = MemoryLimiter::new(limits.memory, memory);
+        let limiter = MemoryLimiter::new(limits.memory, self.tables_limit, memory);
         let mut store = self.store(CallState::new(limiter, log, wasi));
         self.prepare(&mut store, limits, stopwatch);
-        let description = pre.describe(&mut store, limits.output_size).await;
+        let result = step(&mut store).await;
         let state = store.data();
-        Ok(match description {
-            Ok(description) => Ok((description, state.limiter.peak())),
+        Ok(match result {
+            Ok(value) => Ok((value, state.limiter.peak())),
             Err(_) if state.limiter.budget_exhausted() => {
                 return Err(InstanceRequirement::FullMemory);
             }
-            Err(HandleError::Wasm(error)) => Err(classify(&error, limits, state)),
+            Err(HandleError::Wasm(error)) => Err(classify(&error, limits, state, Step::Load)),
             Err(HandleError::Fault(fault)) => Err(fault),
         })
     }
@@ -326,12 +333,12 @@ impl Caller {
             Err(exceeded) => Err(wasmtime::Error::new(exceeded)),
         });
     }
-}
 
-/// Returns the maximum memory that a call with these limits can hold, in bytes.
-fn max_memory(limits: &CallLimits, budget: &MemoryBudget) -> u64 {
-    let requested = limits.memory.saturating_add(TABLES_SIZE);
-    requested.min(budget.limit())
+    /// Returns the maximum memory that a call with these limits can hold, in bytes.
+    fn max_memory(&self, limits: &CallLimits) -> u64 {
+        let requested = limits.memory.saturating_add(self.tables_limit);
+        requested.min(self.budget.limit())
+    }
 }
 
 /// Validates a call before it runs. Returns the size of the input in bytes.

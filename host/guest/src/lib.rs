@@ -34,6 +34,8 @@ pub mod load;
 
 pub mod code_size;
 
+mod instance_size;
+
 pub mod compiler;
 
 mod compile_queue;
@@ -44,6 +46,8 @@ pub mod call_queue;
 pub mod owner;
 
 pub mod bytes;
+
+pub mod source;
 
 pub mod digest;
 
@@ -71,6 +75,8 @@ mod drive;
 mod slots;
 
 mod trap;
+
+mod frames;
 
 mod state;
 

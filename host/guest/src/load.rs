@@ -1,5 +1,7 @@
 //! Loads bytes as a module, or explains why they are unusable.
 
+mod interpreted;
+
 use std::collections::{BTreeSet, HashMap};
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 
@@ -7,6 +9,7 @@ use configurator_background::owners::Owner;
 use configurator_core::handler::{CallFault, CallLimits, ModuleDescription};
 use wasmtime::component::{Component, Linker};
 
+use self::interpreted::CompiledInterpreters;
 use crate::bytes::ModuleBytes;
 use crate::cache::ModuleCache;
 use crate::call::Caller;
@@ -15,8 +18,10 @@ use crate::compile_queue::CompileQueue;
 use crate::compiler::{CompileError, Compiler, EngineOptions};
 use crate::digest::Digest;
 use crate::features::Features;
+use crate::instance_size::InstanceLimits;
 use crate::module::{Module, ModuleMetadata};
 use crate::options::GuestOptions;
+use crate::source::Source;
 use crate::state::CallState;
 use crate::v0_1;
 use crate::wasi;
@@ -95,7 +100,7 @@ pub enum LoadError {
         imports: String,
     },
     /// The file is too large.
-    #[error("{name} has {size} bytes; the limit is {limit}")]
+    #[error("{name} has {size} bytes; the host's max_module_size allows {limit}")]
     TooLarge {
         /// The name of the file.
         name: String,
@@ -152,6 +157,22 @@ pub enum LoadError {
         /// The cause of the failure.
         message: String,
     },
+    /// A module that is given as text has a syntax error, or its top-level code fails.
+    #[error("{name} has an error: {message}")]
+    Source {
+        /// The name of the module.
+        name: String,
+        /// The mistake. Starts with the file and the line, if they are known.
+        message: String,
+    },
+}
+
+/// A component whose imports and exports fit the host.
+#[derive(Clone)]
+struct Linked {
+    pre: v0_1::PreparedModule,
+    version: String,
+    imports: Vec<String>,
 }
 
 /// The loader of modules, which also tracks the modules in use.
@@ -161,9 +182,12 @@ pub(crate) struct Loader {
     limits: CallLimits,
     max_size: u64,
     code: CodeLimits,
+    instance: InstanceLimits,
     compiler: Compiler,
     engine_options: EngineOptions,
     queue: CompileQueue,
+    on_compile: Option<fn(&str, usize)>,
+    interpreters: CompiledInterpreters,
     loaded: Mutex<HashMap<Digest, Weak<Module>>>,
 }
 
@@ -180,6 +204,7 @@ impl Loader {
             limits: options.describe,
             max_size: options.max_module_size,
             code: options.code,
+            instance: InstanceLimits::new(options),
             compiler: match options.functions {
                 Some(_) => Compiler::InProcess,
                 None => options.compiler.clone(),
@@ -189,6 +214,8 @@ impl Loader {
                 stack: options.stack,
             },
             queue: CompileQueue::new(options.parallel_compilations),
+            on_compile: options.on_compile,
+            interpreters: CompiledInterpreters::new(options.interpreters.clone()),
             loaded: Mutex::new(HashMap::new()),
         }
     }
@@ -207,14 +234,23 @@ impl Loader {
         if let Some(module) = self.find(&digest) {
             return Ok(module);
         }
+        if let Some(source) = Source::decode(bytes) {
+            return self.load_source(caller, owner, &source, bytes, name);
+        }
         // A module that is compiled already needs no turn.
         if let Some(component) = self.cached(&digest) {
-            return self.finish(caller, &component, bytes, name);
+            return self.finish(caller, self.link(&component, name)?, bytes, name);
         }
         code_size::check(bytes, &self.code).map_err(|reason| LoadError::CodeTooLarge {
             name: name.into(),
             reason,
         })?;
+        self.instance
+            .check(bytes)
+            .map_err(|message| LoadError::ExceedsLimits {
+                name: name.into(),
+                message,
+            })?;
         let turn = match self.queue.take(owner, digest, || self.find(&digest)) {
             Ok(turn) => turn,
             Err(module) => return Ok(module),
@@ -223,7 +259,7 @@ impl Loader {
             Some(component) => component,
             None => self.compile(bytes, &digest, name)?,
         };
-        let module = self.finish(caller, &component, bytes, name);
+        let module = self.finish(caller, self.link(&component, name)?, bytes, name);
         // From now on, waiting loads of the same module find it.
         drop(turn);
         module
@@ -233,12 +269,12 @@ impl Loader {
     fn finish(
         &self,
         caller: &Caller,
-        component: &Component,
+        linked: Linked,
         bytes: &ModuleBytes,
         name: &str,
     ) -> Result<Arc<Module>, LoadError> {
         let digest = *bytes.digest();
-        let module = Arc::new(self.check(caller, component, digest, bytes.len(), name)?);
+        let module = Arc::new(self.check(caller, linked, digest, bytes.len(), name)?);
         let mut loaded = self.loaded.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(module) = loaded.get(&digest).and_then(Weak::upgrade) {
             return Ok(module);
@@ -264,6 +300,9 @@ impl Loader {
     }
 
     fn compile(&self, bytes: &[u8], digest: &Digest, name: &str) -> Result<Component, LoadError> {
+        if let Some(on_compile) = self.on_compile {
+            on_compile(name, bytes.len());
+        }
         let engine = self.linker.engine();
         let compiled = self.compiler.compile(engine, &self.engine_options, bytes);
         let compiled = compiled.map_err(|error| {
@@ -283,14 +322,7 @@ impl Loader {
         Ok(self.cached(digest).unwrap_or(compiled))
     }
 
-    fn check(
-        &self,
-        caller: &Caller,
-        component: &Component,
-        digest: Digest,
-        size: usize,
-        name: &str,
-    ) -> Result<Module, LoadError> {
+    fn link(&self, component: &Component, name: &str) -> Result<Linked, LoadError> {
         let version = check_exports(component, name)?;
         let imports = check_imports(component, name)?;
         let pre = wasi::linker_for(component, &self.linker)
@@ -300,13 +332,34 @@ impl Loader {
                 name: name.into(),
                 message: format!("{error:#}"),
             })?;
-        let (mut description, memory) =
-            caller
-                .describe(&pre, &self.limits)
-                .map_err(|fault| LoadError::Describe {
-                    name: name.into(),
-                    fault,
-                })?;
+        Ok(Linked {
+            pre,
+            version,
+            imports,
+        })
+    }
+
+    fn check(
+        &self,
+        caller: &Caller,
+        linked: Linked,
+        digest: Digest,
+        size: usize,
+        name: &str,
+    ) -> Result<Module, LoadError> {
+        let Linked {
+            pre,
+            version,
+            imports,
+        } = linked;
+        let (mut description, memory) = caller
+            .at_load(&self.limits, |store| {
+                Box::pin(pre.clone().describe(store, self.limits.output_size))
+            })
+            .map_err(|fault| LoadError::Describe {
+                name: name.into(),
+                fault,
+            })?;
         let features = Features::take(&mut description, &imports);
         check_description(&description).map_err(|message| LoadError::Description {
             name: name.into(),

@@ -25,6 +25,7 @@ use crate::call::Caller;
 use crate::call_queue::CallQueue;
 use crate::engine::engine;
 use crate::idle::IdleInstances;
+use crate::limiter::tables_limit;
 use crate::load::{LoadError, Loader};
 use crate::log::LogSink;
 use crate::module::Module;
@@ -113,6 +114,7 @@ impl GuestRuntime {
                 tick: options.tick,
                 log_limits: options.log,
                 budget: MemoryBudget::new(options.memory),
+                tables_limit: tables_limit(&options),
                 idle: Arc::new(IdleInstances::new(
                     usize::try_from(options.idle_instances).unwrap_or(0),
                 )),

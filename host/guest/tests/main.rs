@@ -18,4 +18,5 @@ mod load;
 mod memory;
 mod output_fields;
 mod plan_fields;
+mod source;
 mod wasi;

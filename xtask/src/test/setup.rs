@@ -11,7 +11,7 @@ use super::need::{Need, Tier};
 use crate::controlplane::{self, Servers};
 use crate::go::Optimize;
 use crate::stages::Stages;
-use crate::{chainsaw, compat, guests, helm, kubectl, languages, registry_tools};
+use crate::{chainsaw, compat, guests, helm, kubectl, languages, registry_tools, release};
 
 /// The paths that the folder of third-party manifests must contain.
 const MANIFESTS: [&str; 2] = ["online-boutique.yaml", "kube-prometheus/manifests"];
@@ -71,6 +71,12 @@ pub fn prepare(
         stages.run("other modules", || {
             guests::precompile(&guests::build_non_rust(&languages::tools()?)?)
         })?;
+    }
+    if needs.contains(&Need::Languages) || needs.contains(&Need::Archive) {
+        stages.run("interpreters", guests::build_interpreters)?;
+    }
+    if needs.contains(&Need::Archive) {
+        stages.run("archive", release::rehearse_archive)?;
     }
     if needs.contains(&Need::Examples) {
         stages.run("example operators", || {

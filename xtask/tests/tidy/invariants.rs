@@ -542,7 +542,7 @@ fn crates_depend_on_each_other_as_the_diagram_shows() {
         host: apiserver background cluster core files guest modules network resource schema sinks store tasks yaml
         host/apiserver: background schema store yaml
         host/background:
-        host/build: files wasmtime
+        host/build: files
         host/cli: apiserver background build console core etcd files guest host schema simulator store vault yaml
         host/cluster: core files network tasks yaml
         host/console: core files guest host yaml

@@ -77,6 +77,9 @@ fn check(group: &str, kind: &str, plural: &str) -> Result<(), String> {
             "{kind:?} is not a valid kind: start with an upper-case letter, and use only letters and digits, as in BackupPolicy, at most {MAX_KIND} characters"
         ));
     }
+    if kind == "ConfigMap" {
+        return Err("the templates use Kubernetes' own ConfigMap: choose another kind".to_owned());
+    }
     if kind.ends_with("List") {
         return Err(format!(
             "clients take the kind {kind} for a list of objects: choose a kind that does not end in List"

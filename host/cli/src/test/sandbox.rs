@@ -130,6 +130,7 @@ impl Sandbox {
         let built_in = built_in.chain((!options.no_workloads).then_some(workloads::MODULE));
         let built_in = Vec::from_iter(BTreeSet::from_iter(built_in));
         builtin_modules::provide(&mut folders, &built_in, "the test")?;
+        builtin_modules::add_released(&mut folders);
         folders.extend(builtin_modules::checkout_folder());
         let mut files = BTreeSet::from_iter(built_in.into_iter().map(str::to_owned));
         for configurator in configurators
@@ -145,6 +146,7 @@ impl Sandbox {
         }
         let guest = GuestRuntime::new(GuestOptions {
             module_cache: user_cache::modules(),
+            interpreters: builtin_modules::interpreters(&options.modules),
             ..GuestOptions::default()
         })?;
         let secrets = options.secret.iter().map(|(name, file)| {

@@ -86,7 +86,8 @@ async fn cached_reads_cost_no_call_and_stay_dependencies() -> Result<()> {
     Ok(())
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+/// On a second thread, the embedded API could answer before the run starts to wait.
+#[tokio::test]
 async fn no_call_waits_for_the_server() -> Result<()> {
     let world = start("reads", |spec| spec["cache"] = json!({})).await?;
     assert_eq!(calls_of(&world, "live", TEN, "0123456789").await?, 11);

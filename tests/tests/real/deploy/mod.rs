@@ -10,6 +10,7 @@ pub mod example;
 mod kustomize;
 mod least_privilege;
 mod node;
+mod one_file;
 mod operators;
 mod production;
 mod rbac;

@@ -46,7 +46,13 @@ async fn the_replicator_fills_a_new_namespace_with_one_request() {
     installed.kubectl("create namespace blog");
     installed.kubectl("label namespace blog team=web");
     installed.until(copies, "blog shop:bmV3 bmV3");
-    assert_eq!(installed.requests(), ["patch secrets"]);
+    let mut requests = installed.requests();
+    requests.sort();
+    // Whatever it runs, a host reads a new Namespace and `kube-system` to recognize a restore.
+    assert_eq!(
+        requests,
+        ["get namespaces", "get namespaces", "patch secrets"]
+    );
 
     installed.kubectl("label namespace shop team-");
     installed.until(copies, "blog:bmV3");

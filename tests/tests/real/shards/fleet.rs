@@ -33,6 +33,8 @@ use crate::shards::partition::ApiConnection;
 pub struct Fleet {
     pub journal: Journal,
     servers: Servers,
+    /// The identities of the hosts that have ended. Their Leases may linger, or return with a backup.
+    departed: BTreeSet<String>,
     /// The API's stored objects.
     store: Store,
     server: watch::Sender<ApiServer>,
@@ -94,6 +96,7 @@ impl Fleet {
             server,
             shards,
             hosts: BTreeMap::new(),
+            departed: BTreeSet::new(),
             modules: None,
             objects: BTreeMap::new(),
         })
@@ -273,22 +276,28 @@ impl Fleet {
 
     /// Kills a host, as if its node had failed.
     pub async fn kill(&mut self, name: &str) -> Result<()> {
-        self.hosts
-            .remove(name)
-            .context("unknown host")?
-            .world
-            .kill()
-            .await
+        self.remove(name).await?.kill().await
     }
 
     /// Stops a host gracefully.
     pub async fn leave(&mut self, name: &str) -> Result<()> {
-        self.hosts
-            .remove(name)
-            .context("unknown host")?
-            .world
-            .stop()
-            .await
+        self.remove(name).await?.stop().await
+    }
+
+    async fn remove(&mut self, name: &str) -> Result<World> {
+        let holders = self.holders().await?.into_values();
+        self.departed
+            .extend(holders.filter(|holder| holder.starts_with(&format!("{name}-"))));
+        Ok(self.hosts.remove(name).context("unknown host")?.world)
+    }
+
+    /// Returns the holder of each Lease.
+    async fn holders(&self) -> Result<BTreeMap<String, String>> {
+        let leases: Api<Lease> = Api::default_namespaced(self.client());
+        let leases = leases.list(&ListParams::default()).await?.into_iter();
+        Ok(leases
+            .filter_map(|lease| Some((lease.name_any(), lease.spec?.holder_identity?)))
+            .collect())
     }
 
     /// Disconnects a host from the API.
@@ -332,12 +341,8 @@ impl Fleet {
 
     /// Waits until each shard is with the host that it is assigned to. Even numbers are not enough: a hand-over may still be due.
     pub async fn until_balanced(&self) -> Result<()> {
-        let leases: Api<Lease> = Api::default_namespaced(self.client());
         until("the shards are balanced", async || {
-            let leases = leases.list(&ListParams::default()).await?.into_iter();
-            let holders: BTreeMap<String, String> = leases
-                .filter_map(|lease| Some((lease.name_any(), lease.spec?.holder_identity?)))
-                .collect();
+            let holders = self.holders().await?;
             Ok(self
                 .hosts
                 .keys()
@@ -346,19 +351,18 @@ impl Fleet {
         .await
     }
 
-    /// Returns whether a host has joined a group without dead hosts, and works in exactly its shards. `holders` has each Lease's holder.
+    /// Returns whether a host has joined its group, and works in exactly its shards.
     fn has_its_shards(&self, name: &str, holders: &BTreeMap<String, String>) -> bool {
         let group = &self.hosts[name].group;
         let members: BTreeSet<&str> = holders
             .keys()
             .filter_map(|lease| lease.strip_prefix(&format!("{group}-host-")))
+            .filter(|member| !self.departed.contains(*member))
             .collect();
         let is_own = |identity: &str| identity.starts_with(&format!("{name}-"));
         let assigned = assign(&members, self.shards).into_iter().enumerate();
         let own = Vec::from_iter(assigned.filter(|(_, member)| is_own(member)));
-        let hosts = self.hosts.values().filter(|host| host.group == *group);
-        members.len() == hosts.count()
-            && members.iter().any(|member| is_own(member))
+        members.iter().any(|member| is_own(member))
             && self.shards_of(name) == own.len()
             && own.iter().all(|(shard, member)| {
                 holders
