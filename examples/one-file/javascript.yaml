@@ -5,6 +5,7 @@ spec:
   watch: {apiVersion: v1, kind: Namespace}
   chain: {phases: [{name: reconcile}]}
   sets: {}
+  deletion: {sets: Delete}
   capabilities:
     kubernetes: [{apiGroups: [""], resources: [configmaps], namespaces: ["*"], verbs: [apply, get, delete, watch]}]
   module:

@@ -108,7 +108,8 @@ async fn an_operator_in_each_language_is_edited_live_and_rolled_back() -> Result
         until_prints(&cluster, greeting, "hello, default");
 
         cluster.kubectl("delete clusterconfigurator hello --timeout=60s", "");
-        cluster.kubectl("delete configmap greeting --ignore-not-found", "");
+        let left = cluster.kubectl("get configmap greeting --ignore-not-found", "");
+        assert_eq!(left, "");
     }
     let mut denied = account.audited_requests(&cluster);
     denied.retain(|(code, _)| *code == 403);
