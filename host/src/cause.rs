@@ -1,5 +1,7 @@
 //! Decides which cause a status reports for a fault.
 
+pub(crate) mod canary;
+
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::plan::Failure;
 

@@ -9,9 +9,11 @@ use std::sync::Arc;
 
 use configurator_core::canary::{Fraction, RunCounts};
 use configurator_core::module::RunModule;
-use configurator_core::run::{DepartedMember, Finish, RunMember};
+use configurator_core::run::{DepartedMember, Finish, RunEnd, RunMember};
 use configurator_guest::module::Module;
 use parking_lot::{Mutex, MutexGuard, RwLock};
+
+use crate::cause::canary::is_conclusive;
 
 /// The modules of a Configurator. A run chooses its module once, when it starts, and keeps it.
 pub struct Rollout {
@@ -143,6 +145,30 @@ impl Rollout {
         if modules.is_canary(module.digest()) {
             let mut runs = self.runs();
             runs.record(finish, departed);
+        }
+    }
+
+    /// Counts an attempt of the canary that has finished its run, or has a [conclusive](is_conclusive) failure.
+    pub(crate) fn record_attempt(
+        &self,
+        module: &RunModule,
+        end: &RunEnd,
+        departed: &[DepartedMember],
+        has_faulty_entry: bool,
+    ) {
+        let mut failures = departed
+            .iter()
+            .map(|departed| &departed.failure)
+            .chain(end.failure());
+        if has_faulty_entry || failures.any(is_conclusive) {
+            let modules = self.modules.read();
+            if modules.is_canary(module.digest()) {
+                let mut counts = self.runs();
+                counts.runs = counts.runs.saturating_add(1);
+                counts.faults = counts.faults.saturating_add(1);
+            }
+        } else if let RunEnd::Finished(finish) = end {
+            self.record(module, finish, departed);
         }
     }
 

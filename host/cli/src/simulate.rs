@@ -287,7 +287,7 @@ fn print(result: &ScenarioResult) {
     } else {
         (BAD, "✗")
     };
-    let changed = if verdict.is_changed {
+    let changed = if verdict.is_changed && verdict.failures.is_empty() {
         format!(" {WAITING}accepted{WAITING:#}")
     } else {
         String::new()
@@ -332,6 +332,9 @@ fn print(result: &ScenarioResult) {
             };
             outln!("  {style}{line}{style:#}");
         }
+    }
+    if verdict.is_changed && !verdict.failures.is_empty() {
+        outln!("  the golden file was written, but the scenario still fails");
     }
 }
 

@@ -9,6 +9,7 @@ pub use crate::golden::GoldenFile;
 use crate::outcome::Outcome;
 use crate::play::template::Template;
 use crate::record::Recorder;
+pub use crate::rejections::Rejections;
 pub use crate::rules::MissingRules;
 use crate::rules::search::search;
 use crate::rules::uses::Gap;

@@ -27,7 +27,7 @@ pub struct GoldenFile {
     text: Option<String>,
     /// Null if the file is absent or malformed. Git, editors and formatters change the text, so only this value counts.
     accepted: Value,
-    has_runs: bool,
+    pub(crate) has_runs: bool,
     is_old: bool,
 }
 

@@ -36,6 +36,7 @@ mod observer;
 pub mod outcome;
 pub mod play;
 mod record;
+mod rejections;
 mod responses;
 mod rules;
 pub mod scenario;

@@ -13,6 +13,7 @@ use serde_json::{Map, Value, json};
 use crate::SimulatorError;
 use crate::files::malformed;
 use crate::golden::GoldenFile;
+use crate::rejections::{RejectedMember, Rejections};
 use crate::scenario::{ObjectName, Scenario};
 
 /// The outcome of a scenario.
@@ -37,6 +38,7 @@ pub struct Outcome {
     pub notices: Vec<Notice>,
     /// The reasons why Configurators do not run.
     pub(super) refusals: Vec<String>,
+    pub(super) rejected: Vec<RejectedMember>,
     /// The time of the first call of each run.
     pub(super) run_starts: Vec<Option<Timestamp>>,
     /// The effects of handlers after each step.
@@ -82,10 +84,15 @@ impl Outcome {
                 Some(("PhaseEntered", _)) | None => event.as_str(),
                 Some((reason, _)) => reason,
             }));
+        let rejected = BTreeMap::from_iter(
+            self.unreported_rejections()
+                .map(|member| (&member.name, &member.reason)),
+        );
         let end = [
             ("config", json!(self.config)),
             ("events", json!(events)),
             ("objects", json!(objects)),
+            ("rejected", json!(rejected)),
             ("secrets", json!(self.secrets)),
             ("sets", json!(sets)),
         ];
@@ -94,6 +101,13 @@ impl Outcome {
                 .filter(|(_, part)| *part != json!([]) && *part != json!({})),
         );
         json!({"effects": self.effects, "end": end})
+    }
+
+    /// Returns the rejected members whose owners are not in `failures`.
+    pub(super) fn unreported_rejections(&self) -> impl Iterator<Item = &RejectedMember> {
+        self.rejected
+            .iter()
+            .filter(|member| !self.failures.contains_key(&member.owner))
     }
 
     /// Returns the document of a golden file that lists these runs.
@@ -117,13 +131,15 @@ impl Outcome {
         golden.into()
     }
 
-    /// Returns all unmet expectations and differences from the golden file. An empty list means that the scenario passed.
+    /// Returns all unexpected rejections of members, unmet expectations and differences from the golden file. An empty list means that the
+    /// scenario passed.
     ///
     /// # Errors
     /// Fails if the simulator cannot read the golden file.
     pub fn problems(&self, scenario: &Scenario) -> Result<Vec<String>, SimulatorError> {
-        let mut problems = self.unmet(scenario);
         let golden = GoldenFile::of(scenario)?;
+        let mut problems = Rejections::of(self, scenario, &golden).failures;
+        problems.extend(self.unmet(scenario));
         if !golden.exists() {
             problems.push(format!(
                 "{} does not exist; create it with --update",
@@ -197,6 +213,11 @@ impl Outcome {
                 .any(|event| event.split(':').next() == Some(reason))
             {
                 unmet.push(format!("the host published no Event {reason}"));
+            }
+        }
+        for name in &expect.rejected {
+            if !self.rejected.iter().any(|member| member.name == *name) {
+                unmet.push(format!("{name} is not a rejected member"));
             }
         }
         for object in &expect.failures {

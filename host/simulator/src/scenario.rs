@@ -282,6 +282,10 @@ pub struct Expectation {
     /// Objects that must have failed permanently, as `namespace/name`. No other object may fail.
     #[serde(default)]
     pub failures: Vec<String>,
+    /// Members of sets that a server must still reject, as `Kind.group namespace/name`. Any other rejected member fails the scenario,
+    /// unless its owner is in `failures`.
+    #[serde(default)]
+    pub rejected: Vec<String>,
 }
 
 impl Scenario {

@@ -114,7 +114,9 @@ pub(crate) async fn drive(
         own_writes: Vec::new(),
         has_written: false,
         has_reported: false,
+        has_reconciled: false,
         needs_mark: false,
+        has_faulty_entry: false,
         log_lines: Arc::default(),
         suspended_log: None,
         holds_readiness: false,
@@ -146,8 +148,12 @@ struct Driver {
     has_written: bool,
     /// True once the statuses and conditions of this attempt are written.
     has_reported: bool,
+    /// True if the run has worked on the object's set since it started or resumed.
+    has_reconciled: bool,
     /// True once the run has had an effect that a restore must not lose or repeat.
     needs_mark: bool,
+    /// True if the run waits for its set after a rejection that counts against a canary.
+    has_faulty_entry: bool,
     open_call: Arc<OpenCall>,
     /// The lines that the latest call has logged.
     log_lines: held_log::Lines,
@@ -368,6 +374,7 @@ impl Driver {
 
     /// Reconciles the object's set with the desired set that its handler returned.
     async fn reconcile(&mut self, request: &SetRequest) -> Step {
+        self.has_reconciled = true;
         let claim = self
             .machine
             .as_ref()
@@ -396,6 +403,11 @@ impl Driver {
             }
             (Ok(_), None) => SetOutcome::Failed(no_sets_failure()),
         };
+        if let (SetOutcome::Waiting { .. }, Some(sets), [owner]) =
+            (&outcome, &self.context.sets, self.run.members())
+        {
+            self.has_faulty_entry = sets.peek(&owner.uid, |set| set.has_faulty_entry) == Some(true);
+        }
         self.needs_mark |= !self.needs_no_finalizer();
         // The empty set may have turned out to have an inventory.
         let outcome = match self.run.has_empty_set() && !self.needs_no_finalizer() {
@@ -583,9 +595,9 @@ impl Driver {
         if self.machine.is_none() {
             self.publish_progress(&end, &departed).await;
         }
-        if let RunEnd::Finished(finish) = &end {
-            let rollout = &self.context.rollout;
-            rollout.record(self.run.module(), finish, &departed);
+        let rollout = &self.context.rollout;
+        rollout.record_attempt(self.run.module(), &end, &departed, self.has_faulty_entry);
+        if let RunEnd::Finished(_) = &end {
             self.context.cache.forget_absences(&self.run);
         }
         if end.has_done_its_work(self.run.has_phases_left()) {

@@ -72,8 +72,12 @@ pub(crate) struct LiveSet {
     pub(super) imprint_key: Option<StateKey>,
     /// The cause of each member's rejection.
     pub(super) causes: HashMap<MemberKey, Cause>,
+    /// True if the latest attempt got a rejection that counts against a canary.
+    pub(crate) has_faulty_entry: bool,
     /// The redactor of the run that returned the entries.
     pub(super) redactor: Option<Arc<Redactor>>,
+    /// True once the deletion of all members has started.
+    is_terminating: bool,
 }
 
 /// The entries that a handler returned.
@@ -219,12 +223,15 @@ impl LiveSet {
             recalled: HashMap::new(),
             imprint_key: None,
             causes: HashMap::new(),
+            has_faulty_entry: false,
             redactor: None,
+            is_terminating: false,
         }
     }
 
     /// Stores the entries that a handler returned. A member whose entry has changed counts as differing until the host writes it.
     pub(crate) fn set_desired(&mut self, desired: CompiledSet) {
+        self.forget_writes(|key| !desired.by_key.contains_key(key));
         for (index, graph_entry) in desired.checked.graph.entries().iter().enumerate() {
             let Some(entry) = desired.entries.get(index) else {
                 continue;
@@ -261,6 +268,26 @@ impl LiveSet {
         }
         self.completed = None;
         self.is_watched = false;
+    }
+
+    /// Prepares the deletion of all members. Later calls keep the backoffs of rejected deletions.
+    pub(super) fn start_termination(&mut self) {
+        if !std::mem::replace(&mut self.is_terminating, true) {
+            self.forget_writes(|_| true);
+        }
+    }
+
+    /// Forgets the rejected and contended writes of the entries that leave, so that their backoffs delay no deletion.
+    fn forget_writes(&mut self, is_leaving: impl Fn(&MemberKey) -> bool) {
+        let keys = self.desired.iter().flat_map(|set| set.by_key.keys());
+        for key in keys.filter(|key| is_leaving(key)) {
+            if self.members.get(key).is_some() {
+                self.members.get_mut(key).observation.rejection = None;
+            }
+            self.attempts.remove(key);
+            self.causes.remove(key);
+            self.corrections.remove(key);
+        }
     }
 
     /// Records an object that the host read, or its absence. Returns whether anything changed that a plan depends on. Ignores an object

@@ -14,6 +14,7 @@ use configurator_core::desired::marks;
 use configurator_core::desired::replacement::Purpose;
 use configurator_core::fault::{Fault, FaultKind, Reaction};
 use configurator_core::graph::deletion::{DeletionInput, TerminationPolicy, delete};
+use configurator_core::graph::entry::OnImmutable;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::graph::observation::{Rejection, RejectionKind};
 use configurator_core::graph::plan::{Action, PlanInput, Pruning, plan};
@@ -33,6 +34,7 @@ use super::snapshot::ReadSource;
 use super::status;
 use super::watched_kinds::WatchedKind;
 use super::window::{StartPermits, Window};
+use crate::cause::canary::is_conclusive;
 use crate::clock::sleep_until;
 use crate::metrics::MemberCounts;
 use crate::resource::object_set::ObjectSetStatus;
@@ -82,6 +84,7 @@ impl SetRun<'_> {
         goal: Goal<'_>,
         hold: Option<HoldReason>,
     ) -> Result<AttemptEnd, Fault> {
+        set.has_faulty_entry = false;
         self.prepare_containers(set, goal);
         if let Some(journal) = self.journal {
             return Box::pin(self.preview_actions(set, goal, hold, journal)).await;
@@ -342,6 +345,14 @@ impl SetRun<'_> {
         let policy = &self.run.configurator().retry;
         let verdict = retry::decide(failure, *attempts, policy, jitter);
         *attempts = verdict.attempts;
+        // The host recreates a member only after the promotion.
+        let awaits_recreation = refusal == Refusal::Immutable
+            && set
+                .desired
+                .as_ref()
+                .and_then(|desired| desired.entry_of(key))
+                .is_some_and(|(entry, _)| entry.on_immutable == OnImmutable::Recreate);
+        set.has_faulty_entry |= !awaits_recreation && is_conclusive(&verdict.failure);
         Rejection {
             kind: match verdict.decision {
                 _ if refusal == Refusal::Immutable => RejectionKind::Immutable,

@@ -178,6 +178,45 @@ fn a_crash_comes_first_and_needs_a_flag_to_be_accepted() -> Result<()> {
 }
 
 #[test]
+fn a_rejected_member_fails_a_scenario_that_does_not_expect_it() -> Result<()> {
+    let operator = HEAD.to_owned()
+        + "  chain: {phases: [{name: root}]}
+  sets: {}
+  parameters: {root: {desired: {entries: [{name: map, object: {apiVersion: v1, kind: ConfigMap, metadata: {name: a, labels: {team: a b}}}}]}}}
+  capabilities: {kubernetes: [{apiGroups: [''], resources: [configmaps], namespaces: ['*'], verbs: [apply, delete, get, watch]}]}";
+    let sandbox = sandbox(&operator, "")?;
+    let check = |rejected: &str, flags, start, part| {
+        sandbox.write(
+            "test.yaml",
+            &format!("{SCENARIO}expect: {{rejected: [{rejected}]}}"),
+        )?;
+        let printed = simulate(&sandbox, flags)?;
+        assert!(
+            printed.starts_with(start) && printed.contains(part),
+            "{printed}"
+        );
+        anyhow::Ok(())
+    };
+    let (member, cause) = ("ConfigMap shop/a", "metadata.labels: Invalid value");
+    let failed = "✗ test TIME\n  a member of shop/web is rejected: ";
+    check("", "--update", failed, cause)?;
+    assert!(!sandbox.path("test.golden.yaml").exists());
+    check(member, "--update", "✓ test accepted", "TIME\n1 passed")?;
+    assert!(sandbox.read("test.golden.yaml")?.contains(cause));
+    check("", "", failed, member)?;
+
+    // A file with `runs` excuses only the outcome that it has.
+    sandbox.write("test.golden.yaml", "runs: []")?;
+    check("", "--update", failed, "was not written")?;
+    check(member, "--update", "✓ test accepted", "TIME\n1 passed")?;
+    check("", "", "✓ test TIME\n  warning: ", cause)?;
+
+    sandbox.write("operator.yaml", &operator.replace("a b", "ab"))?;
+    let unmet = "✗ test TIME\n  ConfigMap shop/a is not a rejected member";
+    check(member, "--update", unmet, "was written, but")
+}
+
+#[test]
 fn a_long_diff_is_cut() -> Result<()> {
     let operator = HEAD.to_owned()
         + "  chain: {phases: [{name: root}]}

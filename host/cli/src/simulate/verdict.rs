@@ -1,7 +1,7 @@
 //! Decides whether a scenario has passed, and explains a failure with its cause first.
 
 use configurator_simulator::Simulator;
-use configurator_simulator::diagnosis::{self, FailedCall, GoldenFile, MissingRules};
+use configurator_simulator::diagnosis::{self, FailedCall, GoldenFile, MissingRules, Rejections};
 use configurator_simulator::scenario::Scenario;
 
 use crate::stack_trace::{self, LoggedError};
@@ -50,14 +50,22 @@ impl Verdict {
         let golden = GoldenFile::of(scenario)?;
         let (played, logged) = stack_trace::capture(|| diagnosis::examine(simulator, scenario));
         let outcome = played.outcome.as_ref();
+        let rejections = outcome
+            .map(|outcome| Rejections::of(outcome, scenario, &golden))
+            .unwrap_or_default();
+        let has_rejection = !rejections.failures.is_empty();
         let unmet = outcome.map_or_else(
             |error| vec![error.to_string()],
-            |outcome| outcome.unmet(scenario),
+            |outcome| [rejections.failures, outcome.unmet(scenario)].concat(),
         );
         let difference = outcome
             .ok()
             .and_then(|outcome| golden.first_difference(outcome));
         let mut verdict = Self::default();
+        verdict.warnings.extend(
+            mode.unmet(&rejections.warnings)
+                .map(|text| format!("warning: {text}")),
+        );
         if let Ok(outcome) = outcome
             && unmet.is_empty()
             && golden.exists()
@@ -89,7 +97,8 @@ impl Verdict {
         let has_exception = error
             .as_ref()
             .is_some_and(|error| error.is_exception && !error.is_expected);
-        let is_blocked = (has_exception && !mode.accept_exceptions)
+        let is_blocked = has_rejection
+            || (has_exception && !mode.accept_exceptions)
             || (!missing.is_empty() && !unmet.is_empty());
         if let Ok(outcome) = outcome
             && mode.update
@@ -102,7 +111,8 @@ impl Verdict {
             }
         }
 
-        let has_cause = !missing.is_empty() || error.is_some_and(|error| error.is_exception);
+        let has_cause =
+            has_rejection || !missing.is_empty() || error.is_some_and(|error| error.is_exception);
         verdict.can_update = !has_cause && unmet.is_empty();
         let mut failures = causes;
         if missing.is_empty() || mode.full {
@@ -118,6 +128,7 @@ impl Verdict {
             _ if mode.update && has_exception && !mode.accept_exceptions => {
                 failures.push("the golden file was not written; fix the handler, or pass --accept-exceptions if the scenario tests this".into());
             }
+            _ if mode.update && has_rejection => failures.push("the golden file was not written".into()),
             _ if mode.update => {}
             (Ok(outcome), Some(first)) if mode.full || !has_cause => {
                 failures.push(format!("the first difference: {first}"));

@@ -17,6 +17,7 @@ use serde_json::Value;
 
 use super::{BoxError, World};
 use crate::outcome::{Outcome, refusals};
+use crate::rejections::RejectedMember;
 use crate::scenario::ObjectName;
 
 /// The reasons of the Events that only a scenario with `recovery` records.
@@ -54,6 +55,7 @@ impl World<'_> {
         for member in sets.iter().flat_map(|set| &set.spec.members) {
             objects.extend(self.member(member).await?);
         }
+        let rejected = sets.iter().flat_map(RejectedMember::all_of).collect();
         let statuses = sets.into_iter().filter_map(|set| set.status);
         let sets = statuses.map(|status| {
             let mut status = serde_json::to_value(status)?;
@@ -81,6 +83,8 @@ impl World<'_> {
             .items
             .into_iter()
             .filter(|event| event.reporting_controller.as_deref() == Some("configurator"))
+            // This Event comes with a status write, which a scenario does not wait for.
+            .filter(|event| event.reason.as_deref() != Some("WebhookFailing"))
             .filter(|event| {
                 self.scenario.recovery
                     || !DIAGNOSTIC_REASONS.contains(&event.reason.as_deref().unwrap_or_default())
@@ -122,6 +126,7 @@ impl World<'_> {
                 .collect(),
             events,
             failures,
+            rejected,
             notices: seen.notices.into_iter().map(|(_, notice)| notice).collect(),
             expected_objects: present,
             expected_absences: absent,

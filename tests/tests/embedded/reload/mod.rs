@@ -3,6 +3,7 @@
 mod canary;
 mod files;
 mod machine;
+mod rejections;
 mod restart;
 mod source_code;
 mod storm;
