@@ -43,7 +43,13 @@ const SETTLE_TIME: Duration = Duration::from_millis(500);
 /// # Errors
 /// Fails if a setting is invalid, a store cannot be opened, a port is in use, or a manifest is invalid.
 pub fn run(args: RunArgs) -> anyhow::Result<ExitCode> {
-    let settings = args.settings()?;
+    let mut settings = args.settings()?;
+    if args.watched_manifest.is_some() && settings.log_format == LogFormat::Text {
+        // This target logs only refusals, which the terminal of `dev` already shows.
+        let quiet = "configurator_host::configurator::reconciler::reload=error";
+        let filter = format!("{},{quiet}", settings.log_filter());
+        settings.log.get_or_insert(filter);
+    }
     let telemetry = telemetry::start(&settings)?;
     for warning in &settings.warnings {
         tracing::warn!("{warning}");

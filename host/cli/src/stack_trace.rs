@@ -72,11 +72,14 @@ impl Visit for TakeStack<'_> {
     }
 }
 
-/// An error that a handler has logged with a stack trace.
-#[derive(PartialEq, Eq)]
+/// An error that a handler has logged with a stack trace, or the crash of a webhook handler.
+#[derive(Clone, PartialEq, Eq)]
 pub(crate) struct LoggedError {
     pub(crate) message: String,
     stack: String,
+    phase: String,
+    /// The failure of a webhook that this error has caused.
+    pub(crate) webhook_failure: Option<String>,
 }
 
 impl LoggedError {
@@ -118,30 +121,65 @@ pub(crate) fn capture<T>(run: impl FnOnce() -> T) -> (T, Vec<LoggedError>) {
     let errors = Arc::default();
     let subscriber = tracing_subscriber::registry()
         .with(Errors(Arc::clone(&errors)))
-        .with(Targets::new().with_target("configurator::guest", Level::ERROR));
+        .with(
+            Targets::new()
+                .with_target("configurator::guest", Level::ERROR)
+                .with_target("configurator_host::webhooks::handlers", Level::WARN),
+        );
     let result = tracing::subscriber::with_default(subscriber, run);
     let mut errors = errors.lock().unwrap_or_else(PoisonError::into_inner);
-    (result, std::mem::take(&mut errors))
+    (result, std::mem::take(&mut errors.all))
 }
 
-struct Errors(Arc<Mutex<Vec<LoggedError>>>);
+struct Errors(Arc<Mutex<Captured>>);
+
+#[derive(Default)]
+struct Captured {
+    all: Vec<LoggedError>,
+    /// The error of the latest event.
+    latest: Option<LoggedError>,
+}
 
 impl<S: Subscriber> Layer<S> for Errors {
     fn on_event(&self, event: &Event<'_>, _: Context<'_, S>) {
         let (mut message, mut stack) = (String::new(), String::new());
-        let mut others = |field: &Field, value: &dyn fmt::Debug| {
-            if field.name() == "message" {
-                message = format!("{value:?}");
-            }
+        let (mut phase, mut webhook) = (String::new(), None);
+        let mut others = |field: &Field, value: &dyn fmt::Debug| match field.name() {
+            "message" => message = format!("{value:?}"),
+            "phase" => phase = format!("{value:?}"),
+            "webhook" => webhook = Some(format!("{value:?}")),
+            _ => {}
         };
         event.record(&mut TakeStack {
             stack: &mut stack,
             others: &mut others,
         });
-        let error = LoggedError { message, stack };
         let mut errors = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if !error.stack.is_empty() && errors.len() < MAX_ERRORS && !errors.contains(&error) {
-            errors.push(error);
+        let Captured { all, latest } = &mut *errors;
+        let error = if let Some(webhook) = webhook {
+            // The host logs the failure of a webhook right after the lines of its call. A crash may have no frames.
+            let cause = latest.take().filter(|error| {
+                let is_crash = message.ends_with(&format!("\" failed: {}", error.message));
+                error.phase == webhook && (is_crash || !error.stack.is_empty())
+            });
+            cause.map(|error| LoggedError {
+                webhook_failure: Some(message),
+                ..error
+            })
+        } else {
+            *latest = Some(LoggedError {
+                message,
+                stack,
+                phase,
+                webhook_failure: None,
+            });
+            latest.clone().filter(|error| !error.stack.is_empty())
+        };
+        if let Some(error) = error
+            && all.len() < MAX_ERRORS
+            && !all.contains(&error)
+        {
+            all.push(error);
         }
     }
 }

@@ -26,6 +26,14 @@ pub struct Examination {
     pub(crate) gaps: BTreeSet<Gap>,
 }
 
+impl Examination {
+    /// Returns whether the outcome is that of a Configurator that does not run.
+    #[must_use]
+    pub fn is_refused(&self) -> bool {
+        matches!(&self.outcome, Ok(outcome) if !outcome.refusals.is_empty())
+    }
+}
+
 /// A call in which the handler failed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct FailedCall {

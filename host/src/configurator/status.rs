@@ -22,6 +22,7 @@ use crate::tenancy::permissions::PermissionVerdict;
 
 const HOT_LOOP: &str = "HotLoop";
 pub(super) const PINNED: &str = "Pinned";
+pub(super) const WEBHOOK_FAILING: &str = "WebhookFailing";
 
 /// The maximum size of a list of objects in a status, in bytes. Servers reject objects above about 1.5 MiB.
 const MAX_LIST_SIZE: usize = 64 << 10;
@@ -81,10 +82,14 @@ pub struct ObservedState {
     pub unregistered: Option<(&'static str, String)>,
     /// The reason and the message, while a refusal leaves all declared webhooks without handlers.
     pub unserved: Option<(&'static str, String)>,
+    /// The message, while webhook handlers have failed lately on this host.
+    pub failing_webhooks: Option<String>,
     /// The reason and the message, while a replacement of the converted CRD would lose fields or go unnoticed.
     pub unguarded_conversion: Option<(&'static str, String)>,
     /// True if the Configurator is being deleted.
     pub is_deleting: bool,
+    /// The value of `spec.deletion.sets`, while sets hold up the deletion.
+    pub remaining_sets: Option<crate::resource::SetsDeletionSpec>,
     /// The reason why finalizers remain that the host should remove.
     pub unreleased: Option<String>,
     /// The command that removes the Configurator's finalizers, if it places any.
@@ -436,6 +441,9 @@ fn degraded(state: &ObservedState, others: &[HostStatus]) -> (bool, &'static str
     }
     if let (Some(message), Some(_)) = (&state.pinned, &state.running) {
         return (true, PINNED, message.clone());
+    }
+    if let Some(message) = &state.failing_webhooks {
+        return (true, WEBHOOK_FAILING, message.clone());
     }
     if let Some((host, degraded)) = others
         .iter()

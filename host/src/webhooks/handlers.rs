@@ -19,6 +19,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tokio::sync::Semaphore;
 
+use super::failures::{Attempt, Failures};
 use super::mutation;
 use crate::call_mode::CallMode;
 use crate::clock::SharedClock;
@@ -149,6 +150,7 @@ pub(crate) struct WebhookHandlers {
     pub(crate) background: Background,
     /// The unused part of [`REVIEW_BYTES`].
     pub(crate) review_bytes: Arc<Semaphore>,
+    pub(crate) failures: Arc<Failures>,
 }
 
 impl WebhookHandlers {
@@ -184,22 +186,22 @@ impl WebhookHandlers {
             },
             request,
         )?;
-        let mut verdict = self
-            .call(mode, hook, input, object.size(), secrets)
-            .await
-            .into_inner()?;
-        // An API server drops a warning with a control character.
-        for warning in &mut verdict.warnings {
-            *warning = warning.replace(char::is_control, " ");
-        }
-        if let Some(changed) = verdict.object.take() {
-            verdict.object = Some(mutation::defaulted(
-                &object.to_value(),
-                verdict.base.as_ref(),
-                changed,
-            )?);
-        }
-        Ok(verdict)
+        let attempt = Attempt::start(self, hook);
+        let response = self.call(mode, hook, input, object.size(), secrets).await;
+        attempt.finish(response.into_inner().and_then(|mut verdict| {
+            // An API server drops a warning with a control character.
+            for warning in &mut verdict.warnings {
+                *warning = warning.replace(char::is_control, " ");
+            }
+            if let Some(changed) = verdict.object.take() {
+                verdict.object = Some(mutation::defaulted(
+                    &object.to_value(),
+                    verdict.base.as_ref(),
+                    changed,
+                )?);
+            }
+            Ok(verdict)
+        }))
     }
 
     /// Converts an object to an `apiVersion`.
@@ -223,17 +225,19 @@ impl WebhookHandlers {
             watched,
             &json!({"desiredAPIVersion": api_version}),
         )?;
-        let verdict = self
+        let attempt = Attempt::start(self, Hook::Convert);
+        let response = self
             .call(mode, Hook::Convert, input, object.size(), Vec::new())
-            .await
-            .into_inner()?;
-        match (verdict.denied, verdict.object) {
-            (Some(message), _) => Err(message),
-            (None, Some(Value::Object(converted))) => {
-                Ok(mutation::converted(&original, converted, api_version))
+            .await;
+        attempt.finish(response.into_inner().and_then(|verdict| {
+            match (verdict.denied, verdict.object) {
+                (Some(message), _) => Err(message),
+                (None, Some(Value::Object(converted))) => {
+                    Ok(mutation::converted(&original, converted, api_version))
+                }
+                (None, _) => Err("the conversion handler returned no object".to_owned()),
             }
-            (None, _) => Err("the conversion handler returned no object".to_owned()),
-        }
+        }))
     }
 
     fn input(
@@ -356,6 +360,7 @@ impl WebhookHandlers {
             });
         let redacted = redacting.await;
         if let Err(redacted) = &*redacted {
+            // `simulate` recognizes a failed review by the field `webhook`.
             tracing::warn!(configurator = %key, webhook = hook.name(), "{redacted}");
         }
         redacted

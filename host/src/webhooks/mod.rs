@@ -9,6 +9,7 @@ mod connections;
 mod conversions;
 #[cfg(feature = "test-support")]
 mod embedded;
+pub(crate) mod failures;
 pub(crate) mod handlers;
 mod list_items;
 mod matching;

@@ -120,6 +120,12 @@ fn dev_serves_several_configurators_without_a_project() -> Result<()> {
     project.edit("configurator.yaml", "hello, ", "welcome, ")?;
     assert_has(&until_printed(&dev, FAILED, 1)?, "welcome, ");
     until_printed(&dev, "configurator.yaml applied", 1)?;
+    project.edit("configurator.yaml", "export default", "export (")?;
+    until_printed(&dev, "greeter ModuleInvalid", 1)?;
+    project.edit("configurator.yaml", r#""second""#, r#""third""#)?;
+    let printed = dev.until_stderr("kubectl delete clusterconfigurator second`")?;
+    assert_eq!(printed.matches("keeps running").count(), 1, "{printed}");
+    assert!(!printed.contains("ModuleInvalid"), "{printed}");
     Ok(())
 }
 

@@ -1,9 +1,9 @@
 //! How `configurator simulate` explains a failure, and files with several Configurators.
 
 use anyhow::Result;
-use configurator_tests::guests;
+use configurator_tests::{guests, webhooks};
 use expect_test::expect;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::kubectl::Cluster;
 use crate::sandbox::{Sandbox, mask_durations};
@@ -57,6 +57,67 @@ fn paste(sandbox: &Sandbox, printed: &str) -> Result<()> {
         simulate(sandbox, "--update")?,
         "✓ test accepted TIME\n1 passed, 0 failed\n"
     );
+    Ok(())
+}
+
+#[test]
+fn a_crash_of_a_webhook_stops_an_update_unless_a_step_expects_it() -> Result<()> {
+    let mut operator = webhooks::manifest("configurator.yaml")?;
+    let steps = |step: &str| {
+        format!(
+            "manifests: [{}]\nsteps: [{step}]",
+            webhooks::file("crd.yaml").display()
+        )
+    };
+    let apply = |mode: &str| {
+        format!(
+            "apply: {}",
+            webhooks::widget("v2", "shop", "a", json!({"mode": mode}))
+        )
+    };
+    let denied = format!("denied: {{message: unreachable, {}}}", apply("trap"));
+    for (policy, step, is_stopped) in [
+        ("Ignore", apply("trap"), true),
+        ("Ignore", apply("leak"), false),
+        ("Fail", denied, false),
+    ] {
+        operator["spec"]["webhooks"]["validate"]["failurePolicy"] = policy.into();
+        let sandbox = sandbox(&operator.to_string(), &steps(&step))?;
+        let printed = simulate(&sandbox, "--update")?;
+        assert_eq!(
+            sandbox.path("test.golden.yaml").exists(),
+            !is_stopped,
+            "{printed}"
+        );
+        if is_stopped {
+            for (flags, result) in [
+                ("--update --accept-exceptions", "1 passed"),
+                ("", "1 passed"),
+                ("--update", "1 failed"),
+            ] {
+                let printed = simulate(&sandbox, flags)?;
+                assert!(
+                    printed.contains(result) && printed.contains("in a webhook, "),
+                    "{printed}"
+                );
+            }
+        }
+    }
+    Ok(())
+}
+
+#[test]
+fn a_refusal_shows_no_diff_and_keeps_the_golden_file() -> Result<()> {
+    let sandbox = sandbox(&format!("{HEAD}  chain: {{phases: [{{name: typo}}]}}"), "")?;
+    sandbox.write("test.golden.yaml", "effects: [kept]")?;
+    for flags in ["", "--update"] {
+        let printed = simulate(&sandbox, flags)?;
+        assert!(
+            printed.contains("HandlerMissing") && !printed.contains("differ"),
+            "{printed}"
+        );
+    }
+    assert_eq!(sandbox.read("test.golden.yaml")?, "effects: [kept]");
     Ok(())
 }
 

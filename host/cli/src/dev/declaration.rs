@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use configurator_host::objects;
 use serde_json::Value;
 
 use crate::manifests::{self, Manifest};
@@ -58,6 +59,15 @@ impl Declaration {
             .any(|named| here.join(named) == here.join(file))
     }
 
+    /// Returns a warning for each Configurator of an `earlier` version that this one lacks.
+    pub(super) fn left_behind(&self, earlier: &[Manifest]) -> Vec<String> {
+        let current = Vec::from_iter(self.0.iter().map(kubectl_name));
+        let configurators = earlier.iter().filter(|manifest| manifest.is_configurator());
+        configurators.filter(|old| !current.contains(&kubectl_name(old))).map(|old| {
+format!("the {} {} is no longer in {}, but keeps running, because `dev` deletes nothing; to stop it, run `kubectl delete {}` against the same API, or restart an embedded API without its data", old.kind(), old.name(), old.file.display(), kubectl_name(old))
+}).collect()
+    }
+
     fn texts(&self, pointer: &str) -> impl Iterator<Item = &str> {
         self.modules()
             .filter_map(move |module| module.pointer(pointer)?.as_str())
@@ -70,5 +80,17 @@ impl Declaration {
             let named = named.into_iter().flat_map(|named| named.values());
             named.chain(object.pointer("/spec/module"))
         })
+    }
+}
+
+/// Returns the arguments by which kubectl finds an object.
+fn kubectl_name(manifest: &Manifest) -> String {
+    let name = format!("{} {}", manifest.kind().to_lowercase(), manifest.name());
+    match (
+        manifest.kind(),
+        objects::text(&manifest.object, "/metadata/namespace"),
+    ) {
+        ("ClusterConfigurator", _) | (_, "") => name,
+        (_, namespace) => format!("{name} -n {namespace}"),
     }
 }

@@ -18,6 +18,7 @@ use super::changes::{Change, Changes};
 use super::declaration::{Declaration, DeclarationFiles};
 use super::follow_up::{FollowUp, Task};
 use crate::build::{announce, print_built, run_with_progress};
+use crate::input;
 use crate::load_spinner::suspend;
 use crate::manifests::Manifest;
 use crate::project::{Form, Project};
@@ -105,8 +106,13 @@ impl Session {
         match self.refresh(&declaration) {
             Ok(()) => {
                 self.has_module = true;
+                let warnings = declaration.left_behind(&self.options.manifests.borrow());
                 self.apply(declaration);
                 self.run_scenarios();
+                // These come last, so that no diff buries them.
+                for warning in warnings {
+                    suspend(|| input::warn(warning));
+                }
             }
             Err(error) if is_in_sources(&error) => {
                 let consequence = match self.has_module {

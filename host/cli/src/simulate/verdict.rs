@@ -2,7 +2,7 @@
 
 use configurator_simulator::Simulator;
 use configurator_simulator::diagnosis::{self, FailedCall, GoldenFile, MissingRules, Rejections};
-use configurator_simulator::scenario::Scenario;
+use configurator_simulator::scenario::{Scenario, Step};
 
 use crate::stack_trace::{self, LoggedError};
 
@@ -31,7 +31,7 @@ pub(super) struct Mode {
 pub(super) struct Verdict {
     /// The problems, with the cause first. Empty if the scenario has passed.
     pub(super) failures: Vec<String>,
-    /// The errors and refusals that a passing scenario has just added to its golden file.
+    /// What a passing scenario should still show: new errors and refusals, exceptions of webhooks, and rejected members.
     pub(super) warnings: Vec<String>,
     pub(super) missing: MissingRules,
     /// True if the golden file was written.
@@ -61,6 +61,8 @@ impl Verdict {
         let difference = outcome
             .ok()
             .and_then(|outcome| golden.first_difference(outcome));
+        // No golden file shows these, so they also stop an update that changes nothing.
+        let in_webhook = webhook_exception(&logged, scenario, mode);
         let mut verdict = Self::default();
         verdict.warnings.extend(
             mode.unmet(&rejections.warnings)
@@ -70,7 +72,9 @@ impl Verdict {
             && unmet.is_empty()
             && golden.exists()
             && difference.is_none()
+            && (in_webhook.is_none() || !mode.update)
         {
+            verdict.warnings.extend(in_webhook);
             verdict.is_changed = mode.update && outcome.accept(scenario)?;
             return Ok(verdict);
         }
@@ -81,7 +85,8 @@ impl Verdict {
             diagnosis::missing_rules(simulator, scenario, &golden, &played)
         });
         let mut causes = Vec::from_iter(error.iter().map(|error| error.describe(mode)));
-        if played.failed_calls.is_empty() && !unmet.is_empty() {
+        causes.extend(in_webhook.clone());
+        if played.failed_calls.is_empty() && in_webhook.is_none() && !unmet.is_empty() {
             // The handlers of webhooks run outside of runs.
             causes.extend(logged.first().map(|logged| {
                 format!(
@@ -94,10 +99,12 @@ impl Verdict {
         if !missing.is_empty() {
             causes.push(missing.to_string());
         }
-        let has_exception = error
-            .as_ref()
-            .is_some_and(|error| error.is_exception && !error.is_expected);
+        let has_exception = in_webhook.is_some()
+            || error
+                .as_ref()
+                .is_some_and(|error| error.is_exception && !error.is_expected);
         let is_blocked = has_rejection
+            || played.is_refused()
             || (has_exception && !mode.accept_exceptions)
             || (!missing.is_empty() && !unmet.is_empty());
         if let Ok(outcome) = outcome
@@ -111,8 +118,11 @@ impl Verdict {
             }
         }
 
-        let has_cause =
-            has_rejection || !missing.is_empty() || error.is_some_and(|error| error.is_exception);
+        let has_cause = has_rejection
+            || played.is_refused()
+            || has_exception
+            || !missing.is_empty()
+            || error.is_some_and(|error| error.is_exception);
         verdict.can_update = !has_cause && unmet.is_empty();
         let mut failures = causes;
         if missing.is_empty() || mode.full {
@@ -125,6 +135,7 @@ impl Verdict {
         }
         match (outcome, difference) {
             (Err(_), _) => {}
+            _ if played.is_refused() && missing.is_empty() && !mode.full => {}
             _ if mode.update && has_exception && !mode.accept_exceptions => {
                 failures.push("the golden file was not written; fix the handler, or pass --accept-exceptions if the scenario tests this".into());
             }
@@ -144,6 +155,21 @@ _ => failures.push(format!("{} does not exist yet", scenario.golden_file().displ
             ..verdict
         })
     }
+}
+
+/// Describes the first exception or crash of a webhook handler that no `denied` step expects.
+fn webhook_exception(logged: &[LoggedError], scenario: &Scenario, mode: Mode) -> Option<String> {
+    logged.iter().find_map(|error| {
+        let failure = error.webhook_failure.as_ref()?;
+        let expects =
+            |step: &Step| matches!(step, Step::Denied { message, .. } if failure.contains(message));
+        let text = format!(
+            "in a webhook, {}{}",
+            stack_trace::summary(failure),
+            error.trace(mode.full)
+        );
+        (!scenario.steps.iter().any(expects)).then(|| mode.bounded(&text, usize::MAX))
+    })
 }
 
 /// A failure of a handler that the golden file does not have.

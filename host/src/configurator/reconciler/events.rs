@@ -15,6 +15,7 @@ use crate::configurator::status_reporter::StatusEvent;
 use crate::informers::RBAC_DELAY;
 use crate::modules::SourceError;
 use crate::shards::{ClaimFault, changed};
+use crate::tasks::if_some;
 use crate::tenancy::permissions::ReviewOutcome;
 use crate::worker::{WorkerHandle, WorkerReport};
 
@@ -98,6 +99,10 @@ impl Reconciler {
         let report = pin!(next_report(self.worker.as_mut()));
         let shards = pin!(changed(changes.as_mut()));
         let status = pin!(self.status_reporter.next());
+        let failures = self.webhooks.as_ref().map(|handlers| &handlers.failures);
+        let failures = pin!(if_some(
+            failures.map(|failures| Box::pin(failures.changed()))
+        ));
         let event = tokio::select! {
             biased;
             () = drained => return Err(StopReason::Drained),
@@ -124,16 +129,18 @@ impl Reconciler {
             version = self.source.next() => ReconcilerEvent::Version(version),
             result = self.loads.next() => ReconcilerEvent::Loaded(Box::new(result)),
             () = due => return Ok(None),
+            () = failures => ReconcilerEvent::Diagnosis,
         };
         Ok(Some(event))
     }
 
     /// Returns each timer's deadline and event. The order decides between equal deadlines.
-    fn deadlines(&self) -> [(Option<Timestamp>, ReconcilerEvent); 7] {
+    fn deadlines(&self) -> [(Option<Timestamp>, ReconcilerEvent); 8] {
         [
             (self.grants.next_deadline(), ReconcilerEvent::GrantsDue),
             (self.claim.next_deadline(), ReconcilerEvent::ClaimDue),
             (self.status_reporter.due(), ReconcilerEvent::StatusDue),
+            (self.inputs.webhook_failure_end, ReconcilerEvent::StatusDue),
             (self.source.next_deadline(), ReconcilerEvent::SourceDue),
             (
                 self.canary.next_deadline(),
@@ -181,12 +188,18 @@ impl Reconciler {
                     self.publish_status_unless_loading().await;
                 }
             }
+            // The change may end the refusal that blocks a deletion.
+            ReconcilerEvent::Policies
+            | ReconcilerEvent::Parameters
+            | ReconcilerEvent::SourceCode
+                if self.desired.borrow().metadata.deletion_timestamp.is_some() =>
+            {
+                self.loads.advance_recheck(self.host.clock.now());
+            }
             ReconcilerEvent::Policies => {
                 let resource = self.desired.borrow().clone();
                 let policy = self.host.tenancy.policies.of(&resource.key().namespace);
-                if policy != *self.admission.policy()
-                    && resource.metadata.deletion_timestamp.is_none()
-                {
+                if policy != *self.admission.policy() {
                     self.loads.reset_backoff();
                     self.load(&resource);
                     // New runs use the new policy, so failed objects may now succeed.
@@ -197,10 +210,8 @@ impl Reconciler {
             }
             ReconcilerEvent::Parameters | ReconcilerEvent::SourceCode => {
                 let resource = self.desired.borrow().clone();
-                if resource.metadata.deletion_timestamp.is_none() {
-                    self.loads.reset_backoff();
-                    self.load(&resource);
-                }
+                self.loads.reset_backoff();
+                self.load(&resource);
             }
             ReconcilerEvent::Registration | ReconcilerEvent::Diagnosis => {
                 self.status_reporter.schedule_write()

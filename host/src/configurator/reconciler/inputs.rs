@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use configurator_core::time::Timestamp;
 use futures::future::BoxFuture;
 use kube::ResourceExt as _;
 use tokio::sync::watch;
@@ -27,6 +28,8 @@ pub(super) struct Inputs {
     pub(super) edited: Option<BoxFuture<'static, ()>>,
     /// `None` unless the Configurator serves webhooks to a cluster.
     pub(super) registration: Option<watch::Receiver<Registration>>,
+    /// The time at which the failure of a webhook handler leaves the status.
+    pub(super) webhook_failure_end: Option<Timestamp>,
     pub(super) diagnosis: Diagnosis,
     last_retry_request: Option<String>,
     /// The digest of the last requested rollback.
@@ -41,6 +44,7 @@ impl Inputs {
             parameters: None,
             edited: None,
             registration: None,
+            webhook_failure_end: None,
             diagnosis: Diagnosis::new(host),
             last_retry_request: None,
             requested_rollback: None,

@@ -13,16 +13,16 @@ use super::Reconciler;
 use super::account::check_permissions;
 use super::check::check;
 use super::load::{LoadedConfigurator, load};
-use crate::configurator::status::Refusal;
+use crate::configurator::status::{Refusal, WEBHOOK_FAILING};
 use crate::host_context::HostContext;
 use crate::permissions::{Permissions, WatchedResource};
 use crate::redaction::Redactor;
 use crate::resource;
 use crate::tenancy::policies::NamespacePolicy;
-use crate::webhooks::Webhooks;
 use crate::webhooks::handlers::{Hook, REVIEW_BYTES, WebhookHandlers};
 use crate::webhooks::registration::Registration;
 use crate::webhooks::registry::Entry;
+use crate::webhooks::{Webhooks, failures};
 
 /// Checks that the host may serve the webhooks, and registers a conversion.
 pub(super) async fn prepare(
@@ -168,6 +168,10 @@ impl Reconciler {
                 .as_ref()
                 .filter(|stable| check_webhook_handlers(declared, stable).is_ok());
             let module = stable.unwrap_or(&loaded.module).clone();
+            let unchanged = self.webhooks.as_ref().filter(|earlier| {
+                earlier.module.digest() == module.digest()
+                    && earlier.declared.metadata.generation == declared.metadata.generation
+            });
             let mut redactor = Redactor::default();
             redactor.learn(&loaded.configurator.secrets);
             Arc::new(WebhookHandlers {
@@ -183,6 +187,9 @@ impl Reconciler {
                 redactor: Arc::new(redactor),
                 background: self.host.handlers.background.clone(),
                 review_bytes: Arc::new(Semaphore::new(REVIEW_BYTES)),
+                failures: unchanged
+                    .map(|earlier| earlier.failures.clone())
+                    .unwrap_or_default(),
             })
         });
         for hook in Hook::ALL {
@@ -201,6 +208,7 @@ impl Reconciler {
 
     /// Copies the state of the webhooks into the status and the metrics.
     pub(super) fn observe_webhooks(&mut self) {
+        self.observe_webhook_failures();
         self.observed.unserved = None;
         let (Some(registration), Some(handlers)) = (&self.inputs.registration, &self.webhooks)
         else {
@@ -216,6 +224,27 @@ impl Reconciler {
             .map(|(reason, error)| (reason, error.is_some()));
         self.series
             .webhook_health(registration.certificate_expiry, &reasons);
+    }
+
+    /// Reports the handlers that have failed lately on this host.
+    fn observe_webhook_failures(&mut self) {
+        let before = self.observed.failing_webhooks.take();
+        self.inputs.webhook_failure_end = None;
+        let Some(handlers) = &self.webhooks else {
+            return;
+        };
+        let shown = handlers.failures.shown(self.host.clock.now());
+        if shown.is_empty() {
+            return;
+        }
+        let describe = |hook: &Hook| failures::describe(*hook, &handlers.declared);
+        let message = Vec::from_iter(shown.keys().map(describe)).join("; ");
+        let message = format!("{message}; see the host's log");
+        if before.as_ref() != Some(&message) {
+            self.publish_warning(&handlers.declared, WEBHOOK_FAILING, message.clone());
+        }
+        self.observed.failing_webhooks = Some(message);
+        self.inputs.webhook_failure_end = shown.into_values().min();
     }
 
     /// Reports what happens to writes if a refusal has left the declared webhooks without handlers.
@@ -255,7 +284,8 @@ impl Reconciler {
         let Ok(checked) = check(&self.host, &self.shared_flows(), declared).await else {
             return;
         };
-        let loaded = load(&self.host, checked, declared, None).await;
+        let last_digest = self.observed.stable.as_deref();
+        let loaded = load(&self.host, checked, declared, None, last_digest).await;
         if let Ok(loaded) = loaded {
             self.serve_webhooks(declared, &loaded);
         }
@@ -272,8 +302,12 @@ impl Reconciler {
             self.webhooks = Some(Arc::new(WebhookHandlers {
                 module,
                 needs_random_key,
+                failures: Arc::default(),
                 ..WebhookHandlers::clone(&handlers)
             }));
+            if self.observed.failing_webhooks.is_some() {
+                self.status_reporter.schedule_write();
+            }
         }
         self.publish_webhooks(!self.loads.is_idle());
     }

@@ -4,13 +4,24 @@ use configurator_core::fault::FaultKind;
 
 use super::conditions::{DEGRADED, READY};
 use super::{MAX_LIST_SIZE, ObservedState, newest};
-use crate::resource::{FailureStatus, HostStatus, MissingPermission};
+use crate::resource::{FailureStatus, HostStatus, MissingPermission, SetsDeletionSpec};
 use crate::tenancy::permissions::PermissionVerdict;
 
 /// Returns the reason and the message for a Configurator that is not ready, although its newest generation may run.
 pub(super) fn to_readiness(state: &ObservedState) -> Option<(&'static str, String)> {
     if let (true, Some(cause)) = (state.is_deleting, &state.unreleased) {
-        return Some(("DeletionBlocked", cause.clone()));
+        // With `Block`, an earlier generation can do the work.
+        let needs_load = state
+            .remaining_sets
+            .is_some_and(|policy| policy != SetsDeletionSpec::Block || state.running.is_none());
+        let message = match state.blocking_refusal().filter(|_| needs_load) {
+            Some(refusal) => format!(
+                "{cause}. The host removes no set until you resolve {}: {}",
+                refusal.reason, refusal.message
+            ),
+            None => cause.clone(),
+        };
+        return Some(("DeletionBlocked", message));
     }
     if state.running.is_none() || state.blocking_refusal().is_some() || state.is_suspended {
         return None;
@@ -51,6 +62,7 @@ pub(super) fn to_listing(host: &HostStatus) -> Option<(&str, String)> {
                 | "FinalizersRemain"
                 | super::HOT_LOOP
                 | super::PINNED
+                | super::WEBHOOK_FAILING
         );
     (!is_unrelated).then(|| {
         (

@@ -316,6 +316,32 @@ fn no_trouble_hides_another_on_any_host() {
 }
 
 #[test]
+fn a_failing_webhook_shows_from_a_host_without_shards() {
+    let mut state = ObservedState {
+        running: Some((0, String::new())),
+        ..ObservedState::default()
+    };
+    state.report.is_listed = true;
+    let failing = ObservedState {
+        failing_webhooks: Some("why".into()),
+        ..state.clone()
+    };
+    let others = [host_status(&failing, "b", 0, 2)];
+    let conditions = status_of(&state, &others, &[], Timestamp::default()).conditions;
+    assert_eq!(kstatus(&conditions), "Current");
+    let shown = conditions
+        .iter()
+        .filter(|found| found.message.ends_with("why"));
+    assert_eq!(
+        Vec::from_iter(shown.map(|found| (&*found.type_, &*found.reason))),
+        [
+            ("Degraded", "HostDegraded"),
+            ("WebhooksReady", "WebhookFailing")
+        ]
+    );
+}
+
+#[test]
 fn the_refusal_of_another_host_is_not_a_listing() {
     let state = ObservedState {
         running: Some((0, String::new())),

@@ -4,7 +4,7 @@
 use configurator_core::fault::FaultKind;
 use configurator_core::request::SinkName;
 
-use super::{ObservedState, objects_trouble};
+use super::{ObservedState, WEBHOOK_FAILING, objects_trouble};
 use crate::resource::{HostCondition, HostStatus};
 
 const WATCHING: &str = "Watching";
@@ -107,7 +107,8 @@ pub(super) fn of_host(state: &ObservedState) -> Vec<HostCondition> {
                 .unregistered
                 .clone()
                 .filter(|(reason, _)| *reason != "Registering")
-                .or_else(|| state.unserved.clone()),
+                .or_else(|| state.unserved.clone())
+                .or_else(|| Some((WEBHOOK_FAILING, state.failing_webhooks.clone()?))),
         ),
         (CONVERSION_GUARDED, state.unguarded_conversion.clone()),
         (STATE_KEY_INTACT, state.key_risk.clone()),

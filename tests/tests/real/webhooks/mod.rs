@@ -12,7 +12,7 @@ use configurator_tests::webhooks::{manifest, widget};
 use configurator_tests::world::{WAIT_TIMEOUT, World, apply};
 use configurator_tests::{guests, polling};
 use kube::Client;
-use kube::api::{Api, DeleteParams, DynamicObject, Patch, PatchParams, PostParams};
+use kube::api::{Api, DeleteParams, DynamicObject, ListParams, Patch, PatchParams, PostParams};
 use serde_json::{Value, json};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -287,7 +287,7 @@ async fn check_tenant(client: &Client) -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_failure_hides_secret_parameters() -> Result<()> {
+async fn a_failure_hides_secret_parameters_and_shows_in_the_status() -> Result<()> {
     let world = World::start().await?;
     world.apply(&manifest("crd.yaml")?).await?;
     world.apply_yaml("{apiVersion: v1, kind: Secret, metadata: {name: s, namespace: default}, stringData: {token: hunter22hunter22}}").await?;
@@ -298,6 +298,28 @@ async fn a_failure_hides_secret_parameters() -> Result<()> {
     until_attempt(&world.client, "default", json!({"mode": "leak"}), "token").await?;
     let message = attempt(&world.client, "default", json!({"mode": "leak"})).await?;
     ensure!(!message.contains("hunter22"), "{message}");
+    for condition in [
+        r#""True","type":"Degraded""#,
+        r#""False","type":"WebhooksReady""#,
+    ] {
+        let part = format!(r#""reason":"WebhookFailing","status":{condition}"#);
+        until_status(&world.client, &configurator, &part).await?;
+    }
+    let events = objects::api(&world.client, "events.k8s.io/v1", "Event", "default").await?;
+    until_contains(
+        r#"writes are refused whenever it does; see the host's log""#,
+        async || {
+            Ok(serde_json::to_string(
+                &events.list(&ListParams::default()).await?,
+            )?)
+        },
+    )
+    .await?;
+    configurator["spec"]["webhooks"]["validate"]["failurePolicy"] = json!("Ignore");
+    world.apply(&configurator).await?;
+    until_status(&world.client, &configurator, r#""False","type":"Degraded""#).await?;
+    attempt(&world.client, "default", json!({"mode": "trap"})).await?;
+    until_status(&world.client, &configurator, "writes pass unchecked").await?;
     world.stop().await
 }
 

@@ -145,6 +145,7 @@ async fn the_api_server_calls_the_handlers() -> Result<()> {
         "context deadline exceeded",
     )
     .await?;
+    until_status(client, &configurator, "WebhookFailing").await?;
     host.signal("TERM")?;
     ensure!(host.wait_for_exit()?.success(), "{}", host.stderr());
     check_finalizers(client, "connection refused").await?;
