@@ -298,7 +298,10 @@ impl Reconciler {
         if is_running && self.observed.refusal.is_none() {
             // Any load in progress belongs to this generation, because a change at the source triggered it.
             self.observed.generation = generation;
-        } else {
+        } else if resource.metadata.deletion_timestamp.is_none()
+            || !self.loads.is_loading(generation)
+        {
+            // A blocked deletion polls its sets, which must not restart a slow load.
             self.load(resource);
         }
     }

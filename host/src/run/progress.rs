@@ -72,6 +72,15 @@ impl Progress {
         }
     }
 
+    /// Keeps an object from being ready while its set is not.
+    pub(crate) fn with_set(self, context: &RunContext, uid: &str) -> Self {
+        let (Self::Ready, Some(sets)) = (&self, &context.sets) else {
+            return self;
+        };
+        let awaited = sets.peek(uid, |set| set.is_unready().then(|| set.waiting_for()));
+        awaited.flatten().map_or(self, Self::Waiting)
+    }
+
     /// Returns the progress of a machine that has nothing to do right now.
     pub(crate) fn of_machine(machine: &Machine, state: &State) -> Self {
         let is_active = machine

@@ -103,6 +103,7 @@ impl SetRun<'_> {
             Some(live) => live,
             None => self.load(&owner).await?,
         };
+        set.start_termination();
         set.retry_unserved_kinds();
         if self.sets.is_orphaning(&member.uid) && set.stored.exists() {
             // Save the decision first, because the next host could not make it.

@@ -69,11 +69,14 @@ impl Drop for LoadGuard<'_> {
 }
 
 /// Fetches the module of a checked Configurator. Checks that the Configurator is compatible with the module and the cluster.
+///
+/// `stable_digest` names the module to load beside a canary, and `last_digest` the one that ran last.
 pub(super) async fn load(
     host: &HostContext,
     checked: CheckedConfigurator,
     resource: &resource::Configurator,
     stable_digest: Option<String>,
+    last_digest: Option<&str>,
 ) -> Result<LoadedConfigurator, Refusal> {
     let CheckedConfigurator {
         mut configurator,
@@ -112,7 +115,10 @@ pub(super) async fn load(
         main: module,
         additional,
         fallback_reason,
-    } = loader.load_all(&resource.spec, None).await?;
+    } = match last_digest.filter(|_| configurator.teardown().is_some()) {
+        Some(last) => Box::pin(loader.load_for_teardown(resource, last)).await?,
+        None => loader.load_all(&resource.spec, None).await?,
+    };
     configurator.modules = additional;
     let stable_digest = stable_digest.filter(|digest| *digest != module.digest().to_string());
     let stable = match (canary::policy(resource), stable_digest) {

@@ -14,12 +14,14 @@ use configurator_guest::module::Module;
 use configurator_guest::owner::owner_of;
 
 use super::handlers::check_handlers;
+use super::webhooks::check_webhook_handlers;
 use crate::call_mode::CallMode;
 use crate::configurator::status::Refusal;
 use crate::host_context::HostContext;
 use crate::modules::{FetchedModule, PolicyError, PolicyOwner, SourceError};
 use crate::recording::Recorder;
-use crate::resource::{ConfiguratorSpec, DeclaredModule, SourceSpec};
+use crate::resource::{self, ConfiguratorSpec, DeclaredModule, SourceSpec};
+use crate::rollout::pinned_modules::PinnedModules;
 use crate::source_code::SourceTexts;
 use crate::source_code::history::SourceHistory;
 use crate::tenancy::policies::NamespacePolicy;
@@ -88,6 +90,31 @@ impl ModuleLoader<'_> {
             additional,
             fallback_reason,
         })
+    }
+
+    /// Loads all modules, or else the stored copy of the main module that ran `last`. During the teardown of sets, only webhooks call
+    /// handlers. The policies apply to the copy too.
+    pub(super) async fn load_for_teardown(
+        &self,
+        declared: &resource::Configurator,
+        last: &str,
+    ) -> Result<LoadedModules, Refusal> {
+        let loaded = self.load_all(&declared.spec, None).await;
+        let loaded = loaded
+            .and_then(|loaded| check_webhook_handlers(declared, &loaded.main).map(|()| loaded));
+        let refusal = match loaded {
+            Err(refusal) if !refusal.is_denial => refusal,
+            loaded => return loaded,
+        };
+        let copies = PinnedModules::new(self.host, declared, self.recorder.cloned());
+        match copies.load(last).await {
+            Ok(main) => Ok(LoadedModules {
+                main,
+                additional: BTreeMap::new(),
+                fallback_reason: Some(refusal.message),
+            }),
+            Err(_) => Err(refusal),
+        }
     }
 
     async fn fetch(&self, declared: DeclaredModule<'_>) -> Result<FetchedModule, Refusal> {

@@ -175,6 +175,7 @@ impl Reconciler {
             }
         };
         self.observed.unreleased = None;
+        self.observed.remaining_sets = found.as_ref().map(|_| resource.spec.deletion.sets);
         let (host, namespace) = (self.host.clone(), resource.key().namespace);
         if let Some(found) = &found {
             self.report_remaining_sets(resource, found);

@@ -39,6 +39,8 @@ pub(super) struct LoadResult {
 #[derive(Default)]
 pub(super) struct Loads {
     current: Option<BoxFuture<'static, LoadResult>>,
+    /// The generation of the latest load.
+    generation: Option<i64>,
     /// The number of consecutive refusals.
     failures: u32,
     /// The time at which the reconciler looks at the Configurator again.
@@ -48,6 +50,10 @@ pub(super) struct Loads {
 impl Loads {
     pub(super) fn is_idle(&self) -> bool {
         self.current.is_none()
+    }
+
+    pub(super) fn is_loading(&self, generation: i64) -> bool {
+        !self.is_idle() && self.generation == Some(generation)
     }
 
     pub(super) async fn next(&mut self) -> LoadResult {
@@ -83,15 +89,13 @@ impl Reconciler {
     /// Starts to fetch and check the module while the worker keeps running. Replaces any load in progress.
     pub(super) fn load(&mut self, resource: &Arc<resource::Configurator>) {
         self.source.cancel();
+        self.loads.generation = resource.metadata.generation;
         self.admission.refresh(&self.host, resource);
         let (host, flows) = (self.host.clone(), self.shared_flows());
         let resource = resource.clone();
+        let last_digest = self.observed.stable.clone();
         // A running worker already has the stable module, so the host need not fetch it.
-        let stable_digest = self
-            .observed
-            .stable
-            .clone()
-            .filter(|_| self.worker.is_none());
+        let stable_digest = last_digest.clone().filter(|_| self.worker.is_none());
         let in_use = Vec::from_iter(
             self.observed
                 .stable
@@ -117,9 +121,15 @@ impl Reconciler {
             let version = source::version(&*host.handlers.modules, &resource.spec, modules).await;
             let edited = checked.texts.edited(&checked.client, host.seed);
             let started_at = host.clock.now();
-            let loaded = load(&host, checked, &resource, stable_digest)
-                .and_then(|loaded| keep_text(&host, loaded, &in_use))
-                .await;
+            let loaded = load(
+                &host,
+                checked,
+                &resource,
+                stable_digest,
+                last_digest.as_deref(),
+            )
+            .and_then(|loaded| keep_text(&host, loaded, &in_use))
+            .await;
             series.module_loaded(host.clock.now().since(started_at));
             LoadResult {
                 resource,

@@ -39,7 +39,8 @@ fn running_text(loaded: &LoadedConfigurator) -> Option<&ModuleBytes> {
 impl Reconciler {
     /// Reports a pin on an earlier text, and again after each edit. `kubectl apply` leaves the digest of a rollback in place.
     pub(super) fn report_pin(&mut self, resource: &Configurator, loaded: &LoadedConfigurator) {
-        if resource.spec.module.source.is_none() || running_text(loaded).is_some() {
+        let module = &resource.spec.module;
+        if module.source.is_none() || module.digest.is_none() || running_text(loaded).is_some() {
             self.observed.pinned = None;
             return;
         }

@@ -7,8 +7,8 @@ use configurator_core::handler::EventType;
 use configurator_core::machine::action::Role;
 use configurator_core::plan::Failure;
 use configurator_core::request::ObjectRef;
+use configurator_core::run::{Chain, Finish, RunMember};
 use configurator_core::run::{DepartedMember, RunEnd};
-use configurator_core::run::{Finish, RunMember};
 use serde_json::{Value, json};
 
 use super::Driver;
@@ -16,10 +16,18 @@ use crate::events::{CONFIGURE, HostEvent, Subject};
 use crate::redaction::Redacted;
 use crate::run::object_status::merge;
 use crate::run::progress::Progress;
+use crate::sets::Unattended;
 
 impl Driver {
     /// Publishes the handlers' statuses, and then their Events. If a status write fails, an otherwise successful run restarts.
-    pub(super) async fn publish_results(&mut self, finish: Finish) -> Finish {
+    pub(super) async fn publish_results(&mut self, mut finish: Finish) -> Finish {
+        if matches!(finish, Finish::Succeeded)
+            && self.reports_earlier_set()
+            && let Some(set_run) = self.set_run()
+            && let Err(failure) = Box::pin(set_run.inspect(Unattended::NoSet)).await
+        {
+            finish = self.run.restart(failure);
+        }
         if let (Some(failure), Finish::Succeeded) = (
             self.publish_statuses(&RunEnd::Finished(finish.clone()))
                 .await,
@@ -29,6 +37,14 @@ impl Driver {
         }
         self.publish_events().await;
         finish
+    }
+
+    /// Returns whether the conditions of a chain depend on a set that this attempt has left alone.
+    fn reports_earlier_set(&self) -> bool {
+        self.run.configurator().status_conditions
+            && self.context.machine.is_none()
+            && self.run.chain() == Chain::Phases
+            && !self.has_reconciled
     }
 
     /// Ends an attempt whose status write failed. Drops its Events if a retry will return them again.
@@ -147,12 +163,11 @@ impl Driver {
     fn progress_of(&self, member: &RunMember, end: &RunEnd) -> Option<Redacted<Progress>> {
         let is_split = matches!(end, RunEnd::Finished(Finish::Split { .. }));
         (!is_split).then(|| {
-            self.redactor.pass(Progress::of(
-                end,
-                self.run.failures(),
-                &self.context,
-                &member.uid,
-            ))
+            let progress = Progress::of(end, self.run.failures(), &self.context, &member.uid);
+            self.redactor.pass(match self.reports_earlier_set() {
+                true => progress.with_set(&self.context, &member.uid),
+                false => progress,
+            })
         })
     }
 

@@ -32,22 +32,13 @@ pub(super) async fn report(
             &member.uid,
         )
     };
-    let mut progress = match (progress_after(&end), memory) {
+    let progress = match (progress_after(&end), memory) {
         (Progress::Ready, Some(memory)) => {
             Progress::of_machine(&machine.store.machine(), &memory.state)
         }
         (progress, _) => progress,
     };
-    if let (Progress::Ready, Some(sets)) = (&progress, &context.sets)
-        && let Some(awaited) = sets
-            .peek(&member.uid, |set| {
-                set.is_unready().then(|| set.waiting_for())
-            })
-            .flatten()
-    {
-        progress = Progress::Waiting(awaited);
-    }
-    let mut progress = Redacted::outside_run(progress);
+    let mut progress = Redacted::outside_run(progress.with_set(context, &member.uid));
     if start.configurator.status_conditions {
         if let Some(permit) = permit {
             permit.ready(None).await;

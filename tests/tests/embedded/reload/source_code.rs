@@ -159,7 +159,7 @@ impl Scene {
     }
 
     async fn set_policy(&self, modules: Value) -> Result<()> {
-        let rule = json!({"apiGroups": [""], "resources": ["*"], "verbs": ["get", "watch"]});
+        let rule = json!({"apiGroups": [""], "resources": ["*"], "verbs": ["get", "watch", "apply", "delete"]});
         let spec = json!({"modules": modules, "capabilities": {"kubernetes": [rule]}});
         self.world.apply(&json!({"apiVersion": API, "kind": "ConfiguratorPolicy", "metadata": {"name": "all"}, "spec": spec})).await
     }
@@ -364,4 +364,76 @@ async fn a_plan_assumes_an_edited_config_map_and_stores_nothing() -> Result<()> 
     assert_eq!((plan.module, plan.owners.len()), (digest("two"), 4));
     assert_eq!(scene.count_texts().await?, 1);
     scene.world.stop().await
+}
+
+/// Starts a host that runs the text `one`, and has a set with the ConfigMap `member` from a built module.
+async fn scene_with_set() -> Result<Scene> {
+    let scene = Scene::start(Form::ConfigMap, |builder| builder).await?;
+    let member = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "member"}});
+    let set = json!({"entries": [{"name": "member", "object": member}]}).to_string();
+    let metadata = json!({"namespace": "default", "name": "a", "annotations": {"set": set}});
+    scene
+        .world
+        .apply(&json!({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": metadata}))
+        .await?;
+    scene
+        .world
+        .apply(&configurator(&json!({"file": "scripted.wasm"})))
+        .await?;
+    let rule = json!({"apiGroups": [""], "resources": ["configmaps"], "verbs": ["get", "watch", "apply", "delete"]});
+    let spec = json!({
+        "sets": {}, "deletion": {"sets": "Delete"}, "capabilities": {"kubernetes": [rule]},
+        "parameters": {"root": {"desiredAt": "/metadata/annotations/set"}},
+    });
+    scene.patch(spec).await?;
+    let maps = scene.world.objects("v1", "ConfigMap", "default").await?;
+    let exists = async || Ok(maps.get_opt("member").await?.is_some());
+    scene.world.until("the member exists", exists).await?;
+    scene.swap("one").await?;
+    Ok(scene)
+}
+
+async fn delete(scene: &Scene, api_version: &str, kind: &str, name: &str) -> Result<()> {
+    let api = scene.world.objects(api_version, kind, "default").await?;
+    api.delete(name, &DeleteParams::default()).await?;
+    Ok(())
+}
+
+async fn until_torn_down(Scene { world, .. }: Scene) -> Result<()> {
+    let is_gone = async || Ok(resource::get(&world.client, &key()).await?.is_none());
+    world.until("the Configurator is gone", is_gone).await?;
+    let maps = world.objects("v1", "ConfigMap", "default").await?;
+    assert_eq!(maps.get_opt("member").await?, None);
+    world.stop().await
+}
+
+#[tokio::test]
+async fn sets_are_deleted_after_the_config_map_of_the_text() -> Result<()> {
+    let scene = scene_with_set().await?;
+    delete(&scene, "v1", "ConfigMap", "code").await?;
+    delete(&scene, API, "Configurator", "text").await?;
+    until_torn_down(scene).await
+}
+
+#[tokio::test]
+async fn a_policy_blocks_the_deletion_of_sets_and_a_broken_text_does_not() -> Result<()> {
+    let scene = scene_with_set().await?;
+    scene.edit(BROKEN).await?;
+    scene.set_policy(json!({"source": false})).await?;
+    let scene = scene.restart().await?;
+    delete(&scene, API, "Configurator", "text").await?;
+    let names_all = |status: &Value| {
+        let ready = condition(status, "Ready").to_string();
+        [
+            "DeletionBlocked",
+            "PolicyDenied",
+            "modules.source is false",
+            "configurator release default/text",
+        ]
+        .iter()
+        .all(|part| ready.contains(part))
+    };
+    scene.until_status(names_all).await?;
+    scene.set_policy(json!({"source": true})).await?;
+    until_torn_down(scene).await
 }

@@ -170,3 +170,28 @@ on_both!(
         scene.world.stop().await
     }
 );
+
+#[tokio::test(start_paused = true)]
+async fn no_deletion_waits_for_the_backoff_of_a_rejected_apply() -> Result<()> {
+    let scene = Scene::embedded("rejected").await?;
+    let retry = json!({"initialDelay": "1h", "maxDelay": "1h"});
+    scene
+        .configure(|object| object["spec"]["retry"] = retry)
+        .await?;
+    set_deletion_policy(&scene, "Delete").await?;
+    for (owner, name) in [("pruned", "a"), ("web", "b"), ("db", "c")] {
+        let mut member = entry(name, "1");
+        scene.owner(owner, json!([member])).await?;
+        scene.until_state(owner, "Ready").await?;
+        member["object"]["data"]["no key"] = json!("2");
+        scene.owner(owner, json!([member])).await?;
+        scene.until_reason(owner, "is invalid").await?;
+    }
+    scene.owner("pruned", json!([entry("d", "1")])).await?;
+    scene.until_gone("a").await?;
+    scene.delete_owner("web").await?;
+    scene.until_gone("b").await?;
+    delete_configurator(&scene).await?;
+    scene.until_gone("c").await?;
+    until_configurator_is_gone(&scene).await
+}

@@ -205,3 +205,52 @@ async fn the_owner_of_a_set_without_upkeep_is_ready_only_with_its_set() -> Resul
         .await
         .map(drop)
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_chain_that_returns_no_set_is_ready_only_with_the_earlier_one() -> Result<()> {
+    const THING: (&str, &str) = ("sets.example/v1", "Thing");
+    let scene = Scene::embedded("no-set").await?;
+    scene.define_things().await?;
+    let spec = json!({
+        "statusConditions": true, "watch": {"apiVersion": THING.0, "kind": THING.1},
+        "parameters": {"root": {"desiredAt": "/spec/set"}},
+    });
+    scene
+        .configure(|object| json_patch::merge(&mut object["spec"], &spec))
+        .await?;
+    let until_ready = async |scene: &Scene, value: &str| {
+        scene
+            .until_field(THING, "web", "/status/conditions/0/status", json!(value))
+            .await
+            .map(drop)
+    };
+    let set = json!({"entries": [gate("no")]}).to_string();
+    for (generation, spec, ready) in [
+        (1, json!({"size": 1}), "True"),
+        (2, json!({"set": set}), "False"),
+        (3, json!({"size": 1}), "False"),
+    ] {
+        let metadata =
+            json!({"name": "web", "namespace": scene.name, "labels": {SCENE: scene.name}});
+        let owner =
+            json!({"apiVersion": THING.0, "kind": THING.1, "metadata": metadata, "spec": spec});
+        scene.world.apply(&owner).await?;
+        scene
+            .until_field(
+                THING,
+                "web",
+                "/status/observedGeneration",
+                json!(generation),
+            )
+            .await?;
+        until_ready(&scene, ready).await?;
+    }
+    write(&scene, "a", "ready").await?;
+    until_ready(&scene, "True").await?;
+    let scene = scene.restart().await?;
+    for (text, ready) in [("no", "False"), ("ready", "True")] {
+        write(&scene, "a", text).await?;
+        until_ready(&scene, ready).await?;
+    }
+    Ok(())
+}
