@@ -172,6 +172,7 @@ fn every_error_has_the_exit_code_1() -> Result<()> {
     )
     .to_string();
     sandbox.write("web.yaml", &declaration)?;
+    sandbox.write("text.wasm", "text")?;
     check(
         sandbox,
         "plan",
@@ -183,7 +184,7 @@ fn every_error_has_the_exit_code_1() -> Result<()> {
     check(
         sandbox,
         "plan",
-        "-f web.yaml --module empty.yaml",
+        "-f web.yaml --module text.wasm",
         expect![[r#"
             error: the given module is not a WebAssembly file: it does not begin with \0asm. A module is a component of the world configurator:handler/configurator@0.1.0
             exit status: 1"#]],

@@ -345,10 +345,20 @@ fn validate_checks_the_names_of_the_handlers() -> Result<()> {
 
 #[test]
 fn a_failed_step_of_a_scenario_names_the_missing_module() -> Result<()> {
-    let scenario =
-        guests::workspace().join("tests/scenarios/webhooks-default-validate-and-convert.yaml");
+    // Beside its sources, `simulate` would build the module.
+    let copy = tempfile::tempdir()?;
+    let scenario = "scenarios/webhooks-default-validate-and-convert.yaml";
+    for file in [
+        scenario,
+        "modules/webhooks/configurator.yaml",
+        "modules/webhooks/crd.yaml",
+    ] {
+        let path = copy.path().join(file);
+        std::fs::create_dir_all(path.with_file_name(""))?;
+        std::fs::copy(guests::workspace().join("tests").join(file), path)?;
+    }
     let output = Program::new("simulate")
-        .arg(scenario)
+        .arg(copy.path().join(scenario))
         .without_env("CONFIGURATOR_MODULES")
         .output()?;
     contains(&String::from_utf8(output.stdout)?, "webhooks.wasm")
