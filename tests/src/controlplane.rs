@@ -61,10 +61,14 @@ pub struct ControlPlaneOptions {
     pub vault: bool,
     /// True if the secret store has a second node. Only the Vault that is built from source supports this.
     pub standby: bool,
-    /// True if KWOK (Kubernetes WithOut Kubelet) runs, so that Pods become ready.
+    /// True if KWOK (Kubernetes WithOut Kubelet) runs, so that Pods become ready and can have [containers](crate::container).
     pub kwok: bool,
     /// True if the API writes an audit log.
     pub audit: bool,
+    /// True if PostgreSQL runs. The test must have the need `postgres`.
+    pub postgres: bool,
+    /// True if SeaweedFS runs. The test must have the need `postgres`.
+    pub s3: bool,
 }
 
 impl Default for ControlPlaneOptions {
@@ -77,6 +81,8 @@ impl Default for ControlPlaneOptions {
             standby: false,
             kwok: false,
             audit: true,
+            postgres: false,
+            s3: false,
         }
     }
 }
@@ -91,6 +97,8 @@ impl ControlPlaneOptions {
         standby: false,
         kwok: false,
         audit: false,
+        postgres: false,
+        s3: false,
     };
     /// Only the Kubernetes API and its controllers.
     pub const CLUSTER: Self = Self {
@@ -118,6 +126,10 @@ pub struct ConnectionInfo {
     pub store: Store,
     /// The secret store.
     pub vault: Vault,
+    /// The database.
+    pub postgres: Option<Postgres>,
+    /// The object store.
+    pub s3: Option<S3>,
 }
 
 /// The Kubernetes API.
@@ -133,6 +145,8 @@ pub struct Kubernetes {
     pub audit: PathBuf,
     /// The API server's own etcd.
     pub etcd: String,
+    /// The port that serves exec and logs to the API server.
+    pub kubelet: Option<u16>,
 }
 
 /// The etcd that serves as the config store.
@@ -159,6 +173,29 @@ pub struct Vault {
     pub unseal: String,
     /// The audit log, with one JSON event per line for each request and each response.
     pub audit: PathBuf,
+}
+
+/// PostgreSQL. It trusts its socket in [`ConnectionInfo::dir`], and asks for a password over TCP.
+#[derive(Debug, Clone, Deserialize)]
+pub struct Postgres {
+    /// The port on 127.0.0.1.
+    pub port: u16,
+    /// The folder of `psql` and the other clients.
+    pub programs: PathBuf,
+    /// The server's log, which has every statement.
+    pub log: PathBuf,
+}
+
+/// SeaweedFS, with the bucket `backups`. It accepts only signed requests.
+#[derive(Debug, Clone, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct S3 {
+    /// The URL, such as `https://127.0.0.1:20003`.
+    pub url: String,
+    /// The id of the key.
+    pub access_key: String,
+    /// The key that signs requests.
+    pub secret_key: String,
 }
 
 /// An action that [`ControlPlane::command`] performs on a server.
@@ -313,6 +350,8 @@ impl ControlPlane {
             .arg(format!("-stores={}", options.stores))
             .arg(format!("-vault={}", options.vault))
             .arg(format!("-standby={}", options.standby))
+            .arg(format!("-postgres={}", options.postgres))
+            .arg(format!("-s3={}", options.s3))
             // Benchmarks keep the defaults of the servers, for a fair comparison.
             .arg(format!("-save-cpu={}", cfg!(debug_assertions)))
             .stdin(Stdio::piped())
@@ -393,7 +432,8 @@ impl ControlPlane {
         &self.description
     }
 
-    /// Performs an action on a server: `kube-apiserver`, `kube-controller-manager`, `etcd`, `store` (or `store-0` to `store-2`), `vault`.
+    /// Performs an action on a server: `kube-apiserver`, `kube-controller-manager`, `etcd`, `store` (or `store-0` to `store-2`), `vault`,
+    /// `kubelet`, `postgres`, `s3`.
     ///
     /// # Errors
     /// Fails if the server is unknown, or its state does not allow the action.

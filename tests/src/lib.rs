@@ -4,6 +4,7 @@ pub mod applications;
 pub mod cloud;
 pub mod configurator;
 pub mod console;
+pub mod container;
 pub mod controlplane;
 pub mod crash_points;
 pub mod crashing_host;

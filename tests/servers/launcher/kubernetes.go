@@ -1,6 +1,7 @@
 package main
 
 import (
+	"crypto/rand"
 	"fmt"
 	"net"
 	"os"
@@ -29,7 +30,9 @@ func (p *plane) startKubernetes(etcd string) error {
 	address := freeAddress()
 	url := "https://" + address
 	_, port, _ := net.SplitHostPort(address)
-	tokens := adminToken + `,admin,admin,"system:masters"` + "\nkwok-token,kwok,kwok,\"system:masters\"\n"
+	// With exec, a token lets its holder run programs on this computer.
+	adminToken, kwokToken := rand.Text(), rand.Text()
+	tokens := fmt.Sprintf("%s,admin,admin,system:masters\n%s,kwok,kwok,system:masters\n", adminToken, kwokToken)
 	p.info.Kubernetes = kubernetes{
 		URL: url, Kubeconfig: a.path("kubeconfig"), Token: adminToken, Etcd: etcd, Audit: a.path("audit.log"),
 	}
@@ -37,7 +40,7 @@ func (p *plane) startKubernetes(etcd string) error {
 		"tokens.csv":        tokens,
 		"audit-policy.yaml": auditPolicy,
 		"kubeconfig":        a.kubeconfig(url, "token: "+adminToken),
-		"kwok.kubeconfig":   a.kubeconfig(url, "token: kwok-token"),
+		"kwok.kubeconfig":   a.kubeconfig(url, "token: "+kwokToken),
 		"controller-manager.kubeconfig": a.kubeconfig(url, "client-certificate: "+a.path("controller-manager.crt"),
 			"client-key: "+a.path("controller-manager.key")),
 	} {
@@ -60,6 +63,8 @@ func (p *plane) startKubernetes(etcd string) error {
 		"--allow-privileged=true",
 		// The Service `kubernetes` cannot have a loopback endpoint.
 		"--endpoint-reconciler-type=none",
+		"--kubelet-certificate-authority=" + a.path("ca.crt"),
+		"--kubelet-client-certificate=" + a.path("server.crt"), "--kubelet-client-key=" + a.path("server.key"),
 	}
 	if p.options.audit {
 		arguments = append(arguments, "--audit-policy-file="+a.path("audit-policy.yaml"),
@@ -104,6 +109,15 @@ func (p *plane) startKwok() error {
 		return fmt.Errorf("cannot get the stages from %s: %w", program, err)
 	}
 	if err := os.WriteFile(config, stages, 0o600); err != nil {
+		return err
+	}
+	p.info.Kubernetes.Kubelet = freePort()
+	address := fmt.Sprint("127.0.0.1:", p.info.Kubernetes.Kubelet)
+	kubelet := p.add("kubelet", program, "kubelet", address, p.dir)
+	if err := kubelet.start(); err != nil {
+		return err
+	}
+	if err := kubelet.await(startupTimeout, p.probe(p.etcdClient, "https://"+address+"/healthz", "")); err != nil {
 		return err
 	}
 	return p.add("kwok", program, "--kubeconfig="+p.authority.path("kwok.kubeconfig"), "--config="+config, "--manage-all-nodes=true",

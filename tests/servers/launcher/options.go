@@ -33,6 +33,8 @@ type options struct {
 	stores      int
 	vault       bool
 	standby     bool
+	postgres    bool
+	s3          bool
 	saveCPU     bool
 }
 
@@ -40,11 +42,13 @@ func parseOptions() (options, error) {
 	var o options
 	flag.BoolVar(&o.kubernetes, "kubernetes", true, "start the Kubernetes API")
 	flag.BoolVar(&o.controllers, "controllers", true, "start kube-controller-manager with the API")
-	flag.BoolVar(&o.kwok, "kwok", false, "let Nodes and Pods become ready")
+	flag.BoolVar(&o.kwok, "kwok", false, "let Nodes and Pods become ready, and serve exec and logs")
 	flag.BoolVar(&o.audit, "audit", true, "write the API's audit log")
 	flag.IntVar(&o.stores, "stores", 1, "number of etcd members for the config store")
 	flag.BoolVar(&o.vault, "vault", true, "start Vault")
 	flag.BoolVar(&o.standby, "standby", false, "give Vault a second node")
+	flag.BoolVar(&o.postgres, "postgres", false, "start PostgreSQL")
+	flag.BoolVar(&o.s3, "s3", false, "start SeaweedFS")
 	flag.BoolVar(&o.saveCPU, "save-cpu", true, "trade memory and durability for CPU time; unfair in a benchmark")
 	flag.Parse()
 	if err := json.Unmarshal([]byte(os.Getenv(programsVariable)), &o.programs); err != nil {
@@ -54,6 +58,14 @@ func parseOptions() (options, error) {
 		return o, errors.New("a standby needs the Vault that is built from source: run `cargo xtask test --full`")
 	}
 	return o, nil
+}
+
+// programIn returns the path of a server that only the full tier installs.
+func programIn(variable string) (string, error) {
+	if path := os.Getenv(variable); path != "" {
+		return path, nil
+	}
+	return "", fmt.Errorf("%s is unset: give the test the need `postgres`, and run it with `cargo xtask test --full`", variable)
 }
 
 // environment returns all variables of a server. Servers inherit none, so the user's proxies, tokens and settings never reach them.

@@ -8,8 +8,11 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/http"
+	"net/netip"
+	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"time"
 )
 
@@ -23,6 +26,8 @@ type plane struct {
 	processes  map[string]*process
 	order      []string
 	info       connectionInfo
+	// leftovers are the files that servers create outside the folder.
+	leftovers []string
 }
 
 // connectionInfo holds the connection details for clients. The program prints it as one line of JSON. The fields of a server that
@@ -33,6 +38,8 @@ type connectionInfo struct {
 	Kubernetes kubernetes `json:"kubernetes"`
 	Store      store      `json:"store"`
 	Vault      vault      `json:"vault"`
+	Postgres   *postgres  `json:"postgres,omitempty"`
+	S3         *s3        `json:"s3,omitempty"`
 }
 
 type kubernetes struct {
@@ -41,6 +48,7 @@ type kubernetes struct {
 	Token      string `json:"token"`
 	Audit      string `json:"audit"`
 	Etcd       string `json:"etcd"`
+	Kubelet    int    `json:"kubelet,omitempty"`
 }
 
 type store struct {
@@ -57,12 +65,8 @@ type vault struct {
 	Audit   string `json:"audit"`
 }
 
-const (
-	// adminToken authenticates a user with all permissions.
-	adminToken = "admin-token"
-	// startupTimeout limits the startup of a server. It allows for a machine that is also compiling.
-	startupTimeout = 3 * time.Minute
-)
+// startupTimeout limits the startup of a server. It allows for a machine that is also compiling.
+const startupTimeout = 3 * time.Minute
 
 func newPlane(dir string, o options) (*plane, error) {
 	a, err := newAuthority(dir)
@@ -103,7 +107,7 @@ func newPlane(dir string, o options) (*plane, error) {
 }
 
 func (p *plane) add(name string, argv ...string) *process {
-	process := &process{name: name, argv: argv, env: p.options.environment(p.dir), log: filepath.Join(p.dir, name+".log")}
+	process := &process{name: name, argv: argv, env: p.options.environment(p.dir), log: filepath.Join(p.dir, name+".log"), killSignal: syscall.SIGKILL}
 	p.processes[name] = process
 	p.order = append(p.order, name)
 	return process
@@ -135,6 +139,16 @@ func (p *plane) start() error {
 	}
 	if p.options.kubernetes {
 		if err := p.startKubernetes(etcd[0]); err != nil {
+			return err
+		}
+	}
+	if p.options.postgres {
+		if err := p.startPostgres(); err != nil {
+			return err
+		}
+	}
+	if p.options.s3 {
+		if err := p.startS3(); err != nil {
 			return err
 		}
 	}
@@ -220,10 +234,18 @@ func (p *plane) stop() {
 	for i := len(p.order) - 1; i >= 0; i-- {
 		p.processes[p.order[i]].kill()
 	}
+	for _, file := range p.leftovers {
+		os.Remove(file)
+	}
 }
 
 // reservations holds a UDP socket for each assigned port. It keeps all launchers off a port whose server is not listening.
 var reservations []net.PacketConn
+
+// freePort returns the port of a free address.
+func freePort() int {
+	return int(netip.MustParseAddrPort(freeAddress()).Port())
+}
 
 // freeAddress returns an unused loopback address. Its port is below the ephemeral range, so it stays free while its server is down.
 func freeAddress() string {

@@ -16,6 +16,8 @@ type process struct {
 	argv []string
 	env  []string
 	log  string
+	// killSignal ends the server at once.
+	killSignal syscall.Signal
 
 	mutex   sync.Mutex
 	command *exec.Cmd
@@ -82,7 +84,8 @@ func (p *process) kill() {
 	command, ended := p.command, p.ended
 	p.mutex.Unlock()
 	if command != nil {
-		_ = command.Process.Kill()
+		_ = command.Process.Signal(p.killSignal)
+		_ = command.Process.Signal(syscall.SIGCONT)
 		<-ended
 	}
 }

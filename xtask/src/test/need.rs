@@ -45,6 +45,7 @@ pub enum Need {
     Clients,
     Release,
     Charts,
+    Postgres,
 }
 
 impl Need {
@@ -63,7 +64,8 @@ impl Need {
             | Self::Upstream
             | Self::Clients
             | Self::Release
-            | Self::Charts => Tier::Full,
+            | Self::Charts
+            | Self::Postgres => Tier::Full,
         }
     }
 
@@ -72,6 +74,7 @@ impl Need {
         match self {
             Self::Data => "CONFIGURATOR_TEST_DATA (see tests/tiers/README.md)",
             Self::Charts => "CONFIGURATOR_TEST_CHARTS (see tests/tiers/README.md)",
+            Self::Postgres => "PostgreSQL and SeaweedFS, which need micromamba",
             Self::Linux => "Linux",
             Self::Mount => "permission to mount a file system",
             Self::Tools => "kubectl, Helm or other tools",
@@ -100,6 +103,7 @@ impl Need {
             Self::Prometheus => &[PROMETHEUS],
             Self::Clients => &[GO, JAVA, MAVEN, PYTHON],
             Self::Release => &[GIT],
+            Self::Postgres => &[CURL],
         }
     }
 

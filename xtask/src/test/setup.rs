@@ -95,6 +95,9 @@ pub fn prepare(
     if needs.contains(&Need::Release) {
         stages.run("released programs", compat::released_programs)?;
     }
+    if needs.contains(&Need::Postgres) {
+        variables.extend(stages.run("PostgreSQL", controlplane::install_postgres)?);
+    }
     if !needs.contains(&Need::Servers) && !needs.contains(&Need::Upstream) {
         return Ok(None);
     }

@@ -2,8 +2,9 @@
 //
 // Usage:
 //
-//	kwok stages     prints KWOK's fastest stages for Nodes and Pods, as a file for --config
-//	kwok [FLAGS]    runs KWOK
+//	kwok stages                 prints KWOK's fastest stages for Nodes and Pods, as a file for --config
+//	kwok kubelet ADDRESS DIR    serves exec and logs for the plane in DIR
+//	kwok [FLAGS]                runs KWOK
 package main
 
 import (
@@ -36,6 +37,9 @@ func main() {
 }
 
 func run() error {
+	if len(os.Args) == 4 && os.Args[1] == "kubelet" {
+		return serveKubelet(os.Args[2], os.Args[3])
+	}
 	flags := pflag.NewFlagSet("global", pflag.ContinueOnError)
 	flags.ParseErrorsAllowlist.UnknownFlags = true
 	flags.Usage = func() {}
