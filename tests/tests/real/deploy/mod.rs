@@ -12,5 +12,6 @@ mod least_privilege;
 mod node;
 mod one_file;
 mod operators;
+mod postgres;
 mod production;
 mod rbac;
