@@ -29,6 +29,13 @@ impl Spellings {
         Self(all.iter().map(|text| text.to_ascii_lowercase()).collect())
     }
 
+    /// Adds a text as hexadecimal bytes with spaces. S3 echoes a request in this form when its signature is wrong.
+    pub(super) fn and_bytes_of(mut self, text: &str) -> Self {
+        let bytes = Vec::from_iter(text.bytes().map(|byte| format!("{byte:02x}")));
+        self.0.push(bytes.join(" "));
+        self
+    }
+
     pub(super) fn size(&self) -> usize {
         self.0.iter().map(String::len).sum()
     }

@@ -1,87 +1,67 @@
 //! Provides the credentials of [named endpoints](configurator_core::endpoint), and removes them from responses.
 
 mod cache;
+mod call;
 mod echo;
 mod escapes;
 mod history;
+mod login;
+pub(crate) mod pacing;
+mod retry_after;
 mod secrets;
+mod sessions;
+mod sigv4;
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use async_trait::async_trait;
 use configurator_background::work::Background;
 use configurator_core::authorization::AuthorizedOperation;
-use configurator_core::endpoint::EndpointCall;
 use configurator_core::fault::{Fault, FaultKind};
-use configurator_core::request::Operation;
+use configurator_core::request::{ObjectRef, Operation};
 use configurator_core::result::SinkResponse;
 use kube::Client;
 
 use self::cache::CredentialCache;
+use self::call::Call;
 use self::echo::EchoFilter;
 use self::history::CredentialHistory;
+use self::sessions::Sessions;
 use crate::sinks::{Scope, Sink};
 
 /// The innermost wrapper of the HTTP sink. No other part of the host sees a credential or an unfiltered response.
 struct EndpointSink {
     sink: Arc<dyn Sink>,
+    client: Client,
     cache: CredentialCache,
+    sessions: Sessions,
     history: CredentialHistory,
     background: Background,
 }
 
-/// Wraps the HTTP sink, unless it needs no credentials.
+/// Wraps the HTTP sink, unless it needs no credentials. No object can use `host_secret`.
 pub(crate) fn with_credentials(
     sink: Arc<dyn Sink>,
     client: Client,
+    host_secret: Option<ObjectRef>,
     background: Background,
+    max_retry_after: Duration,
 ) -> Arc<dyn Sink> {
     if !sink.needs_credentials() {
         return sink;
     }
     Arc::new(EndpointSink {
         sink,
-        cache: CredentialCache::new(client),
+        client: client.clone(),
+        sessions: Sessions::new(max_retry_after),
+        cache: CredentialCache::new(host_secret, client),
         history: CredentialHistory::default(),
         background,
     })
 }
 
 impl EndpointSink {
-    /// Sends a request with the credentials of its endpoint.
-    async fn call(
-        &self,
-        call: &EndpointCall,
-        operation: &AuthorizedOperation,
-        scope: &Scope,
-    ) -> Result<SinkResponse, Fault> {
-        // A run waits for a Secret as it waits for a server, because no change of its object can help.
-        let loaded = self
-            .cache
-            .get(&call.endpoint, scope)
-            .await
-            .map_err(|message| Fault::new(FaultKind::HttpUnavailable, message))?;
-        if let Some(spellings) = &loaded.spellings {
-            self.history.record(scope, &call.url, spellings);
-        }
-        let scope = Scope {
-            credentials: Some(loaded.credentials.clone()),
-            ..scope.clone()
-        };
-        let result = self.sink.execute(operation, &scope).await;
-        let http = result
-            .as_ref()
-            .ok()
-            .and_then(|response| response.http_response.as_ref());
-        if http.is_none_or(|http| matches!(http.status, 401 | 403)) {
-            loaded.mark_refused();
-        }
-        let filter = self
-            .history
-            .filter(&scope, &call.url, loaded.spellings.as_ref());
-        self.redact(result, filter, &scope).await
-    }
-
     async fn redact(
         &self,
         result: Result<SinkResponse, Fault>,
@@ -118,8 +98,17 @@ impl Sink for EndpointSink {
         operation: &AuthorizedOperation,
         scope: &Scope,
     ) -> Result<SinkResponse, Fault> {
-        if let Some(call) = operation.endpoint() {
-            let result = Box::pin(self.call(call, operation, scope)).await;
+        if let (Some(call), Operation::Http(request)) =
+            (operation.endpoint(), operation.operation())
+        {
+            let sending = Call {
+                outer: self,
+                operation,
+                request,
+                target: call,
+                scope,
+            };
+            let result = Box::pin(sending.run()).await;
             return result.map_err(|fault| Fault {
                 message: format!("the endpoint {}: {}", call.endpoint.name, fault.message),
                 ..fault

@@ -1,0 +1,210 @@
+//! Sends one request to a named endpoint.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use configurator_core::authorization::AuthorizedOperation;
+use configurator_core::endpoint::{EndpointCall, Login};
+use configurator_core::fault::{Fault, FaultKind};
+use configurator_core::request::HttpRequest;
+use configurator_core::result::SinkResponse;
+use futures::FutureExt as _;
+use http::{HeaderName, HeaderValue};
+
+use super::EndpointSink;
+use super::echo::Spellings;
+use super::login::{Attempt, Token, unavailable};
+use super::secrets::LoadedCredentials;
+use super::sessions::no_response;
+use super::sigv4::Signed;
+use crate::sinks::Scope;
+use crate::tasks::clock::{Clock as _, SystemClock};
+
+pub(super) struct Call<'a> {
+    pub(super) outer: &'a EndpointSink,
+    pub(super) operation: &'a AuthorizedOperation,
+    pub(super) request: &'a HttpRequest,
+    pub(super) target: &'a EndpointCall,
+    pub(super) scope: &'a Scope,
+}
+
+impl Call<'_> {
+    /// Sends the request. If the server refuses a token that the host can replace, sends it once more.
+    pub(super) async fn run(self) -> Result<SinkResponse, Fault> {
+        let loaded = self.load().await?;
+        if !self
+            .target
+            .endpoint
+            .login
+            .as_ref()
+            .is_some_and(Login::needs_fixed_server)
+        {
+            return self.send(&loaded, loaded.keys.as_ref()).await.0;
+        }
+        let token = self.token(&loaded, None).await?;
+        let (result, is_refused) = self.send(&loaded, Some(&token)).await;
+        if !is_refused {
+            return result;
+        }
+        let loaded = self.load().await?;
+        let renewed = self.token(&loaded, Some(&token)).await?;
+        if Arc::ptr_eq(&token, &renewed) {
+            return result;
+        }
+        drop(result);
+        self.send(&loaded, Some(&renewed)).await.0
+    }
+
+    /// Reads the Secrets, and checks their consent and the roles. Each use of a token depends on this, so that a revocation ends it.
+    async fn load(&self) -> Result<Arc<LoadedCredentials>, Fault> {
+        self.outer
+            .cache
+            .get(&self.target.endpoint, self.scope)
+            .await
+            .map_err(unavailable)
+    }
+
+    async fn token(
+        &self,
+        loaded: &LoadedCredentials,
+        refused: Option<&Arc<Token>>,
+    ) -> Result<Arc<Token>, Fault> {
+        let (outer, scope, endpoint) = (self.outer, self.scope, &self.target.endpoint);
+        self.record(loaded.spellings.as_ref());
+        let log_in = || {
+            let attempt = Attempt {
+                sink: outer.sink.clone(),
+                host: outer.client.clone(),
+                endpoint: endpoint.clone(),
+                operation: self.operation.clone(),
+                // The login serves many requests, so it has the timeout, the memory and the idempotency key of none.
+                scope: Scope {
+                    configurator: scope.configurator.clone(),
+                    partition: scope.partition.clone(),
+                    service_account: scope.service_account.clone(),
+                    owner: scope.owner,
+                    ..Scope::default()
+                },
+                secrets: loaded.login.clone(),
+            };
+            attempt.run().boxed()
+        };
+        let token = outer
+            .sessions
+            .get(endpoint, scope, &loaded.login)
+            .token(refused, log_in);
+        let limit = scope.timeout.unwrap_or(Duration::MAX);
+        let token = tokio::time::timeout(limit, token)
+            .await
+            .unwrap_or_else(|_| Err(no_response(limit)));
+        token.map_err(|fault| {
+            loaded.mark_refused();
+            let context = match refused {
+                None => "the request was not sent, because the login failed",
+                Some(_) => "the server refused the token, and the next login failed",
+            };
+            Fault::new(fault.kind, format!("{context}: {}", fault.message))
+        })
+    }
+
+    /// Returns the redacted result, and whether the server has refused the token.
+    async fn send(
+        &self,
+        loaded: &LoadedCredentials,
+        token: Option<&Token>,
+    ) -> (Result<SinkResponse, Fault>, bool) {
+        let mut credentials = loaded.credentials.clone();
+        let mut signature = None;
+        if let Some(token) = token {
+            match self.headers(token).await {
+                Ok(found) => (Arc::make_mut(&mut credentials).login_headers, signature) = found,
+                Err(fault) => return (Err(fault), false),
+            }
+        }
+        let own = token
+            .map(|token| Arc::new(token.spellings()))
+            .or_else(|| loaded.spellings.clone());
+        self.record(own.as_ref());
+        let scope = Scope {
+            credentials: Some(credentials),
+            ..self.scope.clone()
+        };
+        let result = self.outer.sink.execute(self.operation, &scope).await;
+        let http = result
+            .as_ref()
+            .ok()
+            .and_then(|response| response.http_response.as_ref());
+        let is_refused = token
+            .zip(http)
+            .is_some_and(|(token, http)| token.is_refused_by(&self.request.method, http));
+        if is_refused || http.is_none_or(|http| matches!(http.status, 401 | 403)) {
+            loaded.mark_refused();
+        }
+        let mut filter = self
+            .outer
+            .history
+            .filter(&scope, &self.target.url, own.as_ref());
+        // A signature is valid for one request. In the history, signatures would displace the credentials.
+        filter
+            .0
+            .extend(signature.map(|text| Arc::new(Spellings::of(&[text]))));
+        (self.outer.redact(result, filter, &scope).await, is_refused)
+    }
+
+    /// Records a credential for the servers that may echo it.
+    fn record(&self, spellings: Option<&Arc<Spellings>>) {
+        let Some(spellings) = spellings else { return };
+        let issuer = self
+            .target
+            .endpoint
+            .token_server()
+            .map(|server| &server.url);
+        for url in issuer.into_iter().chain([&self.target.url]) {
+            self.outer
+                .history
+                .record(self.scope, url, spellings, &self.target.endpoint);
+        }
+    }
+
+    /// Returns the headers that present a token, and the signature within them.
+    async fn headers(
+        &self,
+        token: &Token,
+    ) -> Result<(Vec<(HeaderName, HeaderValue)>, Option<String>), Fault> {
+        let signed = match (token, &self.target.endpoint.login) {
+            (Token::Bearer(token), _) => Some(Signed {
+                headers: vec![("authorization", format!("Bearer {token}"))],
+                signature: None,
+            }),
+            (Token::Aws(keys), Some(Login::SigV4(login))) => {
+                let (keys, login) = (keys.clone(), login.clone());
+                let request = HttpRequest {
+                    url: self.target.url.clone(),
+                    ..self.request.clone()
+                };
+                let size = request.body.as_ref().map_or(0, Vec::len);
+                // The server compares the time with its own, even if the host's clock is virtual.
+                let sign = move || keys.sign(&login, &request, SystemClock.now());
+                let signed = self
+                    .outer
+                    .background
+                    .run_for(size, self.scope.owner, sign)
+                    .await;
+                signed.map_err(|error| Fault::new(FaultKind::ResourceGeneric, error.to_string()))?
+            }
+            (Token::Aws(_), _) => None,
+        };
+        let converted = signed.and_then(|Signed { headers, signature }| {
+            let headers = headers.into_iter().map(|(name, value)| {
+                let mut value = HeaderValue::try_from(value).ok()?;
+                value.set_sensitive(true);
+                Some((name.parse().ok()?, value))
+            });
+            Some((headers.collect::<Option<_>>()?, signature))
+        });
+        converted.ok_or_else(|| Fault::new(FaultKind::ResourceGeneric, "the host cannot sign the request; remove invalid characters from its URL and headers"))
+    }
+}
+
+#[cfg(test)]
+mod tests;
