@@ -246,6 +246,7 @@ fn verbs(resource: &Resource) -> &'static [&'static str] {
 fn subresource_verbs(subresource: &str) -> &'static [&'static str] {
     match subresource {
         "finalize" => &["update"],
+        "log" => &["get"],
         "binding" | "eviction" => &["create"],
         _ => &["get", "patch", "update"],
     }

@@ -49,6 +49,7 @@ mod history;
 mod json;
 mod json_body;
 mod keys;
+mod log;
 mod media;
 mod namespace_defaults;
 mod object;

@@ -27,6 +27,9 @@ pub(crate) struct Query {
     pub(crate) orphan_dependents: Option<bool>,
     /// The part of its object that each table row includes: `None`, `Metadata` or `Object`.
     pub(crate) include_object: String,
+    /// The container of a log.
+    pub(crate) container: String,
+    pub(crate) previous: bool,
 }
 
 /// The handling of unknown fields.
@@ -94,6 +97,8 @@ impl Query {
                 "gracePeriodSeconds" => parsed.grace_period_seconds = Some(number(&value)?),
                 "propagationPolicy" => parsed.propagation_policy = Some(value.into_owned()),
                 "orphanDependents" => parsed.orphan_dependents = Some(boolean(&key, &value)?),
+                "container" => parsed.container = value.into_owned(),
+                "previous" => parsed.previous = boolean(&key, &value)?,
                 "includeObject" => parsed.include_object = value.into_owned(),
                 _ => {}
             }

@@ -165,7 +165,7 @@ impl Resource {
     pub(crate) fn subresources(&self) -> Vec<&'static str> {
         let mut names = Vec::new();
         if self.is("", "pods") {
-            names.extend(["binding", "eviction"]);
+            names.extend(["binding", "eviction", "log"]);
         }
         if self.is("", "namespaces") {
             names.push("finalize");

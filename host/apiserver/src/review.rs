@@ -1,5 +1,7 @@
-//! Reviews of users and permissions. Every client that reaches the API has full access, and the reviews report that.
+//! Reviews of users and permissions. Every client that reaches the API has full access, and reviews of the caller report that. The API
+//! evaluates no roles, so it approves nothing for anyone else.
 
+use configurator_schema::FieldError;
 use http::{HeaderMap, StatusCode};
 use serde_json::{Value, json};
 
@@ -39,8 +41,13 @@ pub(crate) fn create(call: &Call, headers: &HeaderMap) -> Result<VerbResponse> {
             "nonResourceRules": [{"verbs": ["*"], "nonResourceURLs": ["*"]}],
             "incomplete": false,
         }),
-        _ => {
+        "SelfSubjectAccessReview" => {
             json!({"allowed": true, "reason": "the embedded API allows everything to any client that has its token"})
+        }
+        _ => {
+            check_access_review(call, &review)?;
+            let reason = "the embedded API evaluates no roles";
+            json!({"allowed": false, "reason": reason, "evaluationError": reason})
         }
     };
     object::set_field(&mut review, "kind", Some(json!(resource.kind)));
@@ -55,6 +62,36 @@ pub(crate) fn create(call: &Call, headers: &HeaderMap) -> Result<VerbResponse> {
         code: StatusCode::CREATED,
         ..VerbResponse::value(&review)?
     })
+}
+
+/// Refuses the reviews of another user's access that kube-apiserver refuses.
+fn check_access_review(call: &Call, review: &Value) -> Result<()> {
+    let has = |pointer| object::at(review, pointer).is_some_and(|value| !value.is_null());
+    let text = |pointer| object::text(review, pointer);
+    let namespace = call.path.namespace.as_deref();
+    let (field, detail) = if !object::name(review).is_empty() {
+        ("metadata.name", "must be empty")
+    } else if has("/spec/resourceAttributes") == has("/spec/nonResourceAttributes") {
+        (
+            "spec.resourceAttributes",
+            "exactly one of nonResourceAttributes or resourceAttributes must be specified",
+        )
+    } else if text("/spec/user").is_empty() && review.pointer("/spec/groups/0").is_none() {
+        (
+            "spec.user",
+            "at least one of user or group must be specified",
+        )
+    } else if namespace.is_some_and(|own| own != text("/spec/resourceAttributes/namespace")) {
+        (
+            "spec.resourceAttributes.namespace",
+            "must match metadata.namespace",
+        )
+    } else {
+        return Ok(());
+    };
+    let value = object::at(review, &format!("/{}", field.replace('.', "/")));
+    let error = FieldError::invalid(field, value.unwrap_or(&Value::Null), detail);
+    Err(Status::invalid(&call.resource, "", &[error]))
 }
 
 /// Returns the user info of the caller, or of the user that the caller impersonates.

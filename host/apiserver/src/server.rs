@@ -257,6 +257,12 @@ async fn handle(
         };
         return Ok(response);
     }
+    if let (Some(name), Some("log")) = (&call.path.name, call.path.subresource.as_deref())
+        && *method == Method::GET
+        && call.resource.is("", "pods")
+    {
+        return crate::log::get(server, &call, name);
+    }
     dispatch(server, method, &call)
         .await
         .map(VerbResponse::into_response)
@@ -291,6 +297,14 @@ async fn dispatch(server: &Arc<Inner>, method: &Method, call: &Call) -> Result<V
         }
         ("POST", Some(name), Some("eviction")) if call.resource.is("", "pods") => {
             crate::eviction::evict(server, call, name).await?
+        }
+        (_, Some(_), Some("exec")) if call.resource.is("", "pods") => {
+            let message = "the embedded API runs no containers; use a cluster, or script the command under `exec` in a scenario";
+            return Err(Status::new(
+                StatusCode::METHOD_NOT_ALLOWED,
+                "MethodNotAllowed",
+                message,
+            ));
         }
         (_, Some(name), Some("status" | "scale"))
             if call.resource.custom.is_some()
@@ -359,7 +373,7 @@ fn has_subresource(resource: &Resource, name: &str) -> bool {
         "status" => resource.status,
         "scale" => resource.scale.is_some(),
         "finalize" => resource.is("", "namespaces"),
-        "binding" | "eviction" => resource.is("", "pods"),
+        "binding" | "eviction" | "log" => resource.is("", "pods"),
         _ => false,
     }
 }

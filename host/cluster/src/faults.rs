@@ -93,6 +93,13 @@ impl StatusBody {
         !self.is_from_webhook() && (has_name || self.reason == "NotFound" && !is_about_path)
     }
 
+    /// Returns whether the error is about the object with this resource and name.
+    #[doc(hidden)]
+    pub fn is_about(&self, resource: &str, name: &str) -> bool {
+        let details = self.details.as_ref();
+        details.is_some_and(|details| details.kind == resource && details.name == name)
+    }
+
     /// Returns whether a webhook chose the code and the reason. Only the start of the message comes from the server.
     pub(crate) fn is_from_webhook(&self) -> bool {
         self.message.starts_with("admission webhook \"")
@@ -238,6 +245,18 @@ pub fn classify_error(subject: &str, error: &kube::Error) -> Fault {
         kind,
         format!("{subject}: {}", messages::describe_error(error)),
     )
+}
+
+/// Returns whether a request certainly had no effect, because the client had no connection or no credential.
+#[doc(hidden)]
+pub fn precedes_sending(error: &kube::Error) -> bool {
+    let kube::Error::Service(cause) = error else {
+        return matches!(error, kube::Error::Auth(_));
+    };
+    cause.is::<crate::error::AccessError>()
+        || cause
+            .downcast_ref()
+            .is_some_and(hyper_util::client::legacy::Error::is_connect)
 }
 
 /// Converts a client error from one of the host's own requests to a fault, with the same classification as for handler requests.

@@ -7,10 +7,13 @@
 mod body;
 mod fields;
 pub(crate) mod generated_name;
+mod log;
 mod patch;
 mod path;
 mod read_options;
 
+#[doc(hidden)]
+pub use log::LogOptions;
 pub use path::path_segment;
 
 use std::fmt;
@@ -19,7 +22,7 @@ use std::sync::Arc;
 use serde_json::{Value, json};
 
 use crate::request::{
-    KubernetesRequest, KubernetesVerb, PatchType, Precondition, PropagationPolicy,
+    Inquiry, KubernetesRequest, KubernetesVerb, PatchType, Precondition, PropagationPolicy,
 };
 
 /// The number of objects per page of a list.
@@ -39,6 +42,9 @@ pub struct KubernetesCall {
     is_name_generated: bool,
     url: String,
     body: Option<Arc<str>>,
+    log: Option<LogOptions>,
+    /// The namespace of the Configurator, whose rules decide on a request about the whole server.
+    pub(crate) caller_namespace: String,
 }
 
 /// The HTTP method of a call.
@@ -107,13 +113,28 @@ impl KubernetesCall {
             KubernetesVerb::Patch => Some(patch::prepare_body(&request)?),
             KubernetesVerb::Delete => Some(delete_options(&request)),
         };
-        let url = url_of(&request, field_manager);
+        let mut url = url_of(&request, field_manager);
+        let log = (request.inquiry() == Some(Inquiry::Log))
+            .then(|| LogOptions::of(&request))
+            .transpose()?;
+        if let Some(log) = &log {
+            log.append_query(&mut url);
+        }
         Ok(Self {
             request,
             is_name_generated,
             url,
             body,
+            log,
+            caller_namespace: String::new(),
         })
+    }
+
+    /// Returns the options of a request for a log, or `None` for any other request.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn log(&self) -> Option<&LogOptions> {
+        self.log.as_ref()
     }
 
     /// Returns the request, including any name that the host generated. For the body that the host sends, see [`body`](Self::body).
@@ -224,6 +245,8 @@ impl KubernetesCall {
             is_name_generated: self.is_name_generated,
             url: self.url.clone(),
             body: Some(body),
+            log: None,
+            caller_namespace: String::new(),
         })
     }
 }
@@ -236,6 +259,13 @@ impl fmt::Display for KubernetesCall {
 }
 
 fn url_of(request: &KubernetesRequest, manager: &str) -> String {
+    match request.inquiry() {
+        Some(Inquiry::Kinds) => return "/apis".to_owned(),
+        Some(Inquiry::Version) => return "/version".to_owned(),
+        // A server that drops a misspelled field would answer another question.
+        Some(Inquiry::Review) => return path::collection(request) + "?fieldValidation=Strict",
+        Some(Inquiry::Log) | None => {}
+    }
     let mut url = match (request.verb, &request.subresource) {
         _ if request.is_discovery() => path::root(request),
         (KubernetesVerb::List, _) | (KubernetesVerb::Create, None) => path::collection(request),

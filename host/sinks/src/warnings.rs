@@ -20,6 +20,13 @@ impl WarningHandler {
         Self(Some(Arc::new(handle)))
     }
 
+    /// Passes on a warning of the sink itself.
+    pub(crate) fn report(&self, text: &str) {
+        if let Some(handle) = &self.0 {
+            handle(text);
+        }
+    }
+
     /// Passes on the warnings of a response. Unless `may_read` is set, withholds the texts that could quote the stored object.
     pub(crate) fn receive(&self, request: &str, headers: &HeaderMap, may_read: bool) {
         let Some(handle) = &self.0 else { return };

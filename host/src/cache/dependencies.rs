@@ -12,7 +12,7 @@ use configurator_core::request::{ObjectKey, ObjectRef};
 use configurator_core::time::Timestamp;
 
 use super::fingerprint::Fingerprint;
-use super::query::{Part, Query};
+use super::query::Query;
 use crate::informers::CachedObject;
 use crate::objects::hash;
 
@@ -172,7 +172,7 @@ impl Dependencies {
                 .last_written
                 .max(Some((result.newest, result.digest)));
         }
-        if query.part == Part::Kind || result.is_some_and(Fingerprint::is_unserved) {
+        if query.part.is_discovered() || result.is_some_and(Fingerprint::is_unserved) {
             self.polled.insert(query.clone());
         }
         if is_marked {
@@ -327,7 +327,7 @@ impl Dependencies {
                 .any(|seen| seen.result.is_some_and(Fingerprint::is_unserved))
         };
         self.polled.retain(|query| {
-            query.part == Part::Kind || self.queries.get(query).is_some_and(saw_unserved)
+            query.part.is_discovered() || self.queries.get(query).is_some_and(saw_unserved)
         });
         self.polled.iter()
     }

@@ -80,6 +80,10 @@ impl Fingerprint {
             name: String,
             resource_version: String,
         }
+        if let Part::Catalog(_) = part {
+            let digest = hash(Vec::from_iter(objects.iter().map(Document::as_str)));
+            return Self { digest, newest: 0 };
+        }
         if let (Part::Kind, [resource]) = (part, objects) {
             return Self::of_kind(&resource.read().unwrap_or_default());
         }

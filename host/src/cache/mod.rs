@@ -45,7 +45,7 @@ use self::absences::Absences;
 pub(crate) use self::budgets::{CacheBudgets, READ_CACHE_MEMORY};
 use self::dependencies::{Dependencies, Outdated, Progress};
 use self::fingerprint::Fingerprint;
-use self::query::{Part, Query, Resources};
+use self::query::{Query, Resources};
 pub(crate) use self::sink::{CachingSink, has_answered};
 use self::watches::{Coverage, Watches};
 use crate::clock::SharedClock;
@@ -53,6 +53,7 @@ use crate::informers::{Budget, Informers};
 use crate::metrics::{CacheMetrics, Series};
 use crate::permissions::cache::{GrantedWatches, WatchUse};
 use crate::resource::DegradedStatus;
+use crate::sinks::kubernetes::KubernetesSink;
 use crate::tasks::{TaskKind, Tasks, if_some};
 
 /// The read cache of one Configurator. Clones share it. The default passes every request to the server.
@@ -65,6 +66,8 @@ pub(crate) struct CacheParts {
     /// Acts as the Configurator's account.
     pub client: Client,
     pub informers: Informers,
+    /// Shares the polls of discovery with the other Configurators.
+    pub kubernetes: Arc<KubernetesSink>,
     pub budgets: Arc<CacheBudgets>,
     pub series: Series,
     pub clock: SharedClock,
@@ -231,11 +234,21 @@ impl Cache {
         self.state.get_or_init(activate).lock()
     }
 
+    /// Works like [`watch`](Self::watch) without waiting. The server answers until the watch has listed.
+    fn start_watch(self: &Arc<Self>, query: &Query) {
+        let (mut state, now) = (self.state(), self.parts.clock.now());
+        if !self.stop.is_cancelled()
+            && let Coverage::Unavailable = state.watches.cover(query, now, self, false)
+        {
+            self.has_work.notify_one();
+        }
+    }
+
     /// Starts a watch for a query if necessary, and waits for its listing.
     async fn watch(self: &Arc<Self>, query: &Query) {
         // The watches of the cluster, of the namespace and of the query itself may fail in turn.
         for _ in 0..5 {
-            if self.stop.is_cancelled() || query.part == Part::Kind {
+            if self.stop.is_cancelled() || query.part.is_discovered() {
                 break;
             }
             let coverage = self

@@ -20,6 +20,8 @@ use crate::tasks::if_some;
 
 /// The time between two sweeps while a watch is unavailable or behind. Each sweep starts a round of polls.
 pub(super) const SWEEP_INTERVAL: Duration = Duration::from_secs(10);
+/// The age up to which a discovery answers a poll. The host then discovers about once per sweep, however many caches it has.
+const DISCOVERY_AGE: Duration = SWEEP_INTERVAL.saturating_sub(Duration::from_secs(1));
 /// The pause before each poll, which limits the load on the server.
 const POLL_PAUSE: Duration = Duration::from_millis(50);
 /// The number of comparisons after which the task yields.
@@ -177,6 +179,12 @@ impl Cache {
         if self.compare_with_store(&query) {
             return (query, None);
         }
+        if let Part::Catalog(inquiry) = query.part {
+            let sink = &self.parts.kubernetes;
+            let found = sink.recent_discovery(inquiry, DISCOVERY_AGE).await.ok();
+            let current = found.map(|found| Fingerprint::of_response(&query.part, &found));
+            return (query, current);
+        }
         let current = match tokio::time::timeout(
             DEFAULT_TIMEOUT,
             Fingerprint::fetch(&query, &self.parts.client),
@@ -222,7 +230,7 @@ impl Cache {
             if watches.has_gaps() {
                 for query in dependencies
                     .queries()
-                    .filter(|query| query.part != Part::Kind)
+                    .filter(|query| !query.part.is_discovered())
                 {
                     watches.cover(query, now, self, false);
                     if !watches.reports(query) {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use configurator_core::kubernetes_call::{PAGE_SIZE, path_segment};
 use configurator_core::request::{
-    KubernetesRequest, KubernetesVerb, ObjectKey, ObjectRef, api_version,
+    Inquiry, KubernetesRequest, KubernetesVerb, ObjectKey, ObjectRef, api_version,
 };
 use kube::Client;
 use kube::api::{ApiResource, ListParams};
@@ -41,6 +41,8 @@ pub(super) enum Part {
     Subresource(Box<str>, Option<Arc<Followed>>),
     /// The result of the lookup of a kind. Only the server can return it, and no watch reports it.
     Kind,
+    /// All kinds, or the server's version. No watch reports them either.
+    Catalog(Inquiry),
     /// Everything that an apply can set.
     Content,
     /// The status, for a status write.
@@ -53,6 +55,10 @@ impl Part {
             Self::Fields(followed) | Self::Subresource(_, Some(followed)) => Some(followed),
             _ => None,
         }
+    }
+
+    pub(super) const fn is_discovered(&self) -> bool {
+        matches!(self, Self::Kind | Self::Catalog(_))
     }
 
     pub(super) const fn is_written(&self) -> bool {
@@ -83,7 +89,9 @@ impl Query {
             },
             selector: Selector::new(labels.unwrap_or_default(), fields.unwrap_or_default()),
             part: match (request.verb.is_mutating(), request.subresource.as_deref()) {
-                _ if request.is_discovery() => Part::Kind,
+                _ if request.plural.is_empty() => {
+                    request.inquiry().map_or(Part::Kind, Part::Catalog)
+                }
                 (false, None) => followed.map_or(Part::Whole, Part::Fields),
                 (false, Some(name)) => Part::Subresource(name.into(), followed),
                 (true, Some("status")) => Part::Status,
@@ -229,6 +237,8 @@ impl Hash for Query {
 impl fmt::Display for Query {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.part {
+            Part::Catalog(Inquiry::Version) => return f.write_str("server version"),
+            Part::Catalog(_) => return f.write_str("served kinds"),
             Part::Kind => write!(f, "kind {}", self.resource.kind)?,
             _ => f.write_str(&self.resource.plural)?,
         }

@@ -10,7 +10,7 @@ use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::handler::WatchEvent;
 use configurator_core::kubernetes_call::KubernetesCall;
 use configurator_core::machine::action::Role;
-use configurator_core::request::{ObjectRef, Operation, Request};
+use configurator_core::request::{Inquiry, ObjectRef, Operation, Request};
 use configurator_core::result::SinkResponse;
 use configurator_core::run::{Attachment, Run};
 
@@ -27,7 +27,7 @@ use crate::sinks::{Scope, Sink};
 use crate::unchanged;
 
 /// Answers requests from the cache in their [`Scope`], and passes the others to the sink that it wraps.
-pub(crate) struct CachingSink<S>(pub(crate) S);
+pub(crate) struct CachingSink<S>(pub(crate) Arc<S>);
 
 /// The use that one request of a handler makes of the cache.
 struct Access {
@@ -36,6 +36,8 @@ struct Access {
     objects: Vec<ObjectRef>,
     /// True if a change can make the host send the request again. It cannot for a deleted object, or for a node of a machine.
     is_repeatable: bool,
+    /// True for the read of a webhook. No later run corrects it, and a client waits for it.
+    is_of_webhook: bool,
     redactor: Arc<Redactor>,
     is_answered: AtomicBool,
 }
@@ -44,6 +46,24 @@ impl ReadCache {
     /// Returns the value of [`Scope::cache`] for a request that always goes to the server.
     pub(crate) fn write_through(&self) -> Option<Attachment> {
         Some(self.0.clone()?)
+    }
+
+    /// Returns the value of [`Scope::cache`] for a read of a webhook's handler. It records no dependency.
+    pub(crate) fn webhook_access(&self, request: &Request) -> Option<Attachment> {
+        let (Some(cache), Operation::Kubernetes(read)) = (&self.0, &request.operation) else {
+            return None;
+        };
+        if cache.stop.is_cancelled() || !(read.cached || cache.parts.configurator.cache.reads) {
+            return None;
+        }
+        Some(Arc::new(Access {
+            cache: cache.clone(),
+            objects: Vec::new(),
+            is_repeatable: false,
+            is_of_webhook: true,
+            redactor: Arc::default(),
+            is_answered: AtomicBool::new(false),
+        }))
     }
 
     /// Returns the value of [`Scope::cache`] for a request of a handler.
@@ -78,6 +98,7 @@ impl ReadCache {
                     .clone()
                     .any(|member| member.event != WatchEvent::Deleted),
             objects: members.map(|member| member.key.clone()).collect(),
+            is_of_webhook: false,
             redactor: redactor.clone(),
             is_answered: AtomicBool::new(false),
         }))
@@ -104,6 +125,9 @@ impl<S: Sink> Sink for CachingSink<S> {
             return self.0.execute(operation, scope).await;
         };
         let request = call.request();
+        if matches!(request.inquiry(), Some(Inquiry::Log | Inquiry::Review)) {
+            return self.0.execute(operation, scope).await;
+        }
         let Some(access) = attached.downcast_ref::<Access>() else {
             let cache = attached
                 .clone()
@@ -195,7 +219,7 @@ impl Access {
                 .is_none_or(|paths| !paths.is_empty());
             (
                 watch.tracks && self.is_repeatable && is_followed,
-                watch.answers && is_cached && !request.is_discovery(),
+                watch.answers && is_cached && !request.plural.is_empty(),
             )
         };
         (
@@ -209,6 +233,9 @@ impl Access {
     }
 
     async fn watch(&self, query: &Query, scope: &Scope) {
+        if self.is_of_webhook {
+            return self.cache.start_watch(query);
+        }
         let watching = self.cache.watch(query);
         match scope.timeout {
             Some(timeout) => tokio::time::timeout(timeout / 2, watching)
@@ -241,7 +268,7 @@ impl Access {
                 ..SinkResponse::default()
             };
             if shows_absence && may_prune_later
-                || is_missing && !configurator.cache.is_enabled()
+                || is_missing && (self.is_of_webhook || !configurator.cache.is_enabled())
                 || response.size() > MAX_RESPONSE_SIZE as u64
             {
                 return None;

@@ -57,7 +57,9 @@ pub(super) fn complete(request: &KubernetesRequest) -> Result<Arc<str>, String> 
         }
     }
     let mut metadata = take_metadata(&mut object);
-    metadata.insert("name".into(), request.name.as_str().into());
+    if !request.name.is_empty() {
+        metadata.insert("name".into(), request.name.as_str().into());
+    }
     if !request.namespace.is_empty() {
         metadata.insert("namespace".into(), request.namespace.as_str().into());
     }

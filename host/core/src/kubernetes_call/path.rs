@@ -3,7 +3,7 @@
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
 use crate::partition::is_namespace;
-use crate::request::{KubernetesRequest, KubernetesVerb};
+use crate::request::{Inquiry, KubernetesRequest, KubernetesVerb};
 use crate::text::quoted;
 
 /// The characters to percent-encode in a segment: all except letters, digits, `-`, `.`, `_` and `~`.
@@ -34,7 +34,10 @@ pub(crate) fn check(request: &KubernetesRequest) -> Result<(), String> {
         verb,
         ..
     } = request;
-    let verb = *verb;
+    let (verb, inquiry) = (*verb, request.inquiry());
+    if matches!(inquiry, Some(Inquiry::Kinds | Inquiry::Version)) {
+        return Ok(());
+    }
     for (field, value) in [("version", version), ("plural", plural)] {
         if value.is_empty() && !(field == "plural" && request.is_discovery()) {
             return Err(format!("`{}` needs `{field}`", verb.name()));
@@ -67,6 +70,7 @@ pub(crate) fn check(request: &KubernetesRequest) -> Result<(), String> {
         check_subresource(request, subresource)?;
     }
     match (verb, name.is_empty()) {
+        _ if inquiry == Some(Inquiry::Review) => check_review_scope(request),
         (KubernetesVerb::List, false) => {
             Err("`list` takes no `name`; use a field selector".to_owned())
         }
@@ -80,6 +84,19 @@ pub(crate) fn check(request: &KubernetesRequest) -> Result<(), String> {
             | KubernetesVerb::Apply,
             true,
         ) => Err(format!("`{}` needs `name`", verb.name())),
+    }
+}
+
+fn check_review_scope(request: &KubernetesRequest) -> Result<(), String> {
+    let plural = &request.plural;
+    let is_local = plural == "localsubjectaccessreviews";
+    match (is_local, request.namespace.is_empty()) {
+        _ if !Inquiry::REVIEW_GROUPS.contains(&&*request.group) => Ok(()),
+        (true, true) => Err(format!("{plural} need `namespace`")),
+        (false, false) => Err(format!(
+            "{plural} are cluster-scoped: leave `namespace` empty, or use a LocalSubjectAccessReview"
+        )),
+        (true, false) | (false, true) => Ok(()),
     }
 }
 

@@ -1,7 +1,7 @@
 //! Checks the options of a read: `follow` and `metadata-only`.
 
 use crate::projection::Projection;
-use crate::request::KubernetesRequest;
+use crate::request::{Inquiry, KubernetesRequest};
 use crate::text::quoted;
 
 /// The maximum number of followed paths.
@@ -24,6 +24,15 @@ pub(super) fn check(request: &KubernetesRequest) -> Result<(), String> {
     if request.is_discovery() && (!paths.is_empty() || request.metadata_only) {
         return Err(
             "the lookup of a kind takes neither paths in `follow` nor `metadata-only`".to_owned(),
+        );
+    }
+    let selectors = [&request.label_selector, &request.field_selector];
+    let has_selector = selectors.into_iter().flatten().any(|text| !text.is_empty());
+    if matches!(request.inquiry(), Some(Inquiry::Kinds | Inquiry::Version))
+        && (has_selector || !paths.is_empty() || request.metadata_only)
+    {
+        return Err(
+            "discovery takes no selector, no paths in `follow` and no `metadata-only`; filter its result in the handler".to_owned(),
         );
     }
     if request.subresource.is_some() && request.metadata_only {

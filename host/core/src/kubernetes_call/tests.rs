@@ -1,6 +1,7 @@
 //! Tests that turn Kubernetes requests into calls.
 
 mod bodies;
+mod inquiries;
 mod paths;
 
 use expect_test::{Expect, expect};

@@ -13,6 +13,7 @@ pub fn readiness_read_of(request: &Request, name: &str, has_dependents: bool) ->
         return None;
     };
     let is_awaited = match (sent.verb, &request.ready_when) {
+        _ if sent.inquiry().is_some() => false,
         (KubernetesVerb::List, _) | (_, Some(Readiness::Exists)) => false,
         // An eviction or a token is not an object that can become ready.
         (KubernetesVerb::Create, None) if sent.subresource.is_some() => false,

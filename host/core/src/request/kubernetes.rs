@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::ObjectKey;
+use super::{Inquiry, ObjectKey};
 use crate::document::Document;
 
 /// An operation on a Kubernetes object.
@@ -123,7 +123,7 @@ pub struct KubernetesRequest {
     pub field_selector: Option<String>,
     /// The label selector of a `list`.
     pub label_selector: Option<String>,
-    /// The body of a `patch`, `create`, `replace` or `apply`.
+    /// The body of a `patch`, `create`, `replace` or `apply`, or the options of a log.
     pub body: Option<Document>,
     /// The format of the body of a `patch`.
     pub patch_type: PatchType,
@@ -187,9 +187,11 @@ impl fmt::Debug for KubernetesRequest {
 /// Formats the target for people as `plural.group/subresource namespace/name`, omitting empty parts.
 impl fmt::Display for KubernetesRequest {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.is_discovery() {
-            true => write!(f, "the kind {}", self.kind)?,
-            false => f.write_str(&self.plural)?,
+        match self.inquiry() {
+            Some(Inquiry::Kinds) => return f.write_str("all kinds"),
+            Some(Inquiry::Version) => return f.write_str("the server's version"),
+            _ if self.is_discovery() => write!(f, "the kind {}", self.kind)?,
+            _ => f.write_str(&self.plural)?,
         }
         if !self.group.is_empty() {
             write!(f, ".{}", self.group)?;

@@ -9,6 +9,7 @@ use configurator_cluster::faults::classify;
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::kubernetes_call::KubernetesCall;
+use configurator_core::request::Inquiry;
 use http::Request;
 use kube::client::Body;
 use serde::{Deserialize, Serialize};
@@ -97,6 +98,32 @@ pub(super) async fn find_kind(
         Fault::new(FaultKind::ResourceNotFound, message)
     })?;
     Document::of(resource).map_err(|error| generic(format!("{call}: {error}")))
+}
+
+/// Checks that the server stores nothing for a call that looks like a review. A custom resource may have a similar name.
+///
+/// # Errors
+/// Fails unless `create` is the only verb of the resource. Also fails if the discovery request fails.
+pub(super) async fn check_review(
+    sink: &KubernetesSink,
+    call: &KubernetesCall,
+    owner: Owner,
+) -> Result<(), Fault> {
+    let request = call.request();
+    if Inquiry::REVIEW_GROUPS.contains(&&*request.group) {
+        return Ok(());
+    }
+    let resources = discover(sink, call, &call.discovery_url(), owner).await?;
+    match resources.iter().find(|found| found.name == request.plural) {
+        Some(found) if found.verbs == ["create"] => Ok(()),
+        Some(_) => Err(generic(format!(
+            "{call}: `create` needs `name`, because the server stores this kind"
+        ))),
+        None => Err(Fault::new(
+            FaultKind::ResourceNotFound,
+            format!("{call}: the server does not serve this kind"),
+        )),
+    }
 }
 
 /// Checks that no version of its group serves the resource of a call whose path the server does not know. Only then is the object absent.

@@ -9,7 +9,9 @@ use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::field;
 use configurator_core::kubernetes_call::KubernetesCall;
-use configurator_core::request::{KubernetesRequest, KubernetesVerb, ObjectRef, api_version};
+use configurator_core::request::{
+    Inquiry, KubernetesRequest, KubernetesVerb, ObjectRef, api_version,
+};
 use configurator_core::result::SinkResponse;
 use configurator_core::service_account::ServiceAccount;
 use http::{Request, StatusCode, header};
@@ -17,7 +19,7 @@ use kube::client::Body;
 use serde_json::{Map, Value};
 
 use super::chunks::Chunks;
-use super::discovery::{Unserved, find_kind};
+use super::discovery::{Unserved, check_review, find_kind};
 use super::page::read_page;
 use super::versions::version_of;
 use super::{KubernetesSink, document, generic, metadata, requested_part};
@@ -61,6 +63,12 @@ impl From<Fault> for Refusal {
 impl Sender<'_> {
     /// Sends the call, plus any requests that its verb needs before or after it.
     pub(super) async fn send_all(&self) -> Result<SinkResponse, Fault> {
+        match (self.request().inquiry(), self.call.log()) {
+            (_, Some(options)) => return Box::pin(self.log(options)).await,
+            (Some(Inquiry::Review), _) => return Box::pin(self.review()).await,
+            (Some(inquiry), _) => return self.discover(inquiry).await,
+            (None, None) => {}
+        }
         if let Some(subresource) = &self.request().subresource {
             let subresources = &self.sink.subresources;
             subresources
@@ -185,6 +193,15 @@ impl Sender<'_> {
         }
     }
 
+    async fn review(&self) -> Result<SinkResponse, Fault> {
+        check_review(self.sink, self.call, self.owner).await?;
+        let body = self.send().await.map_err(|refusal| refusal.fault)?;
+        Ok(SinkResponse {
+            query_objects: vec![self.read(body, document).await?],
+            ..SinkResponse::default()
+        })
+    }
+
     /// Returns the result for an existing object, using only the identity that the request contained.
     fn existing(&self) -> Result<SinkResponse, Fault> {
         let request = self.request();
@@ -290,17 +307,16 @@ impl Sender<'_> {
             .uri(self.call.url())
             .header(header::CONTENT_TYPE, self.call.media_type())
             .body(Body::from(body.into_bytes()));
-        self.exchange(outgoing, self.request().verb.is_mutating(), 0)
+        self.exchange(outgoing, self.request().is_mutating(), 0)
             .await
     }
 
-    async fn exchange(
+    /// Adds the accepted format, and the identity on whose behalf the sink sends the call.
+    pub(super) fn with_headers(
         &self,
         outgoing: http::Result<Request<Body>>,
-        is_mutating: bool,
-        already_read: usize,
-    ) -> Result<Chunks, Refusal> {
-        let description = self.call.to_string();
+    ) -> Result<Request<Body>, Fault> {
+        let description = self.call;
         let mut outgoing = outgoing.map_err(|error| generic(format!("{description}: {error}")))?;
         outgoing.headers_mut().insert(
             header::ACCEPT,
@@ -316,6 +332,17 @@ impl Sender<'_> {
         if let Some(configurator) = self.configurator {
             identify(outgoing.headers_mut(), configurator);
         }
+        Ok(outgoing)
+    }
+
+    async fn exchange(
+        &self,
+        outgoing: http::Result<Request<Body>>,
+        is_mutating: bool,
+        already_read: usize,
+    ) -> Result<Chunks, Refusal> {
+        let description = self.call.to_string();
+        let outgoing = self.with_headers(outgoing)?;
         let exchange = self
             .sink
             .exchange(&description, outgoing, self.reservation, already_read);

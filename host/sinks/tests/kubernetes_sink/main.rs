@@ -10,7 +10,9 @@
 
 mod cluster;
 mod deletions;
+mod exec;
 mod faults;
+mod inquiries;
 mod lists;
 mod mock_api;
 mod preconditions;

@@ -35,6 +35,8 @@ pub enum Api {
     Refusing(u16),
     /// Writes wait.
     HoldingWrites,
+    /// The server reports another version.
+    Upgraded,
 }
 
 #[derive(Clone, Default)]
@@ -56,6 +58,8 @@ pub struct Log {
     pub requests: Lines,
     /// The path and the query of each watch.
     pub watches: Lines,
+    /// The requests for all API groups.
+    pub discoveries: Lines,
     /// The object and the cause of each run.
     pub runs: Lines,
     /// The result of each read, such as `a=1 b=2` or `ResourceNotFound`.
@@ -292,6 +296,8 @@ async fn send(
         log.watches.push(format!("{path}?{query}"));
     } else if is_tapped {
         log.requests.push(format!("{} {path}", request.method()));
+    } else if *path == "/apis" {
+        log.discoveries.push(query);
     }
     if is_tapped && request.method() != "GET" {
         api.wait_for(|api| *api != Api::HoldingWrites).await?;
@@ -303,6 +309,9 @@ async fn send(
             Response::builder()
                 .status(code)
                 .body(Body::from(status.to_string().into_bytes()))?
+        }
+        Api::Upgraded if *path == "/version" => {
+            Response::new(Body::from(br#"{"gitVersion":"v2.0.0"}"#.to_vec()))
         }
         _ => client.send(request).await?,
     };

@@ -4,7 +4,7 @@ use anyhow::Result;
 use configurator_host::objects;
 use serde_json::{Value, json};
 
-use super::fixture::{Stage, pass, read, spec};
+use super::fixture::{Api, Stage, pass, read, spec};
 
 fn definition(versions: &[&str]) -> Value {
     let schema = json!({"openAPIV3Schema": {"type": "object"}});
@@ -74,5 +74,40 @@ async fn an_object_runs_when_its_kind_becomes_served_or_unserved() -> Result<()>
         stage.apply(definition(&["v1", "v2"])).await?;
         check(26, 1, "True AsExpected").await?;
     }
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_readers_of_discovery_run_when_it_changes_and_share_their_polls() -> Result<()> {
+    let reading = |verb, name| {
+        let request = json!({"verb": verb, "name": name, "version": "", "plural": "", "kind": "", "namespace": ""});
+        let mut spec = spec(true, true, &[read("discover", request)]);
+        spec["capabilities"] = json!({"kubernetes": [{"apiGroups": ["apidiscovery.k8s.io"], "resources": ["kinds"], "namespaces": ["*"], "verbs": ["list"]}]});
+        spec
+    };
+    let stage = Stage::start(reading("list", "")).await?;
+    stage.run("a").await?;
+    stage.declare("second", reading("list", "")).await?;
+    stage.declare("version", reading("get", "version")).await?;
+    stage.log.discoveries.take();
+    pass(700).await;
+    assert_eq!(stage.log.runs.take().len(), 3);
+    let polls = stage.log.discoveries.take().len();
+    assert!((69..=78).contains(&polls), "{polls}");
+    let check = async |runs: &[&str]| {
+        pass(60).await;
+        assert_eq!(stage.log.runs.take(), runs);
+    };
+    for versions in [&["v1", "v2"][..], &["v1"]] {
+        stage.apply(definition(versions)).await?;
+        check(&["a: dependency served kinds"; 2]).await;
+    }
+    stage.set(Api::Upgraded).await;
+    check(&["a: dependency server version"]).await;
+    assert_eq!(
+        stage.condition("reader", "Cached").await?,
+        "True AsExpected"
+    );
+    assert_eq!(stage.open_watches(), 0);
     Ok(())
 }

@@ -463,3 +463,14 @@ fn termination_policies_and_pre_terminate_requests_are_validated() {
         ]],
     );
 }
+
+#[test]
+fn a_review_cannot_be_a_member() {
+    let review = json!({"apiVersion": "authentication.k8s.io/v1", "kind": "TokenReview", "metadata": {"name": "x"}});
+    check(
+        set([object("who", review)]),
+        expect![[
+            r#"ResourceGeneric: entry "who": the server stores no review, so a set cannot contain one; send it as a request"#
+        ]],
+    );
+}

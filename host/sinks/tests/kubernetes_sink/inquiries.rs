@@ -1,0 +1,182 @@
+//! Logs, reviews and discovery.
+
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use bytes::Bytes;
+use configurator_core::request::KubernetesRequest;
+use configurator_core::request::KubernetesVerb::{Create, Get, List, Patch};
+use expect_test::expect;
+use futures::stream::{self, StreamExt as _};
+use http::Response;
+use http_body::Frame;
+use http_body_util::{BodyExt as _, StreamBody};
+use serde_json::{Value, json};
+
+use crate::cluster::{Cluster, render};
+use crate::mock_api::{MockApi, MockBody, full_body};
+use crate::requests::{RequestSetters as _, request, without_namespace};
+
+fn log(pod: &str) -> KubernetesRequest {
+    request(Get, "v1", "Pod", pod).subresource("log")
+}
+
+fn kinds() -> KubernetesRequest {
+    KubernetesRequest::new(List, "", "", "")
+}
+
+fn respond(status: u16, body: &Value) -> Response<MockBody> {
+    let response = Response::builder().status(status);
+    response.body(full_body(body.to_string())).unwrap()
+}
+
+fn silence() -> Response<MockBody> {
+    Response::new(StreamBody::new(stream::pending()).boxed_unsync())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_faulty_kubelet_is_not_an_outage_of_the_api() {
+    let api = MockApi::new(|request| {
+        let line = || Ok(Frame::data(Bytes::from_static(b"line\n")));
+        let broken = stream::iter([line(), Err(std::io::Error::other("reset"))]);
+        Response::new(match request.uri().path().rsplit('/').nth(1).unwrap() {
+            "endless" => StreamBody::new(stream::repeat_with(line)).boxed_unsync(),
+            "broken" => StreamBody::new(broken).boxed_unsync(),
+            "silent" => return silence(),
+            status => return respond(status.parse().unwrap(), &json!({})),
+        })
+    });
+    let pods = ["endless", "broken", "silent", "504", "401", "429"];
+    let requests = pods.map(|pod| log(pod).body(json!({"limitBytes": 7})));
+    api.cluster.check(requests, expect![""]).await;
+}
+
+#[tokio::test]
+async fn the_embedded_api_invents_no_log_and_no_approval() {
+    let cluster = Cluster::new().await;
+    let spec = json!({"spec": {"containers": [{"name": "main", "image": "web"}]}});
+    cluster
+        .send_ok(request(Create, "v1", "Pod", "web").body(spec))
+        .await;
+    cluster
+        .check([log("absent"), log("web")], expect![""])
+        .await;
+    let start = request(Patch, "v1", "Pod", "web").subresource("status");
+    cluster
+        .send_ok(start.body(json!({"status": {"phase": "Running"}})))
+        .await;
+    let review = |kind| {
+        let spec = json!({"spec": {"user": "ann", "resourceAttributes": {"verb": "get"}}});
+        request(Create, "authorization.k8s.io/v1", kind, "").body(spec)
+    };
+    let requests = [
+        log("web"),
+        log("web").body(json!({"container": "other"})),
+        log("web").body(json!({"previous": true})),
+        without_namespace(review("SubjectAccessReview")),
+        review("LocalSubjectAccessReview"),
+    ];
+    cluster.check(requests, expect![""]).await;
+}
+
+#[tokio::test]
+async fn a_review_of_another_group_is_sent_only_if_the_server_stores_nothing() {
+    let api = MockApi::new(|request| match request.method().as_str() {
+        "GET" => respond(
+            200,
+            &json!({"resources": [
+                {"name": "policyreviews", "verbs": ["create"]},
+                {"name": "codereviews", "verbs": ["create", "get"]},
+            ]}),
+        ),
+        _ => respond(201, &json!({"allowed": true})),
+    });
+    let review = |kind| request(Create, "example.org/v1", kind, "").body(json!({}));
+    let requests = ["PolicyReview", "CodeReview", "OtherReview"].map(review);
+    api.cluster.check(requests, expect![""]).await;
+    assert_eq!(api.requests().matches("POST").count(), 1);
+}
+
+#[tokio::test(start_paused = true)]
+async fn discovery_is_shared_and_keeps_the_kinds_of_an_unavailable_api() {
+    let stale = json!([{"version": "v1", "freshness": "Stale"}]);
+    let current = json!([{"version": "v1", "resources": [
+        {"resource": "pods", "responseKind": {"kind": "PodMetrics"}, "scope": "Namespaced", "verbs": ["list", "get"]},
+        {"resource": "parents", "responseKind": null, "verbs": null},
+    ]}]);
+    let versions = Arc::new(Mutex::new(Value::Null));
+    let served = versions.clone();
+    let api = MockApi::new(move |request| {
+        let (tag, items) = match (request.uri().path(), served.lock().unwrap().clone()) {
+            ("/api", _) => (0, json!([])),
+            (_, versions) => (
+                versions.to_string().len(),
+                json!([{"metadata": {"name": "metrics.k8s.io"}, "versions": versions}]),
+            ),
+        };
+        let tag = http::HeaderValue::from(tag);
+        if request.headers().get("if-none-match") == Some(&tag) {
+            return respond(304, &Value::Null);
+        }
+        let mut response = respond(
+            200,
+            &json!({"kind": "APIGroupDiscoveryList", "items": items}),
+        );
+        response.headers_mut().insert("etag", tag);
+        response
+    });
+    let mut results = String::new();
+    for next in [&stale, &current, &current, &stale, &json!([])] {
+        *versions.lock().unwrap() = next.clone();
+        tokio::time::advance(Duration::from_secs(1)).await;
+        let reads = stream::iter(0..1000).map(|_| api.cluster.send(kinds()));
+        let mut all: Vec<_> = reads.buffered(16).map(render).collect().await;
+        all.dedup();
+        results.extend(all);
+    }
+    expect![""].assert_eq(&results);
+    assert_eq!(api.requests().lines().count(), 2 * 5);
+    let live = KubernetesRequest {
+        live: true,
+        ..kinds()
+    };
+    api.cluster.send(live).await.unwrap();
+    assert_eq!(api.requests().lines().count(), 2 * 6);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_server_without_aggregated_discovery_is_asked_for_each_version() {
+    let api = MockApi::new(|request| {
+        let resource =
+            |name, kind| json!({"name": name, "kind": kind, "namespaced": true, "verbs": ["get"]});
+        let (v1, v2) = (json!({"version": "v1"}), json!({"version": "v2"}));
+        let body = match request.uri().path() {
+            "/api" => json!({"kind": "APIVersions", "versions": ["v1"]}),
+            "/api/v1" => {
+                json!({"resources": [resource("pods", "Pod"), resource("pods/log", "Pod")]})
+            }
+            "/apis" => json!({"kind": "APIGroupList", "groups": [
+                {"name": "z.org", "versions": [v1, v2], "preferredVersion": v2},
+                {"name": "down.org", "versions": [v1, v2]},
+            ]}),
+            "/apis/z.org/v1" => {
+                json!({"resources": [resource("olds", "Old"), resource("apps", "App")]})
+            }
+            "/apis/z.org/v2" => json!({"resources": [resource("apps", "App")]}),
+            "/apis/down.org/v1" => return respond(503, &json!({})),
+            _ => return silence(),
+        };
+        respond(200, &body)
+    });
+    api.cluster.check([kinds()], expect![""]).await;
+}
+
+#[tokio::test]
+async fn an_unusable_discovery_is_not_an_empty_result() {
+    let mut results = String::new();
+    for status in [200, 304, 404, 503] {
+        let api = MockApi::new(move |_| respond(status, &json!({})));
+        results += &render(api.cluster.send(kinds()).await);
+    }
+    expect![""].assert_eq(&results);
+}
