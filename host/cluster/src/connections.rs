@@ -55,13 +55,15 @@ pub(crate) struct Connections {
     /// The connection that applies members of [desired sets](configurator_core::desired), so that they cannot use up the streams that
     /// Leases and statuses need.
     member_applies: Connection,
+    /// Opens a connection with HTTP/1.1 for each WebSocket. A reused one may be dead, which would leave the outcome of a command unknown.
+    upgrades: Connection,
     /// The connections for watches. Each open watch holds a reference to its connection.
     watches: Arc<Mutex<Vec<Arc<Connection>>>>,
 }
 
 impl Connections {
     pub fn new(route: &Route) -> Result<Self, AccessError> {
-        let connector = route.connector()?;
+        let (connector, http1) = route.connectors()?;
         Ok(Self {
             proxy_authorization: route
                 .proxy
@@ -69,6 +71,9 @@ impl Connections {
                 .and_then(|proxy| proxy.request_authorization()),
             short: connection(&connector),
             member_applies: connection(&connector),
+            upgrades: HttpClient::builder(SingleTaskExecutor::spawn())
+                .pool_max_idle_per_host(0)
+                .build(http1),
             watches: Arc::default(),
             connector,
         })
@@ -91,6 +96,7 @@ impl Connections {
         let watch = is_watch.then(|| self.for_watch());
         let connection = match watch.as_deref() {
             Some(connection) => connection,
+            None if request.headers().contains_key(header::UPGRADE) => &self.upgrades,
             None if has_parameter(request.uri(), "fieldManager", is_set_manager) => {
                 &self.member_applies
             }

@@ -68,7 +68,16 @@ impl Route {
         })
     }
 
-    pub fn connector(&self) -> Result<Connector, AccessError> {
+    /// Returns a connector that prefers HTTP/2, and one for HTTP/1.1 only.
+    pub fn connectors(&self) -> Result<(Connector, Connector), AccessError> {
+        let tls = self.tls()?;
+        Ok((
+            self.connector(tls.clone(), true)?,
+            self.connector(tls, false)?,
+        ))
+    }
+
+    fn connector(&self, tls: ClientConfig, offers_http2: bool) -> Result<Connector, AccessError> {
         let mut tcp = HttpConnector::new();
         tcp.enforce_http(false);
         tcp.set_nodelay(true);
@@ -76,7 +85,6 @@ impl Route {
         tcp.set_keepalive(Some(KEEPALIVE));
         tcp.set_keepalive_interval(Some(KEEPALIVE_INTERVAL));
         tcp.set_keepalive_retries(Some(KEEPALIVE_RETRIES));
-        let tls = self.tls()?;
         let (proxy, to_proxy) = (
             self.proxy.clone(),
             HttpsConnector::from((tcp.clone(), tls.clone())),
@@ -93,7 +101,10 @@ impl Route {
                 .map_err(|_| AccessError::new(format!("{name:?} is not a valid server name")))?;
             builder = builder.with_server_name_resolver(FixedServerNameResolver::new(name));
         }
-        let https = builder.enable_http1().enable_http2().wrap_connector(dial);
+        let https = match offers_http2 {
+            true => builder.enable_http1().enable_http2().wrap_connector(dial),
+            false => builder.enable_http1().wrap_connector(dial),
+        };
         // The timeout includes the handshakes with the proxy and the server.
         let limit = self.timeout.unwrap_or(Duration::MAX);
         Ok(Connector::new(tower::service_fn(move |server: Uri| {

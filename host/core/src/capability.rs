@@ -2,11 +2,14 @@
 //!
 //! Rules for stores apply to [partitions](crate::partition).
 
+mod exec;
+mod login;
 mod missing;
 pub mod protected;
 
 use std::sync::Arc;
 
+pub use self::exec::ExecRule;
 use crate::endpoint::{Endpoint, EndpointCall};
 use crate::fault::{Fault, FaultKind};
 use crate::glob;
@@ -14,7 +17,7 @@ use crate::kubernetes_call::KubernetesCall;
 use crate::layers;
 use crate::partition;
 use crate::request::{
-    ConfigOperation, ConfigVerb, ExtensionRequest, HttpRequest, KubernetesVerb, ObjectKey,
+    ConfigOperation, ConfigVerb, ExtensionRequest, HttpRequest, Inquiry, KubernetesVerb, ObjectKey,
     ObjectRef, SecretRequest, SecretVerb,
 };
 
@@ -36,6 +39,8 @@ pub struct Capabilities {
     pub http: Vec<HttpRule>,
     /// The rules for extensions of the host.
     pub extension: Vec<ExtensionRule>,
+    /// The rules for commands in containers.
+    pub exec: Vec<ExecRule>,
     /// The named endpoints of a Configurator. A request to one also needs a rule in `http`.
     pub endpoints: Vec<Arc<Endpoint>>,
 }
@@ -221,6 +226,12 @@ impl Capabilities {
                 methods: wildcard(),
             }],
             endpoints: Vec::new(),
+            exec: vec![ExecRule {
+                namespaces: wildcard(),
+                pods: wildcard(),
+                containers: wildcard(),
+                programs: wildcard(),
+            }],
             extension: vec![ExtensionRule {
                 extensions: wildcard(),
                 targets: wildcard(),
@@ -310,6 +321,20 @@ impl Capabilities {
         let request = call.request();
         if request.is_discovery() {
             return self.check_group(&request.group);
+        }
+        match request.inquiry() {
+            // Kubernetes tells its version even to anonymous clients.
+            Some(Inquiry::Version) if !self.kubernetes.is_empty() => return Ok(()),
+            Some(Inquiry::Kinds | Inquiry::Version) => {
+                return self.check_verb(
+                    Inquiry::DISCOVERY_GROUP,
+                    (Inquiry::DISCOVERY_RESOURCE, None),
+                    &call.caller_namespace,
+                    "",
+                    KubernetesVerb::List,
+                );
+            }
+            Some(Inquiry::Log | Inquiry::Review) | None => {}
         }
         // The author of a rule cannot know a generated name, so treat it like an empty name.
         let name = match call.is_name_generated() {
@@ -458,7 +483,7 @@ impl Capabilities {
         })?;
         let covers = |rule: &HttpRule| rule.covers(&host, &request.method);
         if self.http.iter().any(covers) {
-            return Ok(());
+            return call.map_or(Ok(()), |call| self.check_token_server(&call.endpoint));
         }
         Err(missing_rule(&format!(
             "http: {{hosts: [{host}], methods: [{}]}}",

@@ -95,6 +95,10 @@ fn request_size(request: &Request) -> usize {
                 + pairs_size(&request.headers)
                 + request.body.as_ref().map_or(0, Vec::len)
         }
+        Operation::Exec(request) => {
+            let command: usize = request.command.iter().map(String::len).sum();
+            command + request.stdin.as_ref().map_or(0, Vec::len)
+        }
         Operation::Extension(request) => {
             request.extension.len()
                 + request.verb.len()

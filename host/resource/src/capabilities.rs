@@ -22,6 +22,9 @@ pub struct CapabilitiesSpec {
     /// Rules for requests to extensions of the host.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub extension: Vec<ExtensionRuleSpec>,
+    /// Rules for commands in containers. No other rule allows a command.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub exec: Vec<ExecRuleSpec>,
 }
 
 /// Grants verbs on Kubernetes resources. In each list, `*` matches any number of characters, and an empty list matches nothing. Wildcards do
@@ -136,6 +139,23 @@ pub struct ExtensionRuleSpec {
     pub targets: Vec<String>,
     /// The allowed verbs of the extension.
     pub verbs: Vec<String>,
+}
+
+/// Grants programs in containers. In each list, `*` matches any number of characters. No rule reaches a Pod that runs as the host's
+/// ServiceAccount.
+#[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq, Default)]
+#[serde(rename_all = "camelCase")]
+pub struct ExecRuleSpec {
+    /// Namespaces of Pods. A namespaced Configurator and a ConfiguratorPolicy default to the Configurator's namespace.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub namespaces: Vec<String>,
+    /// Names of Pods.
+    pub pods: Vec<String>,
+    /// Names of containers. Defaults to all. If you limit them, each request must name its container.
+    #[serde(default = "every_name", skip_serializing_if = "is_every_name")]
+    pub containers: Vec<String>,
+    /// Programs, as the first element of a command spells them. The rule does not limit the arguments.
+    pub programs: Vec<String>,
 }
 
 fn every_name() -> Vec<String> {

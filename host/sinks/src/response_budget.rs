@@ -305,6 +305,13 @@ impl ResponseReservation {
         Ok(())
     }
 
+    /// Returns whether the response's run holds the reserve while another run waits for it.
+    pub(crate) fn blocks_other_runs(&self) -> bool {
+        self.0.as_ref().is_some_and(|state| {
+            state.run.budget.reserve.waiting() > 0 && state.run.held().reserve.is_some()
+        })
+    }
+
     /// Keeps memory for this response until its run ends or pauses, and releases the surplus. If a store read the response without
     /// reserving memory first, the wait happens here.
     pub async fn keep(&self, response: &SinkResponse) -> Result<(), Fault> {

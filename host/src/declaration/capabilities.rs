@@ -1,7 +1,8 @@
 //! Validates capability rules.
 
 use configurator_core::capability::{
-    Capabilities, ConfigstoreRule, ExtensionRule, HttpRule, KubernetesRule, SecretstoreRule,
+    Capabilities, ConfigstoreRule, ExecRule, ExtensionRule, HttpRule, KubernetesRule,
+    SecretstoreRule,
 };
 use configurator_core::request::{ConfigVerb, KubernetesVerb, SecretVerb};
 
@@ -71,6 +72,16 @@ pub fn capabilities(spec: &CapabilitiesSpec) -> Result<Capabilities, Declaration
             })
             .collect(),
         endpoints: Vec::new(),
+        exec: spec
+            .exec
+            .iter()
+            .map(|rule| ExecRule {
+                namespaces: rule.namespaces.clone(),
+                pods: rule.pods.clone(),
+                containers: rule.containers.clone(),
+                programs: rule.programs.clone(),
+            })
+            .collect(),
         extension: spec
             .extension
             .iter()

@@ -4,11 +4,12 @@
 //! write.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
+use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::{ConfiguratorClaim, ShardNotHeld, ShardOwnership, Shards};
@@ -29,6 +30,8 @@ pub(crate) struct Permit {
     required: RequiredShards,
     lost: Vec<CancellationToken>,
     fences: Vec<Fence>,
+    /// The time at which [`overdue`](Self::overdue) first saw a handover.
+    handover: OnceLock<Instant>,
 }
 
 impl RequiredShards {
@@ -76,6 +79,7 @@ impl RequiredShards {
             required: self.clone(),
             lost: Vec::with_capacity(self.numbers.len()),
             fences: Vec::with_capacity(self.numbers.len()),
+            handover: OnceLock::new(),
         };
         for number in &self.numbers {
             if let Some(shard) = shards.get_mut(usize::from(*number)) {
@@ -123,6 +127,18 @@ impl Permit {
             let shard = states.get(usize::from(*number));
             shard.is_some_and(|shard| shards.remaining_lease(shard) >= timeout)
         })
+    }
+
+    /// Waits until the work has delayed a handover for two lease durations. No object of the shard runs in that time.
+    pub(crate) async fn overdue(&self) {
+        let shards = &self.required.shards;
+        let mut changed = shards.changes();
+        while self.required.numbers.is_subset(&shards.held()) {
+            // The sender lives as long as `self`.
+            let _ = changed.changed().await;
+        }
+        let since = *self.handover.get_or_init(Instant::now);
+        tokio::time::sleep_until(since + shards.sharding.lease * 2).await;
     }
 
     /// Waits until one of the shards may belong to another host.

@@ -6,8 +6,8 @@ use super::{
 };
 use crate::request::{ConfigVerb, KubernetesVerb, SecretVerb};
 
-/// The maximum number of combinations in one Kubernetes rule. A module must split a larger rule.
-const MAX_COMBINATIONS: usize = 10_000;
+/// The maximum number of combinations in one rule for Kubernetes or exec. A module must split a larger rule.
+pub(super) const MAX_COMBINATIONS: usize = 10_000;
 
 impl Capabilities {
     /// Returns the text of a rule in `required` that these capabilities do not allow, or `None` if they allow everything.
@@ -21,6 +21,7 @@ impl Capabilities {
             .or_else(|| self.missing_secret(required))
             .or_else(|| self.missing_http(required))
             .or_else(|| self.missing_extension(required))
+            .or_else(|| self.missing_exec(required))
     }
 
     fn missing_kubernetes(&self, required: &Self) -> Option<String> {
@@ -268,6 +269,7 @@ mod tests {
                 methods: texts(&["POST"]),
             }],
             endpoints: Vec::new(),
+            exec: Vec::new(),
             extension: vec![ExtensionRule {
                 extensions: texts(&["dns"]),
                 targets: texts(&["example.org/*"]),

@@ -45,6 +45,7 @@ fn rules() -> Capabilities {
             hosts: vec!["hooks.example.com".into()],
             methods: vec!["POST".into()],
         }],
+        exec: Vec::new(),
         extension: vec![ExtensionRule {
             extensions: vec!["dns".into()],
             targets: vec!["example.org/*".into()],

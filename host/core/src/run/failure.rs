@@ -152,7 +152,7 @@ impl Run {
             let retry_after = failure.retry_after(&self.configurator.retry);
             return Step::Finish(leaf.fail(failure, retry_after, self.attempts));
         }
-        if self.members.len() > 1 && !is_parked {
+        if self.members.len() > 1 && !is_parked && !failure.is_unknown() {
             return Step::Finish(Finish::Split { failure });
         }
         let RetryVerdict {
@@ -187,6 +187,11 @@ impl Run {
         let jitter = jitter(&self.id, self.attempts);
         let verdict = retry::decide(failure, self.attempts, &self.configurator.retry, jitter);
         self.attempts = verdict.attempts;
+        if let Decision::Resend { .. } = verdict.decision {
+            // Only an attempt that counts repeats a failed command.
+            self.successes
+                .retain(|_, (_, result)| !result.error.as_ref().is_some_and(Fault::is_retryable));
+        }
         verdict
     }
 }

@@ -90,6 +90,17 @@ pub(super) fn check(found: &mut Overrides, facts: &Facts<'_>) {
         let (lengths, http) = ([rule.hosts.len(), rule.methods.len()], vec![rule.clone()]);
         check("http", index, &lengths, Capabilities { http, ..none() });
     }
+    for (index, rule) in all.exec.iter().enumerate() {
+        let lengths = [
+            &rule.namespaces,
+            &rule.pods,
+            &rule.containers,
+            &rule.programs,
+        ]
+        .map(Vec::len);
+        let exec = vec![rule.clone()];
+        check("exec", index, &lengths, Capabilities { exec, ..none() });
+    }
     for (index, rule) in all.extension.iter().enumerate() {
         let lengths = [rule.extensions.len(), rule.targets.len(), rule.verbs.len()];
         let extension = vec![rule.clone()];
@@ -106,12 +117,17 @@ pub(super) fn check(found: &mut Overrides, facts: &Facts<'_>) {
     for (index, endpoint) in all.endpoints.iter().enumerate() {
         let host = host_of(&endpoint.url).unwrap_or_default();
         let mut patterns = all.http.iter().flat_map(|rule| &rule.hosts);
-        let is_reached =
-            patterns.any(|pattern| glob::matches(&pattern.to_ascii_lowercase(), &host));
+        let is_reached = patterns.any(|pattern| {
+            endpoint.url.is_empty() || glob::matches(&pattern.to_ascii_lowercase(), &host)
+        });
         found.ignored(
             !is_reached,
             &format!("spec.endpoints[{index}]"),
             "no rule of spec.capabilities.http allows its host",
         );
+        if is_reached && let Err(fault) = all.check_token_server(endpoint) {
+            let reason = format!("spec.capabilities has {}", fault.message);
+            found.ignored(true, &format!("spec.endpoints[{index}]"), &reason);
+        }
     }
 }

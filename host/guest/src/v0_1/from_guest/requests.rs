@@ -40,12 +40,20 @@ impl Reader {
     ) -> ReadResult<req::Request> {
         let name = self.text(request.request_name)?;
         let mut operation = self.operation(request.operation, &name)?;
+        if let req::Operation::Extension(sent) = &operation
+            && sent.extension == req::ExecRequest::EXTENSION
+        {
+            operation = req::ExecRequest::decode(sent)
+                .map(req::Operation::Exec)
+                .map_err(|error| invalid(format!("request {name:?}: {error}")))?;
+        }
         if let Some(partition) = self.optional_text(request.partition)? {
             match &mut operation {
                 req::Operation::Config(config) => config.partition = Some(partition),
                 req::Operation::Secret(secret) => secret.partition = Some(partition),
                 req::Operation::Kubernetes(_)
                 | req::Operation::Http(_)
+                | req::Operation::Exec(_)
                 | req::Operation::Extension(_) => {
                     return Err(invalid(format!(
                         "request {name:?}: `partition` is valid only in requests to the config store or the secret store"

@@ -85,6 +85,9 @@ fn operation(operation: &req::Operation) -> wit_requests::Operation {
             headers: request.headers.clone(),
             body: request.body.clone(),
         }),
+        req::Operation::Exec(request) => {
+            self::operation(&req::Operation::Extension(request.encode()))
+        }
         req::Operation::Extension(request) => {
             Operation::Extension(wit_requests::ExtensionRequest {
                 extension: request.extension.clone(),
