@@ -1,5 +1,7 @@
 //! Redacts the secrets that a run has seen from everything that it shows or stores.
 
+mod commands;
+mod echoes;
 mod encodings;
 mod finder;
 mod gate;
@@ -23,7 +25,7 @@ pub(crate) use self::encodings::{base64_encodings, encodings, is_padding, trimme
 pub(crate) use self::finder::Finder;
 pub(crate) use self::gate::{Redact, Redacted};
 use self::matcher::{CUT, Matcher};
-pub(crate) use self::sources::{Source, limit_notes};
+pub(crate) use self::sources::{Source, is_container_output, limit_notes, noted_secrets};
 
 /// The text that replaces a secret.
 pub const REDACTED: &str = "[redacted]";

@@ -27,7 +27,7 @@ const MAX_CALLS: usize = 128;
 pub(crate) struct RecordingInProgress<M> {
     recorder: Arc<Recorder>,
     placeholders: Placeholders,
-    /// The responses of the secret store from before the first call.
+    /// The responses of the secret store from before the first call, and the notes of the run's redactor.
     known: Vec<Document>,
     recording: Recording,
     calls: Vec<OriginalCall<M>>,
@@ -57,7 +57,7 @@ impl<M: Clone + Send + 'static> RecordingInProgress<M> {
         }
     }
 
-    /// Keeps earlier responses from the secret store. Their placeholders take too long to derive on an async thread.
+    /// Keeps earlier responses from the secret store, or notes of the redactor. Their placeholders take too long to derive on an async thread.
     pub(crate) fn learn<'a>(&mut self, responses: impl IntoIterator<Item = &'a Document>) {
         self.known.extend(responses.into_iter().cloned());
     }
@@ -160,6 +160,7 @@ impl<M: Clone + Send + 'static> RecordingInProgress<M> {
             inputs.push(input);
         }
         self.learn_random_values()?;
+        self.placeholders.learn_notes(&self.known);
         let replacer = self.placeholders.into_replacer();
         let mut waiting = VecDeque::new();
         let mut recording = self.recording;
@@ -370,6 +371,7 @@ const fn name_of(part: Part<'_>) -> Option<&str> {
         | Part::SecretResponse(_)
         | Part::Secret(_)
         | Part::KubernetesSecret(_)
+        | Part::Output(_)
         | Part::Text(_)
         | Part::Body(_) => None,
     }

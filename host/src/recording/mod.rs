@@ -11,6 +11,7 @@ mod recorder;
 mod replay;
 mod ring;
 mod scenario;
+mod scripts;
 
 pub use self::backlog::Backlog;
 pub(crate) use self::in_progress::RecordingInProgress;

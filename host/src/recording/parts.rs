@@ -14,6 +14,7 @@ use configurator_core::request::{
 use configurator_core::result::{HttpResponse, RequestResult, ResultEntry};
 
 use crate::objects::text;
+use crate::redaction::is_container_output;
 
 /// A part of a call.
 pub enum Part<'p> {
@@ -25,9 +26,11 @@ pub enum Part<'p> {
     Secret(&'p mut Document),
     /// A Kubernetes Secret, or a patch to one.
     KubernetesSecret(&'p mut Document),
+    /// The result of a command, or a log.
+    Output(&'p mut Document),
     /// A plain string.
     Text(&'p mut String),
-    /// An HTTP body.
+    /// An HTTP body, or the input of a command.
     Body(&'p mut Vec<u8>),
     /// A name that a module chose, and later uses for lookups.
     Name(&'p str),
@@ -123,6 +126,7 @@ fn of_result<'p>(result: &'p mut RequestResult, parts: &mut Vec<Part<'p>>) {
     parts.push(Part::Name(request_name));
     let part: fn(&'p mut Document) -> Part<'p> = match sink {
         SinkName::Secretstore => Part::SecretResponse,
+        SinkName::Kubernetes if query_objects.iter().all(is_container_output) => Part::Output,
         SinkName::Kubernetes | SinkName::Configstore | SinkName::Http | SinkName::Extension => {
             Part::Document
         }
@@ -279,6 +283,17 @@ fn of_operation<'p>(operation: &'p mut Operation, parts: &mut Vec<Part<'p>>) {
             parts.push(Part::Text(url));
             parts.extend(headers.iter_mut().map(|(_, value)| Part::Text(value)));
             parts.extend(body.as_mut().map(Part::Body));
+        }
+        Operation::Exec(request) => {
+            parts.extend([&mut request.pod.namespace, &mut request.pod.name].map(Part::Text));
+            parts.extend(
+                request
+                    .command
+                    .iter_mut()
+                    .chain(&mut request.container)
+                    .map(Part::Text),
+            );
+            parts.extend(request.stdin.as_mut().map(Part::Body));
         }
         Operation::Extension(request) => {
             parts.push(Part::Text(&mut request.target));

@@ -11,11 +11,18 @@ use serde_json::{Map, Number, Value};
 use sha2::Sha256;
 
 use super::parts::Part;
-use crate::redaction::{Finder, MIN_LENGTH, base64_encodings, encodings, is_padding, trimmed};
+use crate::redaction::{
+    Finder, MIN_LENGTH, base64_encodings, encodings, is_padding, noted_secrets, trimmed,
+};
 
 /// The annotation in which `kubectl apply` stores a copy of the object.
 const LAST_APPLIED: &str =
     "/metadata/annotations/kubectl.kubernetes.io~1last-applied-configuration";
+
+/// The size of the largest standard output that a recording keeps. A larger or binary one is probably a copy of a workload's data.
+const MAX_STDOUT: usize = 64 << 10;
+/// The text that replaces such an output.
+const OMITTED: &str = "[not recorded]";
 
 /// The error for a secret that the recorder could not replace.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -48,6 +55,13 @@ impl Placeholders {
         }
     }
 
+    /// Collects the secrets that the redactor of a run has noted.
+    pub fn learn_notes(&mut self, known: &[Document]) {
+        for secret in known.iter().flat_map(noted_secrets) {
+            self.collect(&secret.into());
+        }
+    }
+
     /// Collects the values that are secret because of where they appear, such as the data of a Kubernetes Secret.
     pub fn learn(&mut self, part: &Part<'_>) {
         match part {
@@ -61,7 +75,8 @@ impl Placeholders {
             Part::Document(document) if may_be_secret(document) => {
                 self.collect_kubernetes_secrets(&document.to_value());
             }
-            Part::Document(_) | Part::Text(_) | Part::Body(_) | Part::Name(_) => {}
+            Part::Document(_) | Part::Output(_) | Part::Text(_) | Part::Body(_) | Part::Name(_) => {
+            }
         }
     }
 
@@ -299,6 +314,19 @@ impl Replacer {
             Part::KubernetesSecret(document) => self.rewrite(document, |value| {
                 if let Value::Object(fields) = value {
                     placeholders.replace_data(fields);
+                }
+            }),
+            Part::Output(output) => self.rewrite(output, |output| {
+                if let Some(binary) = output
+                    .get_mut("stdoutBase64")
+                    .filter(|binary| *binary != "")
+                {
+                    *binary = STANDARD.encode(OMITTED).into();
+                }
+                if let Some(Value::String(text)) = output.get_mut("stdout")
+                    && text.len() > MAX_STDOUT
+                {
+                    OMITTED.clone_into(text);
                 }
             }),
             Part::Text(text) => {
@@ -626,6 +654,17 @@ mod tests {
         assert!(!elsewhere.to_string().contains("hunter22"));
         assert!(!elsewhere.to_string().contains("administrator"));
         assert_eq!(elsewhere.pointer("/2"), Some(&json!("login")));
+    }
+
+    #[test]
+    fn a_large_standard_output_is_omitted() {
+        for (size, kept) in [(MAX_STDOUT, MAX_STDOUT), (MAX_STDOUT + 1, OMITTED.len())] {
+            let mut output = Document::of(&json!({"stdout": "a".repeat(size)})).unwrap();
+            replacer_for("null")
+                .replace(Part::Output(&mut output))
+                .unwrap();
+            assert_eq!(output.to_value()["stdout"].as_str().unwrap().len(), kept);
+        }
     }
 
     #[test]

@@ -12,6 +12,7 @@ use configurator_core::result::RequestResult;
 use serde_json::{Map, Value, json};
 
 use super::Recording;
+use super::scripts::Scripts;
 use crate::objects::text;
 
 /// The metadata fields that the API sets. A scenario's API sets them again.
@@ -37,6 +38,7 @@ struct World {
     secrets: Map<String, Value>,
     http: Vec<Value>,
     extensions: Vec<Value>,
+    scripts: Scripts,
     faults: Vec<Value>,
     /// The namespaces that the run used.
     namespaces: BTreeSet<String>,
@@ -102,6 +104,10 @@ impl Recording {
             ("secrets", world.secrets.into()),
             ("http", world.http.into()),
             ("extensions", world.extensions.into()),
+            ("exec", world.scripts.exec.into()),
+            ("logs", world.scripts.logs.into()),
+            ("reviews", world.scripts.reviews.into()),
+            ("serverVersion", world.scripts.version),
             ("faults", world.faults.into()),
             ("steps", steps.into()),
         ];
@@ -109,7 +115,7 @@ impl Recording {
             let is_empty = match &part {
                 Value::Array(items) => items.is_empty(),
                 Value::Object(fields) => fields.is_empty(),
-                _ => false,
+                other => other.is_null(),
             };
             if let (false, Some(scenario)) = (is_empty, scenario.as_object_mut()) {
                 scenario.insert(name.to_owned(), part);
@@ -188,8 +194,12 @@ impl World {
         let after = *count;
         *count += 1;
         if let Some(fault) = fault {
+            let is_scripted = match &request.operation {
+                Operation::Kubernetes(sent) => sent.inquiry().is_some(),
+                other => matches!(other, Operation::Exec(_)),
+            };
             // A missing resource is simply absent from the scenario too.
-            if fault.kind == FaultKind::ResourceNotFound {
+            if fault.kind == FaultKind::ResourceNotFound && !is_scripted {
                 return;
             }
             let mut injected = json!({
@@ -221,6 +231,12 @@ impl World {
             .iter()
             .map(|returned| returned.to_value());
         match &request.operation {
+            Operation::Exec(sent) => {
+                responses.for_each(|result| self.scripts.add_exec(sent, result))
+            }
+            Operation::Kubernetes(sent) if sent.inquiry().is_some() || sent.plural.is_empty() => {
+                responses.for_each(|result| self.scripts.add_inquiry(sent, result));
+            }
             Operation::Kubernetes(sent) if sent.verb.is_mutating() => {
                 self.require_namespace(&sent.namespace);
                 for returned in responses {

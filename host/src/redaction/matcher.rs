@@ -15,7 +15,7 @@ pub(super) const CUT: char = '…';
 /// The mark of a guest's log whose start is cut off.
 const CUT_START: &str = "\n…";
 /// The number of bytes that identify a secret whose end is cut off.
-const HEAD: usize = 8;
+pub(super) const HEAD: usize = 8;
 
 /// The encodings of some secrets.
 pub(super) struct Matcher {

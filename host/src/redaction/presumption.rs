@@ -65,6 +65,29 @@ pub(super) fn is_word(text: &str) -> bool {
             .all(|consonants| consonants.len() <= 5)
 }
 
+/// Returns the runs of letters and digits that are neither words nor numbers, nor a simple mix such as `utf8`, `64MB` or `maxWalSize`.
+pub(super) fn odd_parts(text: &str) -> impl Iterator<Item = &str> {
+    let is_plain = |part: &str| {
+        let is_digit = |one: char| one.is_ascii_digit();
+        let is_syllable = |word: &String| {
+            word.len() >= 2 && is_word(word) && word.contains(['a', 'e', 'i', 'o', 'u', 'y'])
+        };
+        let stem = part.trim_end_matches(is_digit);
+        // A timestamp has two letters.
+        part.chars().all(|one| is_digit(one) || "TZ".contains(one))
+            || part.trim_start_matches(is_digit).len() <= 2
+            || is_word(stem)
+            || !stem.contains(is_digit)
+                && stem
+                    .split(char::is_uppercase)
+                    .skip(1)
+                    .all(|rest| !rest.is_empty())
+                && words_of(stem).iter().all(is_syllable)
+    };
+    text.split(|one: char| !one.is_ascii_alphanumeric())
+        .filter(move |part| !is_plain(part))
+}
+
 fn is_public(key: &str, value: &str) -> bool {
     if holds_credential(value) {
         return false;

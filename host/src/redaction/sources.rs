@@ -8,13 +8,15 @@ use base64::engine::general_purpose::STANDARD;
 use configurator_core::desired::Content;
 use configurator_core::document::Document;
 use configurator_core::handler::{HandlerInput, HandlerOutput, ResourceObject};
-use configurator_core::request::{Operation, Request, SinkName};
+use configurator_core::request::{ExecRequest, Operation, Request, SinkName};
 use configurator_core::result::{RequestResult, ResultEntry};
+use configurator_core::run::Run;
 use memchr::memmem::Finder;
 use serde_json::{Value, json};
 
+use super::matcher::CUT;
 use super::presumption::{is_credential, reach_of};
-use super::{Reach, Redactor, for_each_text, trimmed};
+use super::{Reach, Redactor, commands, for_each_text, trimmed};
 use crate::objects::text;
 
 /// The number of notes that a machine keeps. A machine may get a new token in each entry.
@@ -37,37 +39,54 @@ pub(crate) enum Source {
     Header(String),
     /// An HTTP body that may be the response to an OAuth login.
     Login(Vec<u8>),
+    /// The body of a TokenReview.
+    Review(Document),
+    /// Commands, and the documents that their handler has received.
+    Commands(Vec<ExecRequest>, Vec<Document>),
+    /// The result of a command, or a log.
+    Output(Document),
+    /// The message of a command that failed.
+    Failure(String),
 }
 
 impl Source {
     pub(crate) fn of_input(input: &HandlerInput) -> Vec<Self> {
-        let watched = match &input.resource_object {
-            ResourceObject::One(object) => slice::from_ref(object),
-            ResourceObject::Batch(objects) => objects,
-        };
         // The members of a set are results of no request.
-        let results = input
-            .request_results
-            .iter()
-            .flat_map(|(_, entry)| match entry {
-                ResultEntry::One(result) => slice::from_ref(result),
-                ResultEntry::Group(results) => results,
-            });
-        let objects = watched.iter().map(|watched| &watched.object);
-        objects
-            .chain(results.flat_map(|result| &result.query_objects))
+        watched_objects(input)
+            .chain(results_in(&input.request_results).flat_map(|result| &result.query_objects))
             .filter_map(Self::of_object)
             .collect()
     }
 
-    pub(crate) fn of_output(output: &HandlerOutput) -> Vec<Self> {
-        let mut sources = Vec::new();
-        for request in output
+    /// Returns the source for the commands among these requests.
+    fn of_commands<'a>(
+        requests: impl Iterator<Item = &'a Request>,
+        input: &HandlerInput,
+    ) -> Option<Self> {
+        let commands = Vec::from_iter(requests.filter_map(|request| match &request.operation {
+            Operation::Exec(command) => Some(command.clone()),
+            _ => None,
+        }));
+        let rounds = input
+            .last
+            .iter()
+            .flat_map(|last| results_in(&last.request_results));
+        let results = results_in(&input.request_results).chain(rounds);
+        let public = results.filter(|result| result.sink != SinkName::Secretstore);
+        let received = watched_objects(input)
+            .chain(public.flat_map(|result| &result.query_objects))
+            .chain([&input.context.parameters]);
+        (!commands.is_empty()).then(|| Self::Commands(commands, received.cloned().collect()))
+    }
+
+    pub(crate) fn of_output(input: &HandlerInput, output: &HandlerOutput) -> Vec<Self> {
+        let requests = output
             .requests
             .resource_requests
             .iter()
-            .chain(&output.reads)
-        {
+            .chain(&output.reads);
+        let mut sources = Vec::from_iter(Self::of_commands(requests.clone(), input));
+        for request in requests {
             match &request.operation {
                 Operation::Secret(secret) => {
                     sources.extend(secret.value.clone().map(Self::Returned))
@@ -77,6 +96,9 @@ impl Source {
                 {
                     sources.extend(request.body.clone().map(Self::Secret));
                 }
+                Operation::Kubernetes(request) if request.plural == "tokenreviews" => {
+                    sources.extend(request.body.clone().map(Self::Review));
+                }
                 Operation::Http(request) => {
                     let credentials = request
                         .headers
@@ -84,7 +106,10 @@ impl Source {
                         .filter(|(name, _)| is_credential(name));
                     sources.extend(credentials.map(|(_, value)| Self::Header(value.clone())));
                 }
-                Operation::Kubernetes(_) | Operation::Config(_) | Operation::Extension(_) => {}
+                Operation::Kubernetes(_)
+                | Operation::Config(_)
+                | Operation::Extension(_)
+                | Operation::Exec(_) => {}
             }
         }
         let entries = output.desired.iter().flat_map(|set| &set.entries);
@@ -103,6 +128,12 @@ impl Source {
     ) -> Vec<Self> {
         let mut sources = Vec::from_iter(requests.filter_map(|request| match &request.operation {
             Operation::Secret(secret) => secret.value.clone().map(Self::Stored),
+            Operation::Exec(_) => {
+                let result = results
+                    .iter()
+                    .find(|result| result.request_name == request.name)?;
+                Some(Self::Failure(result.error.as_ref()?.message.clone()))
+            }
             _ => None,
         }));
         for result in results {
@@ -112,6 +143,9 @@ impl Source {
                     .iter()
                     .filter_map(|object| match result.sink {
                         SinkName::Secretstore => Some(Self::Known(object.clone())),
+                        SinkName::Kubernetes if is_container_output(object) => {
+                            Some(Self::Output(object.clone()))
+                        }
                         _ => Self::of_object(object),
                     }),
             );
@@ -142,16 +176,62 @@ impl Source {
             | Self::Stored(document)
             | Self::Returned(document)
             | Self::Object(document)
+            | Self::Review(document)
+            | Self::Output(document)
             | Self::Secret(document) => document.size(),
-            Self::Header(value) => value.len(),
+            Self::Header(text) | Self::Failure(text) => text.len(),
+            Self::Commands(commands, received) => {
+                let arguments = commands
+                    .iter()
+                    .flat_map(|exec| &exec.command)
+                    .map(String::len);
+                let inputs = commands.iter().flat_map(|exec| &exec.stdin).map(Vec::len);
+                arguments
+                    .chain(inputs)
+                    .chain(received.iter().map(Document::size))
+                    .sum()
+            }
             Self::Login(body) => body.len(),
         }
     }
 }
 
+fn watched_objects(input: &HandlerInput) -> impl Iterator<Item = &Document> {
+    let watched = match &input.resource_object {
+        ResourceObject::One(object) => slice::from_ref(object),
+        ResourceObject::Batch(objects) => objects,
+    };
+    watched.iter().map(|watched| &watched.object)
+}
+
+fn results_in(entries: &[(String, ResultEntry)]) -> impl Iterator<Item = &RequestResult> {
+    entries.iter().flat_map(|(_, entry)| match entry {
+        ResultEntry::One(result) => slice::from_ref(result),
+        ResultEntry::Group(results) => results,
+    })
+}
+
+/// Returns whether a document of the Kubernetes sink is the result of a command, or a log. The host itself writes both.
+pub(crate) fn is_container_output(document: &Document) -> bool {
+    [r#"{"exitCode":"#, r#"{"log":"#]
+        .iter()
+        .any(|start| document.as_str().starts_with(start))
+}
+
 type Found = Vec<(Reach, String)>;
 
 impl Redactor {
+    /// Returns a redactor for all secrets that a run has learned.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn of_run(run: &Run) -> Self {
+        let mut redactor = Self::default();
+        redactor.learn_from(&Vec::from_iter(
+            run.secrets().iter().cloned().map(Source::Known),
+        ));
+        redactor
+    }
+
     /// Learns the secrets in these sources. Returns a note of the new ones, which a run keeps across pauses and entries.
     pub(crate) fn learn_from(&mut self, sources: &[Source]) -> Option<Document> {
         let mut found = Found::new();
@@ -182,6 +262,24 @@ impl Redactor {
                         &mut found,
                     );
                 }
+                Source::Review(review) => {
+                    collect("", text(&review.to_value(), "/spec/token"), &mut found)
+                }
+                Source::Commands(all, received) => {
+                    collect_all(commands::credentials(all, received), &mut found)
+                }
+                Source::Failure(message) => {
+                    collect_all(self.secrets_in_output(message), &mut found)
+                }
+                Source::Output(output) => {
+                    let output = output.to_value();
+                    let cut = (output.get("truncated") == Some(&true.into())).then_some(CUT);
+                    for stream in ["/stdout", "/stderr", "/log"] {
+                        let mut stream = text(&output, stream).to_owned();
+                        stream.extend(cut);
+                        collect_all(self.secrets_in_output(&stream), &mut found);
+                    }
+                }
                 Source::Login(body) => {
                     let body: Value = serde_json::from_slice(body).unwrap_or_default();
                     for field in ["/access_token", "/refresh_token", "/id_token"] {
@@ -205,6 +303,12 @@ impl Redactor {
 /// Returns whether one of a run's secrets is a note. The responses of the store are objects.
 fn is_note(known: &Document) -> bool {
     known.as_str().starts_with('[')
+}
+
+/// Returns the secrets in a note, except the words that only messages hide.
+pub(crate) fn noted_secrets(known: &Document) -> impl Iterator<Item = String> {
+    let found = known.read::<Found>().unwrap_or_default().into_iter();
+    found.filter_map(|(reach, secret)| (reach != Reach::Messages).then_some(secret))
 }
 
 /// Drops the oldest notes above the limit.
@@ -277,6 +381,12 @@ fn values_of(secret: &Value) -> impl Iterator<Item = (&str, String)> {
 
 fn collect(key: &str, value: &str, found: &mut Found) {
     found.extend(reach_of(key, value).map(|reach| (reach, value.to_owned())));
+}
+
+fn collect_all(credentials: impl IntoIterator<Item = String>, found: &mut Found) {
+    for credential in credentials {
+        collect("", &credential, found);
+    }
 }
 
 fn is_scheme(text: &str) -> bool {

@@ -98,7 +98,7 @@ impl Driver {
             )
             .await;
         match &result {
-            Ok(output) => self.learn(Source::of_output(output)).await,
+            Ok(output) => self.learn(Source::of_output(&call.input, output)).await,
             Err(_) => log_trap(&held_log.sink(), &result),
         }
         if !self.redactor.is_empty() {

@@ -34,6 +34,9 @@ impl Driver {
         let (redactor, note) = Box::pin(self.redactor.with(jobs, sources)).await;
         self.redactor = redactor;
         self.run.add_known_secrets(note.as_slice());
+        if let Some(recording) = &mut self.recording {
+            recording.learn(&note);
+        }
     }
 
     /// Redacts the result of a call, and warns if a machine has to store a secret.
