@@ -38,8 +38,6 @@ impl Scenario {
     pub fn skipped_files(folder: &Path) -> Result<Vec<PathBuf>, SimulatorError> {
         let mut skipped = candidates(folder, 0)?;
         let selected = select(folder, &skipped);
-        // A package has the keys `description` and `configurator` too.
-        skipped.retain(|file| !file.ends_with("package.json"));
         skipped.retain(|file| selected.binary_search(file).is_err() && looks_like_scenario(file));
         Ok(skipped)
     }
@@ -94,6 +92,7 @@ fn candidates(folder: &Path, depth: usize) -> Result<Vec<PathBuf>, SimulatorErro
         } else if has_candidates
             && matches!(extension.to_str(), Some("yaml" | "yml" | "json"))
             && !name.ends_with(".golden.yaml")
+            // A package has the key `configurator` too.
             && name != "package.json"
         {
             files.push(path);

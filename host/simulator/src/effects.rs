@@ -74,7 +74,7 @@ impl Effects {
             self.add(run, of, target, (label.to_owned(), value), Repeat::Never);
         };
         if let Some(set) = &output.desired {
-            state(None, "set", view::desired_by_name(set));
+            state(None, "set", view::desired_by_name(run, set));
         }
         let mut fields = Map::new();
         view::add_output_fields(output, &mut fields);
@@ -110,7 +110,7 @@ impl Effects {
             if !step.is_effect() && !matches!(step.action, PlannedAction::Refuse(_)) {
                 continue;
             }
-            let (label, value) = view::effect(request);
+            let (label, value) = view::effect(run, request);
             if let Some(fault) = &result.error {
                 self.note(
                     run,
@@ -126,7 +126,7 @@ impl Effects {
                 {
                     Repeat::Always
                 }
-                Operation::Http(_) | Operation::Extension(_) => Repeat::Always,
+                Operation::Http(_) | Operation::Extension(_) | Operation::Exec(_) => Repeat::Always,
                 _ => Repeat::OncePerStep,
             };
             let target = label
@@ -217,6 +217,10 @@ impl Effects {
             {
                 return;
             }
+            // A reader needs the whole of each different command.
+            Some((_, _, last)) if label.starts_with("exec ") && last != value => {
+                json!({label: value})
+            }
             Some((_, _, last)) if last.is_object() && value.is_object() => {
                 abbreviated(&label, &last, &value)
             }
@@ -297,7 +301,8 @@ fn title(step: &Step) -> String {
         Step::Apply(object) => ("apply", ObjectName::of(object)),
         Step::Status(object) => ("status", ObjectName::of(object)),
         Step::Delete(name) => ("delete", name.clone()),
-        Step::Denied { .. } => return "denied".to_owned(),
+        Step::Scale(scaling) => ("scale", scaling.object()),
+        Step::Denied { .. } | Step::Refused(_) => return "denied".to_owned(),
         Step::Config(_) => return "config".to_owned(),
         Step::Secrets(_) => return "secrets".to_owned(),
         Step::Wait(span) => return format!("wait {span}"),

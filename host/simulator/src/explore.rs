@@ -416,7 +416,9 @@ fn deletes(steps: &[Step]) -> bool {
         Step::Restart { while_stopped } => deletes(while_stopped),
         Step::Apply(_)
         | Step::Status(_)
+        | Step::Scale(_)
         | Step::Denied { .. }
+        | Step::Refused(_)
         | Step::Config(_)
         | Step::Secrets(_)
         | Step::Wait(_) => false,

@@ -88,6 +88,8 @@ impl FaultScript {
 
     fn record_request(&self, operation: &AuthorizedOperation, scope: &Scope, has_changed: bool) {
         let (can_be_empty, is_contended) = match operation.operation() {
+            Operation::Exec(_) => (false, false),
+            Operation::Kubernetes(kubernetes) if kubernetes.inquiry().is_some() => (false, false),
             Operation::Kubernetes(kubernetes) => {
                 let is_list = kubernetes.verb == KubernetesVerb::List;
                 (is_list, !is_list)
@@ -134,6 +136,9 @@ impl FaultScript {
         let Operation::Kubernetes(request) = operation.operation() else {
             return None;
         };
+        if request.inquiry().is_some() {
+            return None;
+        }
         let found = self.objects(request).get_opt(&request.name).await;
         found.ok().flatten()?.resource_version()
     }
@@ -218,7 +223,10 @@ impl FaultySink {
                 changed: false,
             }),
             // The concurrent writer sent the same request just before.
-            Operation::Config(_) | Operation::Secret(_) | Operation::Extension(_) => {
+            Operation::Config(_)
+            | Operation::Secret(_)
+            | Operation::Extension(_)
+            | Operation::Exec(_) => {
                 let _ = self.inner.execute(operation, scope).await;
                 self.inner.execute(operation, scope).await
             }
@@ -233,7 +241,9 @@ impl Sink for FaultySink {
         operation: &AuthorizedOperation,
         scope: &Scope,
     ) -> Result<SinkResponse, Fault> {
-        if configurator_host::workloads::is_controller(&scope.configurator) {
+        // A webhook reads outside any run. A fault there would only fail a step of the scenario.
+        let is_of_webhook = scope.attempt == 0 && scope.request_name.contains('#');
+        if is_of_webhook || configurator_host::workloads::is_controller(&scope.configurator) {
             return self.inner.execute(operation, scope).await;
         }
         let before = match self.script.is_repeat_pass() {
@@ -264,8 +274,8 @@ impl Sink for FaultySink {
             }
             // These methods are idempotent, and the simulator cannot tell whether they change anything.
             Operation::Http(http) if matches!(http.method.as_str(), "PUT" | "DELETE") => false,
-            // Extensions must be idempotent too, and a scripted response always reports a change.
-            Operation::Extension(_) => false,
+            // Extensions and commands must be idempotent too, and a scripted response always reports a change.
+            Operation::Extension(_) | Operation::Exec(_) => false,
             _ => result.as_ref().is_ok_and(|response| response.changed),
         };
         self.script.record_request(operation, scope, has_changed);

@@ -18,6 +18,7 @@
 
 pub mod api;
 mod changes;
+mod cluster;
 pub mod compat;
 #[doc(hidden)]
 pub mod diagnosis;

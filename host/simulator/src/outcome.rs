@@ -38,6 +38,8 @@ pub struct Outcome {
     pub notices: Vec<Notice>,
     /// The reasons why Configurators do not run.
     pub(super) refusals: Vec<String>,
+    /// A message for each command, log and review that the scenario has no response for.
+    pub(super) unanswered: Vec<String>,
     pub(super) rejected: Vec<RejectedMember>,
     /// The time of the first call of each run.
     pub(super) run_starts: Vec<Option<Timestamp>>,
@@ -163,7 +165,7 @@ impl Outcome {
     #[must_use]
     pub fn unmet(&self, scenario: &Scenario) -> Vec<String> {
         let expect = &scenario.expect;
-        let mut unmet = self.refusals.clone();
+        let mut unmet = [&*self.refusals, &self.unanswered].concat();
         for (expected, found) in expect.objects.iter().zip(&self.expected_objects) {
             match found {
                 None => unmet.push(format!(
@@ -274,6 +276,13 @@ fn kind_and_name(object: &Value) -> String {
         text("/metadata/namespace"),
         text("/metadata/name")
     )
+}
+
+/// Returns whether `found` has at least the fields of `expected`.
+pub(crate) fn has_fields(found: &Value, expected: &Value) -> bool {
+    let mut paths = Vec::new();
+    collect_mismatches(expected, found, &mut String::new(), &mut paths);
+    paths.is_empty()
 }
 
 /// Collects the paths at which `found` does not match `expected`. Lists must have the same length.

@@ -3,6 +3,7 @@
 //! A scenario has *settled* when no run is in progress, queued or waiting for a retry.
 
 mod audit;
+mod denials;
 mod final_state;
 mod inputs;
 pub(super) mod template;
@@ -30,6 +31,7 @@ use tokio_util::sync::CancellationToken;
 
 use self::template::Template;
 use crate::SimulatorError;
+use crate::cluster::ClusterScript;
 use crate::compat::Converter;
 use crate::diagnosis::Audit;
 use crate::extensions::ScriptedExtensions;
@@ -164,6 +166,7 @@ struct World<'a> {
     faults: Arc<FaultScript>,
     /// True if the simulator injects faults in addition to the scenario's own.
     has_injected_faults: bool,
+    cluster: Arc<ClusterScript>,
     http: ScriptedHttp,
     extensions: ScriptedExtensions,
     /// The manifests of the Configurators under test.
@@ -274,6 +277,7 @@ impl<'a> World<'a> {
                 scenario.max_calls_per_instant,
             )),
             recorder,
+            cluster: ClusterScript::new(scenario),
             http: ScriptedHttp::new(&scenario.http),
             extensions: ScriptedExtensions::new(&scenario.extensions),
             manifests,
@@ -288,7 +292,7 @@ impl<'a> World<'a> {
     fn start(&self) -> Result<RunningHost, BoxError> {
         // All simulated hosts share one `GuestRuntime`, but a new host must not reuse the instances of an earlier host.
         self.guest.drop_idle_instances();
-        let faults = self.faults.clone();
+        let (faults, cluster) = (self.faults.clone(), self.cluster.clone());
         let Scenario {
             workloads, seed, ..
         } = *self.scenario;
@@ -309,8 +313,8 @@ impl<'a> World<'a> {
             .default_policy(DefaultPolicy::Allowed)
             .http_sink(self.http.clone())
             .decorate_sinks(move |sinks| match workloads {
-                true => break_ties(faults.decorate(sinks), seed),
-                false => faults.decorate(sinks),
+                true => break_ties(faults.decorate(cluster.decorate(sinks)), seed),
+                false => faults.decorate(cluster.decorate(sinks)),
             })
             .modules(self.modules.clone())
             .clock(self.clock)

@@ -197,9 +197,12 @@ impl RunObserver for Recorder {
         view.insert("attempt".into(), context.attempt.into());
         match result {
             Ok(output) => {
-                view.insert("requests".into(), view::requests(&output.requests).into());
+                view.insert(
+                    "requests".into(),
+                    view::requests(run, &output.requests).into(),
+                );
                 if let Some(set) = &output.desired {
-                    view.insert("desired".into(), view::desired(set));
+                    view.insert("desired".into(), view::desired(run, set));
                 }
                 if !output.pass_through_args.is_empty() {
                     let args: Map<String, Value> = output
@@ -209,7 +212,7 @@ impl RunObserver for Recorder {
                         .collect();
                     view.insert("passes".into(), args.into());
                 }
-                view::add_pipeline_edits(output, &mut view);
+                view::add_pipeline_edits(run, output, &mut view);
                 view::add_output_fields(output, &mut view);
                 let statuses: Vec<Value> = output
                     .statuses
@@ -230,7 +233,7 @@ impl RunObserver for Recorder {
                 let mut seen = self.seen.lock();
                 for request in &output.requests.resource_requests {
                     if let Operation::Kubernetes(kubernetes) = &request.operation
-                        && kubernetes.verb.is_mutating()
+                        && kubernetes.is_mutating()
                     {
                         seen.objects
                             .insert(kubernetes.object_key(), kubernetes.kind.clone());

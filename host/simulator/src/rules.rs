@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 const KUBERNETES: &str = "kubernetes";
 const NAMESPACES: &str = "namespaces";
 /// The lists of all kinds of rules, in the order in which authors write them.
-const LISTS: [&str; 11] = [
+const LISTS: [&str; 14] = [
     "apiGroups",
     "resources",
     "subresources",
@@ -25,6 +25,9 @@ const LISTS: [&str; 11] = [
     "hosts",
     "extensions",
     "targets",
+    "pods",
+    "containers",
+    "programs",
     "methods",
     "verbs",
 ];
@@ -166,10 +169,10 @@ impl Rule {
 
     /// Returns the rule with only the verbs that `granted` lacks, if there are any.
     fn missing_in(self, granted: &Capabilities) -> Option<Self> {
-        let verbs = if self.sink == "http" {
-            "methods"
-        } else {
-            "verbs"
+        let verbs = match &*self.sink {
+            "http" => "methods",
+            "exec" => "programs",
+            _ => "verbs",
         };
         let is_missing = |verb: &&str| {
             let spec = serde_json::from_value(
@@ -194,7 +197,7 @@ impl Rule {
     /// Widens the rule for one request, so that it also holds outside the test. `watched` has the namespaces of `spec.watch`, and `names`
     /// has the names and namespaces of the test's objects.
     fn generalized(mut self, watched: &[String], names: &BTreeSet<&str>) -> Self {
-        let is_kubernetes = self.sink == KUBERNETES;
+        let is_kubernetes = matches!(&*self.sink, KUBERNETES | "exec");
         if is_kubernetes {
             self.lists.remove("names");
         }
@@ -202,6 +205,15 @@ impl Rule {
             let widen = |item: &String| match list.as_str() {
                 NAMESPACES if is_kubernetes && watched.contains(item) => watched.to_vec(),
                 NAMESPACES if is_kubernetes && !item.starts_with("kube-") => vec!["*".to_owned()],
+                // The name of a Pod ends in an ordinal or in generated parts.
+                "pods" => {
+                    let pattern = pattern(item, names);
+                    let start = pattern
+                        .split(|c: char| c == '*' || c.is_ascii_digit())
+                        .next()
+                        .unwrap_or_default();
+                    vec![start.trim_end_matches(|c| c != '-').to_owned() + "*"]
+                }
                 "names" | "targets" => vec![pattern(item, names)],
                 "prefixes" => {
                     let (layer, key) = item.split_once('/').unwrap_or_default();
@@ -301,6 +313,8 @@ mod tests {
             (KUBERNETES, NAMESPACES, "a", "a, b"),
             (KUBERNETES, NAMESPACES, "kube-system", "kube-system"),
             ("configstore", NAMESPACES, "shop", "shop"),
+            ("exec", "pods", "pg-web-0", r#""pg-*""#),
+            ("exec", "pods", "cache-d79c6b-4xk2p", r#""cache-*""#),
             (
                 "configstore",
                 "prefixes",

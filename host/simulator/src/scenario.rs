@@ -1,5 +1,7 @@
 //! The scenario file format.
 
+mod cluster;
+
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
@@ -12,6 +14,8 @@ use kube::core::Duration;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+pub(crate) use self::cluster::version_numbers;
+pub use self::cluster::{ScriptedExec, ScriptedLog, ScriptedReview};
 use crate::SimulatorError;
 use crate::files::malformed;
 
@@ -72,6 +76,17 @@ pub struct Scenario {
     /// that you name here.
     #[serde(default)]
     pub extensions: Vec<ScriptedExtensionResponse>,
+    /// The results of commands in containers. A request gets the first matching response that has uses left.
+    #[serde(default)]
+    pub exec: Vec<ScriptedExec>,
+    /// The logs of containers. A request gets the first matching response that has uses left.
+    #[serde(default)]
+    pub logs: Vec<ScriptedLog>,
+    /// The results of reviews. A request gets the first matching response that has uses left.
+    #[serde(default)]
+    pub reviews: Vec<ScriptedReview>,
+    /// The version that handlers see, such as `v1.31.2`. Default: that of the embedded API.
+    pub server_version: Option<String>,
     /// Requests that fail.
     #[serde(default)]
     pub faults: Vec<InjectedFault>,
@@ -207,7 +222,8 @@ pub enum Step {
     Status(Value),
     /// Deletes the object.
     Delete(ObjectName),
-    /// Attempts a write that the API must refuse. Set either `apply` or `delete`.
+    /// A short form of [`Refused`](Self::Refused) for code. Set either `apply` or `delete`.
+    #[serde(skip)]
     Denied {
         /// A part of the API's message.
         message: String,
@@ -230,6 +246,68 @@ pub enum Step {
         #[serde(default, rename = "whileStopped", alias = "meanwhile")]
         while_stopped: Vec<Step>,
     },
+    /// Sets the replicas of an object through its subresource `scale`.
+    Scale(Scaling),
+    /// Attempts a write that the API must refuse.
+    #[serde(rename = "denied")]
+    Refused(Box<Denial>),
+}
+
+/// A write of the subresource `scale`.
+#[derive(Debug, Clone, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct Scaling {
+    /// The API version, such as `apps/v1`.
+    api_version: String,
+    /// The kind.
+    kind: String,
+    /// The namespace. Empty for a cluster-scoped object.
+    #[serde(default)]
+    namespace: String,
+    /// The name.
+    name: String,
+    /// The new number of replicas.
+    pub(crate) replicas: u32,
+}
+
+impl Scaling {
+    pub(crate) fn object(&self) -> ObjectName {
+        ObjectName {
+            api_version: self.api_version.clone(),
+            kind: self.kind.clone(),
+            namespace: self.namespace.clone(),
+            name: self.name.clone(),
+        }
+    }
+}
+
+/// A write that the API must refuse. Set `message`, `causes` or both, and one of the other fields.
+#[derive(Debug, Clone, Default, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct Denial {
+    /// A part of the API's message.
+    pub message: Option<String>,
+    /// All invalid fields, in the order in which the API reports them.
+    pub(crate) causes: Vec<ExpectedCause>,
+    /// The object to apply.
+    pub(crate) apply: Option<Value>,
+    /// The object to delete.
+    pub(crate) delete: Option<ObjectName>,
+    /// The object whose status to change.
+    pub(crate) status: Option<Value>,
+    /// The object to scale.
+    pub(crate) scale: Option<Scaling>,
+}
+
+/// An invalid field.
+#[derive(Debug, Clone, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct ExpectedCause {
+    /// The path of the field, such as `spec.replicas`.
+    pub(crate) field: String,
+    /// A part of the message.
+    #[serde(default)]
+    pub(crate) message: String,
 }
 
 /// A reference to an object.
@@ -320,6 +398,7 @@ impl Scenario {
                 });
             }
         }
+        cluster::check(&scenario).map_err(|message| malformed(file, message))?;
         crate::compat::upgrade(&mut scenario);
         Ok(scenario)
     }

@@ -6,6 +6,8 @@ use configurator_core::request::{
     ConfigOperation, ConfigVerb, ExecuteStrategy, KubernetesRequest, ObjectKey, Operation,
     PatchType, PropagationPolicy, Request, Requests,
 };
+use configurator_core::run::Run;
+use configurator_host::redaction::{REDACTED, Redactor};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 
@@ -64,26 +66,31 @@ pub(super) fn add_output_fields(output: &HandlerOutput, view: &mut Map<String, V
 }
 
 /// Adds the reads and removals of a pipeline's step.
-pub(super) fn add_pipeline_edits(output: &HandlerOutput, view: &mut Map<String, Value>) {
-    let reads: Vec<Value> = output.reads.iter().map(request).collect();
+pub(super) fn add_pipeline_edits(run: &Run, output: &HandlerOutput, view: &mut Map<String, Value>) {
+    let reads: Vec<Value> = output.reads.iter().map(|sent| request(run, sent)).collect();
     insert_unless_default(view, "reads", &reads);
     insert_unless_default(view, "removeFromPlan", &output.remove_from_plan);
 }
 
 /// Renders the requests of an output: the strategy, unless it is the default, and then each request.
-pub(super) fn requests(requests: &Requests) -> Vec<Value> {
+pub(super) fn requests(run: &Run, requests: &Requests) -> Vec<Value> {
     let mut lines = Vec::new();
     match requests.execute_strategy {
         ExecuteStrategy::Parallel => {}
         ExecuteStrategy::Serial => lines.push(json!({"strategy": "serial"})),
         ExecuteStrategy::Graph => lines.push(json!({"strategy": "graph"})),
     }
-    lines.extend(requests.resource_requests.iter().map(request));
+    lines.extend(
+        requests
+            .resource_requests
+            .iter()
+            .map(|sent| request(run, sent)),
+    );
     lines
 }
 
 /// Renders a desired set: its entries and its non-default settings.
-pub(super) fn desired(set: &DesiredSet) -> Value {
+pub(super) fn desired(run: &Run, set: &DesiredSet) -> Value {
     let mut view = Map::new();
     insert_unless_default(&mut view, "allowEmpty", &set.allow_empty);
     match &set.termination_policy {
@@ -102,19 +109,23 @@ pub(super) fn desired(set: &DesiredSet) -> Value {
     let entries: Vec<Value> = set.entries.iter().map(entry).collect();
     view.insert("entries".into(), entries.into());
     if !set.pre_terminate.is_empty() {
-        let requests: Vec<Value> = set.pre_terminate.iter().map(request).collect();
+        let requests: Vec<Value> = set
+            .pre_terminate
+            .iter()
+            .map(|sent| request(run, sent))
+            .collect();
         view.insert("preTerminate".into(), requests.into());
     }
     view.into()
 }
 
 /// Renders a desired set with its entries by name. An entry without options is only its object.
-pub(super) fn desired_by_name(set: &DesiredSet) -> Value {
+pub(super) fn desired_by_name(run: &Run, set: &DesiredSet) -> Value {
     let entries = set
         .entries
         .iter()
         .map(|found| (found.name.clone(), condensed(entry(found), "object")));
-    let mut view = desired(set);
+    let mut view = desired(run, set);
     if let Some(list) = view.get_mut("entries") {
         *list = Map::from_iter(entries).into();
     }
@@ -122,12 +133,19 @@ pub(super) fn desired_by_name(set: &DesiredSet) -> Value {
 }
 
 /// Renders a request as its verb and target, and the data that it sends.
-pub(super) fn effect(sent: &Request) -> (String, Value) {
-    let mut view = request(sent).as_object().cloned().unwrap_or_default();
+pub(super) fn effect(run: &Run, sent: &Request) -> (String, Value) {
+    let mut view = request(run, sent).as_object().cloned().unwrap_or_default();
     view.retain(|name, _| !matches!(name.as_str(), "groupBy" | "of" | "onError"));
-    let line = ["kubernetes", "config", "secret", "http", "extension"]
-        .into_iter()
-        .find_map(|sink| view.remove(sink));
+    let line = [
+        "kubernetes",
+        "config",
+        "secret",
+        "http",
+        "extension",
+        "exec",
+    ]
+    .into_iter()
+    .find_map(|sink| view.remove(sink));
     let label = match (&sent.operation, line) {
         (Operation::Secret(secret), _) => format!("{} secret {}", secret.verb.name(), secret.name),
         (_, Some(Value::String(line))) => line,
@@ -198,7 +216,7 @@ fn insert_unless_default<T: Serialize + Default + PartialEq>(
     }
 }
 
-fn request(request: &Request) -> Value {
+fn request(run: &Run, request: &Request) -> Value {
     let mut view = Map::new();
     view.insert("name".into(), request.name.as_str().into());
     if let Some(namespace) = request.operation.partition() {
@@ -224,6 +242,11 @@ fn request(request: &Request) -> Value {
             if let Some(version) = secret.version {
                 view.insert("version".into(), version.into());
             }
+        }
+        Operation::Exec(exec) => {
+            view.insert("exec".into(), exec.to_string().into());
+            let (body, redactor) = (exec.encode().body, Redactor::of_run(run));
+            view.extend(body.map(|body| ("body".into(), redactor.redact_value(body.to_value()))));
         }
         Operation::Extension(extension) => {
             let line = format!(
@@ -311,7 +334,11 @@ fn kubernetes(request: &KubernetesRequest, view: &mut Map<String, Value>) {
         view.insert("precheckExist".into(), false.into());
     }
     if let Some(body) = &request.body {
-        view.insert("body".into(), body.to_value());
+        let mut body = body.to_value();
+        if let ("tokenreviews", Some(token)) = (&*request.plural, body.pointer_mut("/spec/token")) {
+            *token = REDACTED.into();
+        }
+        view.insert("body".into(), body);
     }
 }
 

@@ -103,6 +103,7 @@ impl World<'_> {
         let effects = self.recorder.effects.lock().to_value();
         Ok(Outcome {
             refusals: self.refusals(&seen.notices),
+            unanswered: self.cluster.unanswered(),
             run_starts: seen.runs.iter().map(|run| run.start).collect(),
             effects,
             runs: seen

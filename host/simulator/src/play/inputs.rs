@@ -13,9 +13,10 @@ use kube::ResourceExt as _;
 use kube::api::{Api, DeleteParams, DynamicObject, Patch, PatchParams, ValidationDirective};
 use serde_json::{Value, json};
 
+use super::denials::FailedWrite;
 use super::{BoxError, World};
 use crate::files;
-use crate::scenario::{ObjectName, Step};
+use crate::scenario::{Denial, ObjectName, Scaling, Step};
 
 /// The field manager for the objects that a scenario applies.
 pub(super) const MANAGER: &str = "scenario";
@@ -72,22 +73,16 @@ impl World<'_> {
                 apply,
                 delete,
             } => {
-                let written = match (apply, delete) {
-                    (Some(object), None) => self.apply(object).await,
-                    (None, Some(name)) => self.delete(name).await,
-                    _ => return Err("`denied` needs either `apply` or `delete`".into()),
+                let denial = Denial {
+                    message: Some(message.clone()),
+                    apply: apply.clone(),
+                    delete: delete.clone(),
+                    ..Denial::default()
                 };
-                match written {
-                    Err(error) if error.to_string().contains(message) => Ok(()),
-                    Err(error) => {
-                        Err(format!("expected a denial with {message:?}, but got: {error}").into())
-                    }
-                    Ok(()) => Err(format!(
-                        "expected a denial with {message:?}, but the API allowed the write"
-                    )
-                    .into()),
-                }
+                self.expect_denial(&denial).await
             }
+            Step::Refused(denial) => self.expect_denial(denial).await,
+            Step::Scale(scaling) => self.scale(scaling).await,
             Step::Config(keys) => self.write_keys(keys).await,
             Step::Secrets(secrets) => {
                 for (name, value) in secrets {
@@ -168,10 +163,10 @@ impl World<'_> {
         );
         self.apply_resolved(&object)
             .await
-            .map_err(|error| format!("cannot apply {description}: {error}").into())
+            .map_err(|error| FailedWrite(format!("apply {description}"), error).into())
     }
 
-    async fn apply_resolved(&self, object: &Value) -> Result<(), BoxError> {
+    async fn apply_resolved(&self, object: &Value) -> Result<(), ObjectError> {
         // A misspelled field fails the scenario.
         let params = PatchParams {
             field_validation: Some(ValidationDirective::Strict),
@@ -188,50 +183,43 @@ impl World<'_> {
     }
 
     /// Changes the status of an existing object, as its controller would.
-    async fn apply_status(&self, object: &Value) -> Result<(), BoxError> {
+    pub(super) async fn apply_status(&self, object: &Value) -> Result<(), BoxError> {
         let name = ObjectName::of(object);
         let api = self.api(&name).await?;
         let patch = Patch::Merge(json!({"status": object.get("status")}));
-        match api
-            .patch_status(&name.name, &PatchParams::default(), &patch)
-            .await
-        {
-            // After an injected fault, the host may not have created the object.
-            Err(kube::Error::Api(status)) if status.code == 404 && self.has_injected_faults => {
-                Ok(())
-            }
-            changed => {
-                changed.map_err(|error| {
-                    format!(
-                        "cannot change the status of {} {:?}: {}",
-                        name.kind,
-                        name.name,
-                        ObjectError::from(error)
-                    )
-                })?;
-                Ok(())
-            }
-        }
+        let params = PatchParams::default();
+        let changed = api.patch_status(&name.name, &params, &patch).await;
+        self.written("change the status of", &name, changed.map(drop))
     }
 
-    async fn delete(&self, name: &ObjectName) -> Result<(), BoxError> {
+    pub(super) async fn scale(&self, scaling: &Scaling) -> Result<(), BoxError> {
+        let name = scaling.object();
+        let api = self.api(&name).await?;
+        let patch = Patch::Merge(json!({"spec": {"replicas": scaling.replicas}}));
+        let params = PatchParams::default();
+        let scaled = api.patch_scale(&name.name, &params, &patch).await;
+        self.written("scale", &name, scaled.map(drop))
+    }
+
+    pub(super) async fn delete(&self, name: &ObjectName) -> Result<(), BoxError> {
         let api = self.api(name).await?;
-        match api.delete(&name.name, &DeleteParams::background()).await {
+        let deleted = api.delete(&name.name, &DeleteParams::background()).await;
+        self.written("delete", name, deleted.map(drop))
+    }
+
+    fn written(
+        &self,
+        verb: &str,
+        ObjectName { kind, name, .. }: &ObjectName,
+        result: kube::Result<()>,
+    ) -> Result<(), BoxError> {
+        match result {
+            Ok(()) => Ok(()),
             // After an injected fault, the host may not have created the object.
             Err(kube::Error::Api(status)) if status.code == 404 && self.has_injected_faults => {
                 Ok(())
             }
-            deleted => {
-                deleted.map_err(|error| {
-                    format!(
-                        "cannot delete {} {:?}: {}",
-                        name.kind,
-                        name.name,
-                        ObjectError::from(error)
-                    )
-                })?;
-                Ok(())
-            }
+            Err(error) => Err(FailedWrite(format!("{verb} {kind} {name:?}"), error.into()).into()),
         }
     }
 

@@ -116,11 +116,20 @@ impl Search<'_> {
             ),
             Err(error) => (vec![error.to_string()], 0),
         };
+        // A request needs its rule even if the scenario has no response for it yet.
+        let unanswered = played
+            .outcome
+            .as_ref()
+            .map_or(0, |outcome| outcome.unanswered.len());
         Replay {
             granted,
             gaps: played.gaps.clone(),
             effects: format!("{} {unmet:?}", played.effects),
-            distance: (played.outcome.is_err(), unmet.len(), differences),
+            distance: (
+                played.outcome.is_err(),
+                unmet.len() - unanswered,
+                differences,
+            ),
             unmet,
         }
     }

@@ -10,7 +10,7 @@ use configurator_core::configurator::Configurator;
 use configurator_core::desired::{Content, DesiredSet};
 use configurator_core::handler::{HandlerOutput, Outcome};
 use configurator_core::layers::key_of;
-use configurator_core::request::{ObjectRef, OnError, Operation, Request};
+use configurator_core::request::{Inquiry, ObjectRef, OnError, Operation, Request};
 use configurator_core::run::Run;
 use configurator_host::objects::{self, items, text};
 use configurator_host::{compat, declaration, resource};
@@ -68,10 +68,7 @@ impl Uses {
         let configurator = run.configurator();
         let mut found = Collector {
             run,
-            everything: Capabilities {
-                endpoints: configurator.capabilities.endpoints.clone(),
-                ..Capabilities::everything()
-            },
+            everything: Capabilities::everything(),
             objects: run
                 .members()
                 .iter()
@@ -204,6 +201,12 @@ impl Collector<'_> {
             partition: &self.run.configurator().key.namespace,
             effect: self.run.id(),
         };
+        if let Operation::Http(_) = request.operation {
+            self.everything.endpoints = match self.run.resolve_endpoint(request) {
+                Ok(Some(endpoint)) => vec![endpoint],
+                _ => self.run.configurator().capabilities.endpoints.clone(),
+            };
+        }
         // This gives the request its final form. No rule helps a request that fails here.
         let Ok(sent) = authorize(
             &request.operation,
@@ -214,6 +217,22 @@ impl Collector<'_> {
             return;
         };
         match sent.operation() {
+            Operation::Exec(exec) => {
+                let rule = Rule::new("exec")
+                    .with(NAMESPACES, [&exec.pod.namespace])
+                    .with("pods", [&exec.pod.name])
+                    .with("containers", &exec.container);
+                self.add(rule.with("programs", [exec.program()]), None, basis);
+            }
+            Operation::Kubernetes(read)
+                if matches!(read.inquiry(), Some(Inquiry::Kinds | Inquiry::Version)) =>
+            {
+                if self.run.authorize_member(&request.operation, "").is_err() {
+                    let rule = object_rule(Inquiry::DISCOVERY_GROUP, caller.partition, "")
+                        .with("resources", [Inquiry::DISCOVERY_RESOURCE]);
+                    self.add(rule.with("verbs", ["list"]), None, basis);
+                }
+            }
             Operation::Kubernetes(lookup) if lookup.plural.is_empty() => {
                 if self.run.authorize_member(&request.operation, "").is_err() {
                     // Any rule for the group allows the lookup, also if the API lacks the kind.
@@ -236,6 +255,10 @@ impl Collector<'_> {
                 };
                 let rule = object_rule(&target.group, &target.namespace, name)
                     .with("resources", [&target.plural]);
+                if target.inquiry().is_some() {
+                    let rule = rule.with("subresources", &target.subresource);
+                    return self.add(rule.with("verbs", [target.verb.name()]), None, basis);
+                }
                 if target.subresource.is_some() {
                     // The host reads the object itself to see whether it is ready.
                     self.add_verb(rule.clone(), "get", Basis::Possible);
@@ -266,6 +289,11 @@ impl Collector<'_> {
                 );
             }
             Operation::Http(http) => {
+                let endpoint = sent.endpoint().map(|call| &call.endpoint);
+                if let Some(server) = endpoint.and_then(|endpoint| endpoint.token_server()) {
+                    let rule = Rule::new("http").with("hosts", host_of(&server.url));
+                    self.add(rule.with("methods", ["POST"]), None, basis);
+                }
                 let host = host_of(sent.endpoint().map_or(&http.url, |call| &call.url));
                 self.add(
                     Rule::new("http")
