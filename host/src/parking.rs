@@ -90,6 +90,13 @@ impl Availability {
         scope: &Scope,
         response: Result<&SinkResponse, &Fault>,
     ) {
+        // The endpoint of one object says nothing about those of others.
+        if authorized
+            .endpoint()
+            .is_some_and(|call| call.endpoint.choice.is_some())
+        {
+            return;
+        }
         let now = self.clock.now();
         let operation = authorized.operation();
         let server = authorized.server();

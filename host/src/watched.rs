@@ -350,6 +350,12 @@ impl LazyObject {
             fields.insert(MARK.into(), true.into());
         }
         let mut object = Value::Object(fields);
+        // Another endpoint needs a run, even if the Configurator itself has written the field.
+        let mut endpoints = configurator.capabilities.endpoint_values(&object);
+        if let (false, Value::Object(fields)) = (endpoints.is_empty(), &mut object) {
+            endpoints.extend(fields.remove(MARK));
+            fields.insert(MARK.into(), endpoints.into());
+        }
         let content = ContentDigest::of(&object, managed_fields.as_ref(), &configurator.key);
         if let Value::Object(fields) = &mut object {
             fields.remove(MARK);

@@ -1,9 +1,19 @@
 //! Named HTTP endpoints. A handler addresses one as `endpoint://NAME/PATH`, and the host adds the base URL and the credentials.
 
+mod consent;
+mod from_object;
+pub(crate) mod link;
+pub mod login;
+mod rate_limit;
+mod signed_url;
+
 use std::sync::Arc;
 
 use percent_encoding::percent_decode_str;
 
+pub use self::consent::SecretFacts;
+pub use self::from_object::{Choice, FieldPath, ObjectFields};
+pub use self::rate_limit::RateLimit;
 use crate::capability::{Capabilities, host_of};
 use crate::fault::Fault;
 use crate::request::{HttpRequest, ObjectRef};
@@ -48,6 +58,12 @@ pub struct Endpoint {
     pub login: Option<Login>,
     /// The Secret with `tls.crt` and `tls.key`.
     pub client_certificate: Option<ObjectRef>,
+    /// The rate at which the host may send requests.
+    pub rate_limit: Option<RateLimit>,
+    /// The fields of an object that complete the endpoint. The endpoint of an [`EndpointCall`] is complete, and has none.
+    pub from_object: Option<ObjectFields>,
+    /// The choices of the object that has completed the endpoint.
+    pub choice: Option<Choice>,
 }
 
 /// The source of certificate authorities.
@@ -75,6 +91,12 @@ pub enum Login {
     },
     /// Basic authentication, with `username` and `password` from this Secret.
     Basic(ObjectRef),
+    /// An access token for client credentials.
+    OAuth2(login::OAuth2),
+    /// A token of a ServiceAccount.
+    ServiceAccountToken(login::AccountToken),
+    /// A signature of each request.
+    SigV4(login::SigV4),
 }
 
 impl Endpoint {
@@ -84,20 +106,25 @@ impl Endpoint {
             Some(CaSource::Secret(secret, _)) => Some(secret),
             Some(CaSource::Pem(_)) | None => None,
         };
-        let login = self
-            .login
-            .as_ref()
-            .map(|(Login::Header { secret, .. } | Login::Basic(secret))| secret);
-        [ca, login, self.client_certificate.as_ref()]
-            .into_iter()
-            .flatten()
+        let login = self.login.as_ref().and_then(Login::secret);
+        [
+            ca,
+            login,
+            self.token_ca_secret(),
+            self.client_certificate.as_ref(),
+        ]
+        .into_iter()
+        .flatten()
+        .filter(|secret| !secret.name.is_empty())
     }
 
-    /// Checks that the rules of a policy allow reading the endpoint's Secrets.
+    /// Checks that the rules of a policy allow reading the endpoint's Secrets, and requesting its ServiceAccount token.
     ///
     /// # Errors
     /// Fails like [`Capabilities::check_reference`].
     pub fn check_secrets(&self, rules: &Capabilities) -> Result<(), Fault> {
+        self.check_object_secrets(rules)?;
+        rules.check_token_account(self)?;
         self.secrets()
             .try_for_each(|secret| rules.check_reference("secrets", secret))
     }
@@ -108,7 +135,8 @@ impl Endpoint {
             Some(Login::Header { name, .. }) => {
                 header == "authorization" || header == normalized(name)
             }
-            Some(Login::Basic(_)) => header == "authorization",
+            Some(Login::SigV4(_)) => signed_url::RESERVED_HEADERS.contains(&&*header),
+            Some(_) => header == "authorization",
             None => false,
         };
         // Byte ranges would return an echoed credential in pieces. Some APIs use other ranges for paging.
@@ -149,6 +177,11 @@ impl EndpointCall {
                 "spec.endpoints has no endpoint {name}; declare it, or correct the URL"
             ));
         };
+        if endpoint.from_object.is_some() {
+            return Err(format!(
+                "the endpoint {name} has `fromObject`, so only the run of an object can use it"
+            ));
+        }
         if !stays_below(rest.split(['?', '#']).next().unwrap_or_default()) {
             return Err(format!(
                 "the path could leave the base URL of the endpoint {name}; it must be UTF-8 without `..` segments and control characters, even after decoding"
@@ -176,7 +209,7 @@ impl EndpointCall {
         };
         Ok(Some(Self {
             endpoint: endpoint.clone(),
-            url: format!("{base}{rest}"),
+            url: endpoint.url_to_send(request, format!("{base}{rest}"))?,
         }))
     }
 }
@@ -300,6 +333,7 @@ mod tests {
             ("?a=../b", "?a=../b"),
             ("/a%2Fb/c..d", "a%2Fb/c..d"),
             ("//other.example", "/other.example"),
+            ("@https://api.example/v1/a?page=2", "a?page=2"),
             ("/100%25", "100%25"),
             ("/tags/50%25ab", "tags/50%25ab"),
             ("/5%2510/%25face", "5%2510/%25face"),
@@ -336,7 +370,7 @@ mod tests {
             "/..?a",
             "2",
             ":1/",
-            "@other.example",
+            ":a@other.example",
             "\\..",
         ];
         let headers = [

@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 use crate::authorization::{AuthorizationError, AuthorizedOperation, Caller, authorize};
@@ -9,6 +10,7 @@ use crate::backoff::RetryPolicy;
 use crate::capability::Capabilities;
 use crate::ceiling::Ceiling;
 use crate::digest::digest_of;
+use crate::endpoint::Endpoint;
 use crate::fault::{Fault, FaultKind, Reaction};
 use crate::field_manager;
 use crate::graph::order::{Node, Order, OrderError};
@@ -96,6 +98,9 @@ pub struct PlanRules<'a> {
     pub entry: EntryId<'a>,
 }
 
+/// The endpoint that the object of a request has completed, if the request uses one.
+pub(crate) type ResolvedEndpoint = Result<Option<Arc<Endpoint>>, AuthorizationError>;
+
 impl PlanRules<'_> {
     /// Returns a fault if the rules do not allow reading the object of a request.
     fn read_denial(&self, request: &Request, read: &Operation) -> Option<Fault> {
@@ -103,7 +108,7 @@ impl PlanRules<'_> {
             operation: read.clone(),
             ..request.clone()
         };
-        let denied = self.authorize(&read).err()?;
+        let denied = self.authorize(&read, Ok(None)).err()?;
         let fault = denied.into_fault();
         Some(Fault {
             message: format!(
@@ -121,14 +126,16 @@ impl PlanRules<'_> {
     pub(crate) fn authorize(
         &self,
         request: &Request,
+        endpoint: ResolvedEndpoint,
     ) -> Result<AuthorizedOperation, AuthorizationError> {
-        self.authorize_named(request, self.entry.name(request, None))
+        self.authorize_named(request, self.entry.name(request, None), endpoint)
     }
 
     fn authorize_named(
         &self,
         request: &Request,
         naming: Naming,
+        endpoint: ResolvedEndpoint,
     ) -> Result<AuthorizedOperation, AuthorizationError> {
         let mut operation = Cow::Borrowed(&request.operation);
         if naming.must_be_new
@@ -142,7 +149,11 @@ impl PlanRules<'_> {
             partition: &self.configurator.namespace,
             effect: &naming.effect,
         };
-        authorize(&operation, caller, self.capabilities, self.ceiling)
+        let mut capabilities = Cow::Borrowed(self.capabilities);
+        if let Some(endpoint) = endpoint? {
+            capabilities.to_mut().endpoints = vec![endpoint];
+        }
+        authorize(&operation, caller, &capabilities, self.ceiling)
     }
 }
 
@@ -218,15 +229,16 @@ impl Plan {
         successes: &EarlierSuccesses,
         rules: PlanRules<'_>,
     ) -> Result<Self, InvalidRequest> {
-        Self::with_names(requests, successes, rules, &rules.entry)
+        Self::with_names(requests, successes, rules, &rules.entry, &mut |_| Ok(None))
     }
 
-    /// Works like [`of`](Self::of), with these generated names.
+    /// Works like [`of`](Self::of), with these generated names and the endpoints of objects.
     pub(crate) fn with_names(
         requests: Requests,
         successes: &EarlierSuccesses,
         rules: PlanRules<'_>,
         names: &dyn Names,
+        endpoint_of: &mut dyn FnMut(&Request) -> ResolvedEndpoint,
     ) -> Result<Self, InvalidRequest> {
         let batch = requests.batch_error_strategy;
         let is_serial = requests.execute_strategy == ExecuteStrategy::Serial;
@@ -238,7 +250,7 @@ impl Plan {
             let success = successes.get(&request.name);
             let naming = names.name(&request, success.map(|(_, result)| result));
             let success = success.filter(|_| !naming.is_further);
-            let authorized = rules.authorize_named(&request, naming);
+            let authorized = rules.authorize_named(&request, naming, endpoint_of(&request));
             let order = order.as_ref();
             let awaited = order.and_then(|order| {
                 // Use a placeholder if the object has no name yet. The host names it later.
@@ -465,9 +477,15 @@ impl Failure {
         })
     }
 
-    /// Returns the severity of the failure. From highest to lowest: not retryable, waiting for a sink, restart, resend.
+    /// Returns whether the request may have taken effect, and must not be repeated.
+    pub(crate) fn is_unknown(&self) -> bool {
+        self.fault.kind == FaultKind::OutcomeUnknown
+    }
+
+    /// Returns the severity of the failure. From highest to lowest: an unknown outcome, not retryable, waiting for a sink, restart, resend.
     fn rank(&self) -> u8 {
         match self.reaction {
+            Reaction::Fail if self.is_unknown() => 4,
             Reaction::Fail => 3,
             Reaction::Park => 2,
             Reaction::Restart => 1,
@@ -519,6 +537,10 @@ pub fn conclude(
             },
         }
     }
+    if failure.as_ref().is_some_and(Failure::is_unknown) {
+        // An object that left the batch would send the request again.
+        object_failures.clear();
+    }
     // Requests that the host did not send because of a caught failure count as caught too.
     let is_uncaught = failure.is_some() || !object_failures.is_empty();
     let is_incomplete = is_uncaught
@@ -544,7 +566,7 @@ pub fn conclude(
 }
 
 /// Returns whether a result is a failure that the request does not catch, regardless of the phase.
-fn is_uncaught(step: &PlannedStep, result: &RequestResult) -> bool {
+pub(crate) fn is_uncaught(step: &PlannedStep, result: &RequestResult) -> bool {
     let Some(fault) = &result.error else {
         return false;
     };
@@ -597,12 +619,14 @@ fn entries(
     entries
 }
 
-/// Records the successful mutating requests in `successes`, so that a resend skips them.
+/// Records the successful mutating requests in `successes`, so that a resend skips them. Also records each failed command that may
+/// have run.
 pub fn record_successes(plan: &Plan, results: &[RequestResult], successes: &mut EarlierSuccesses) {
     for (step, result) in plan.steps.iter().zip(results) {
         let success = match &step.action {
             // Use the original result, because a later read of the object may have failed.
             PlannedAction::Await(awaited) => Some(&awaited.result),
+            _ if may_have_run(step, result) => Some(result),
             _ => Some(result).filter(|result| result.error.is_none()),
         };
         if let Some(result) = success.filter(|_| step.request.operation.is_mutating()) {
@@ -612,6 +636,19 @@ pub fn record_successes(plan: &Plan, results: &[RequestResult], successes: &mut 
             );
         }
     }
+}
+
+fn may_have_run(step: &PlannedStep, result: &RequestResult) -> bool {
+    matches!(
+        (
+            &step.request.operation,
+            result.error.as_ref().map(|fault| fault.kind)
+        ),
+        (
+            Operation::Exec(_),
+            Some(FaultKind::OutcomeUnknown | FaultKind::ResourceMutation)
+        )
+    )
 }
 
 #[cfg(test)]

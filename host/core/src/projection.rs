@@ -13,12 +13,12 @@ mod copy;
 /// Paths use a subset of JSONPath: `.a.b`, `['a.b']`, `[0]` and `[*]`, with an optional leading `$`. A path selects everything below it. A
 /// projection always keeps `apiVersion`, `kind`, and the metadata fields `name`, `namespace`, `uid`, `resourceVersion` and
 /// `deletionTimestamp`. It never keeps `managedFields`.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Projection {
     paths: Vec<Vec<Segment>>,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 enum Segment {
     Field(String),
     Index(usize),
@@ -114,6 +114,13 @@ impl Projection {
                     .map(|name| Segment::Field(name.to_owned()))
                     .into(),
             );
+        }
+    }
+
+    /// Also keeps the configured paths of another projection.
+    pub(crate) fn keep(&mut self, other: &Self) {
+        if !self.keeps_all() {
+            self.paths.splice(0..0, other.configured().cloned());
         }
     }
 

@@ -40,6 +40,7 @@ pub use set::SetRequest;
 pub use unready::{MAX_POLL_INTERVAL, UnreadyPlan};
 
 mod authorization;
+mod endpoints;
 mod failure;
 mod identity;
 mod input;

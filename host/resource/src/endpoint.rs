@@ -3,28 +3,66 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::login::{OAuth2Spec, ServiceAccountTokenSpec, SigV4Spec};
 use crate::module::SecretReference;
 
 /// An HTTP server whose credentials the host adds.
-#[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq)]
+#[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, Default, PartialEq)]
 #[serde(rename_all = "camelCase")]
 pub struct EndpointSpec {
     /// The name in the URLs of handlers: `endpoint://NAME/PATH`.
     pub name: String,
-    /// The base URL. A handler cannot leave its path. `capabilities.http` must allow its host.
+    /// The base URL. A handler cannot leave its path. `capabilities.http` must allow its host. Set either this or `fromObject.url`.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
     pub url: String,
+    /// The fields of the watched object that complete the endpoint.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub from_object: Option<FromObjectSpec>,
     /// The only certificate authorities to trust. Defaults to those of the system.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ca: Option<EndpointCaSpec>,
-    /// A header with a value from a Secret. Not valid with `basicAuth`.
+    /// A header with a value from a Secret. Set at most one of `header`, `basicAuth`, `oauth2`, `serviceAccountToken` and `sigv4`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub header: Option<EndpointHeaderSpec>,
     /// A basic login from the keys `username` and `password` of a Secret.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub basic_auth: Option<EndpointSecretSpec>,
+    /// A bearer token that the host obtains with the client credentials of OAuth 2.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub oauth2: Option<OAuth2Spec>,
+    /// A bearer token of a ServiceAccount.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub service_account_token: Option<ServiceAccountTokenSpec>,
+    /// A signature of each request, with AWS Signature Version 4.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sigv4: Option<SigV4Spec>,
     /// A client certificate from the keys `tls.crt` and `tls.key` of a Secret.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub client_certificate: Option<EndpointSecretSpec>,
+    /// The rate at which each host may send requests. Further requests wait.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rate_limit: Option<crate::EndpointRateLimitSpec>,
+}
+
+/// Paths of fields, such as `.spec.url`. A Secret with credentials must list the base URL in its annotation `configurator.dev/allowed-urls`.
+#[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, Default, PartialEq)]
+#[serde(rename_all = "camelCase")]
+pub struct FromObjectSpec {
+    /// The path of the base URL, such as `.spec.url`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub url: Option<String>,
+    /// The path of the name of a Secret in the object's namespace. It serves each credential that names no Secret.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub secret: Option<String>,
+    /// The path of certificate authorities in PEM. An object may omit them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ca: Option<String>,
+    /// The path of the name of a Secret in the object's namespace, with authorities in `ca.crt`. An object may omit it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ca_secret: Option<String>,
+    /// The path of the region for `sigv4`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub region: Option<String>,
 }
 
 /// Certificate authorities.
@@ -53,7 +91,8 @@ pub struct EndpointHeaderSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 1024))]
     pub prefix: Option<String>,
-    /// The Secret with the value.
+    /// The Secret with the value. Required without `fromObject.secret`.
+    #[serde(default, skip_serializing_if = "SecretReference::is_unset")]
     pub secret: SecretReference,
     /// The key in the Secret. Defaults to `token`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -64,6 +103,7 @@ pub struct EndpointHeaderSpec {
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq)]
 #[serde(rename_all = "camelCase")]
 pub struct EndpointSecretSpec {
-    /// The Secret.
+    /// The Secret. Required without `fromObject.secret`.
+    #[serde(default, skip_serializing_if = "SecretReference::is_unset")]
     pub secret: SecretReference,
 }

@@ -148,7 +148,7 @@ impl OciSpec {
 }
 
 /// A reference to a Secret.
-#[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq)]
+#[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, Default, PartialEq)]
 #[serde(rename_all = "camelCase")]
 pub struct SecretReference {
     /// The namespace. Defaults to the Configurator's namespace. Required in a ClusterConfigurator.
@@ -157,6 +157,14 @@ pub struct SecretReference {
     /// The name.
     #[schemars(length(min = 1))]
     pub name: String,
+}
+
+impl SecretReference {
+    /// Returns whether the manifest omits the reference.
+    #[must_use]
+    pub fn is_unset(&self) -> bool {
+        *self == Self::default()
+    }
 }
 
 /// The rollout strategy for a new module: all objects at once, or some objects first.

@@ -1,5 +1,7 @@
 //! Validates `spec.endpoints`.
 
+mod login;
+
 use std::sync::Arc;
 
 use configurator_core::endpoint::{CaSource, Endpoint, Login, check_base_url, is_reserved_header};
@@ -25,7 +27,9 @@ pub(super) fn check(
                     spec.name
                 ),
             )),
-            false => endpoint(spec, owner),
+            false => {
+                endpoint(spec, owner).and_then(|endpoint| super::from_object::check(spec, endpoint))
+            }
         };
         endpoints.push(Arc::new(checked.map_err(|error| {
             invalid_field(
@@ -44,9 +48,36 @@ fn endpoint(spec: &EndpointSpec, owner: &ObjectRef) -> Result<Endpoint, Declarat
             "must have 1 to 63 lower-case letters, digits and inner hyphens",
         ));
     }
-    check_base_url(&spec.url).map_err(|message| invalid_field("url", message))?;
-    let url = spec
-        .url
+    if !spec.url.is_empty() {
+        check_url(
+            &spec.url,
+            spec.ca.is_some() || spec.client_certificate.is_some(),
+        )?;
+    }
+    let login = login::check(spec, owner)?;
+    let certificate = spec.client_certificate.as_ref();
+    Ok(Endpoint {
+        configurator: owner.clone(),
+        name: spec.name.clone(),
+        url: spec.url.clone(),
+        rate_limit: spec
+            .rate_limit
+            .as_ref()
+            .map(super::rate_limit::check)
+            .transpose()?,
+        from_object: None,
+        choice: None,
+        ca: spec.ca.as_ref().map(|spec| ca(spec, owner)).transpose()?,
+        login,
+        client_certificate: certificate
+            .map(|spec| secret("clientCertificate", &spec.secret, owner))
+            .transpose()?,
+    })
+}
+
+fn check_url(url: &str, needs_tls: bool) -> Result<(), DeclarationError> {
+    check_base_url(url).map_err(|message| invalid_field("url", message))?;
+    let url = url
         .parse::<Uri>()
         .map_err(|error| invalid_field("url", &error.to_string()))?;
     let authority = url.authority().map_or("", |authority| authority.as_str());
@@ -54,35 +85,13 @@ fn endpoint(spec: &EndpointSpec, owner: &ObjectRef) -> Result<Endpoint, Declarat
     if has_port && matches!(url.port_u16(), None | Some(0)) {
         return Err(invalid_field("url", "must have a port from 1 to 65535"));
     }
-    if url.scheme_str() != Some("https") && (spec.ca.is_some() || spec.client_certificate.is_some())
-    {
+    if url.scheme_str() != Some("https") && needs_tls {
         return Err(invalid_field(
             "url",
             "must use https, because the endpoint has `ca` or `clientCertificate`",
         ));
     }
-    let login = match (&spec.header, &spec.basic_auth) {
-        (None, None) => None,
-        (Some(spec), None) => Some(header(spec, owner)?),
-        (None, Some(spec)) => Some(Login::Basic(secret("basicAuth", &spec.secret, owner)?)),
-        (Some(_), Some(_)) => {
-            return Err(invalid_field(
-                "basicAuth",
-                "is not valid with `header`; remove one of them",
-            ));
-        }
-    };
-    let certificate = spec.client_certificate.as_ref();
-    Ok(Endpoint {
-        configurator: owner.clone(),
-        name: spec.name.clone(),
-        url: spec.url.clone(),
-        ca: spec.ca.as_ref().map(|spec| ca(spec, owner)).transpose()?,
-        login,
-        client_certificate: certificate
-            .map(|spec| secret("clientCertificate", &spec.secret, owner))
-            .transpose()?,
-    })
+    Ok(())
 }
 
 fn header(spec: &EndpointHeaderSpec, owner: &ObjectRef) -> Result<Login, DeclarationError> {
@@ -134,7 +143,7 @@ fn ca(spec: &EndpointCaSpec, owner: &ObjectRef) -> Result<CaSource, DeclarationE
             "ca.pem",
             "must contain certificates in PEM format",
         )),
-        (None, Some(reference), key) => Ok(CaSource::Secret(
+        (None, Some(reference), key) if !reference.is_unset() => Ok(CaSource::Secret(
             secret("ca", reference, owner)?,
             key.unwrap_or("ca.crt").to_owned(),
         )),
@@ -150,11 +159,29 @@ fn secret(
     reference: &SecretReference,
     owner: &ObjectRef,
 ) -> Result<ObjectRef, DeclarationError> {
-    let path = format!("{field}.secret.namespace");
-    let declared = if reference.namespace.is_empty() {
-        &owner.namespace
-    } else {
-        &reference.namespace
+    if reference.is_unset() {
+        // `fromObject` must fill this gap.
+        return Ok(ObjectRef::default());
+    }
+    object(
+        &format!("{field}.secret"),
+        &reference.namespace,
+        &reference.name,
+        owner,
+    )
+}
+
+/// Validates the reference in `field`, and applies the default namespace.
+fn object(
+    field: &str,
+    namespace: &str,
+    name: &str,
+    owner: &ObjectRef,
+) -> Result<ObjectRef, DeclarationError> {
+    let path = format!("{field}.namespace");
+    let declared = &match namespace {
+        "" => owner.namespace.clone(),
+        _ => namespace.to_owned(),
     };
     if !owner.namespace.is_empty() {
         namespace::check(&path, [declared], &owner.namespace)?;
@@ -172,15 +199,15 @@ fn secret(
                 .bytes()
                 .all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-'))
     };
-    if !reference.name.split('.').all(is_label) {
+    if !name.split('.').all(is_label) {
         return Err(invalid_field(
-            &format!("{field}.secret.name"),
+            &format!("{field}.name"),
             "must consist of lower-case letters, digits, - and inner dots",
         ));
     }
     Ok(ObjectRef {
         namespace: declared.clone(),
-        name: reference.name.clone(),
+        name: name.to_owned(),
     })
 }
 
@@ -236,6 +263,35 @@ mod tests {
                 json!({"ca": {"secret": {"name": "s/../t"}}}),
             ),
             ("ca", json!({"ca": {"pem": "x"}})),
+            ("ca", json!({"ca": {"secret": {"name": ""}}})),
+            ("url", json!({"url": null})),
+            ("rateLimit.requests", json!({"rateLimit": {"requests": 0}})),
+            (
+                "rateLimit.per",
+                json!({"rateLimit": {"requests": 1, "per": "-1s"}}),
+            ),
+            (
+                "rateLimit.per",
+                json!({"rateLimit": {"requests": 1, "per": "25h"}}),
+            ),
+            (
+                "rateLimit.burst",
+                json!({"rateLimit": {"requests": 1, "burst": 0}}),
+            ),
+            (
+                "url",
+                json!({"url": "http://a.example", "ca": null, "fromObject": {"ca": ".a"}}),
+            ),
+            ("header.secret", json!({"header": {"secret": null}})),
+            ("clientCertificate.secret", json!({"clientCertificate": {}})),
+            ("fromObject.url", json!({"fromObject": {"url": ".a"}})),
+            ("fromObject.secret", json!({"fromObject": {"secret": ".a"}})),
+            ("fromObject.region", json!({"fromObject": {"region": ".a"}})),
+            ("fromObject.ca", json!({"fromObject": {"ca": ".a[*]"}})),
+            (
+                "fromObject",
+                json!({"header": null, "oauth2": {"tokenUrl": "https://a.example", "secret": {"name": "s"}}, "fromObject": {"ca": ".a"}}),
+            ),
             ("ca.pem", json!({"ca": {"pem": "x", "secret": null}})),
         ] {
             let mut second = valid.clone();

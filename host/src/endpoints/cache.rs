@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use configurator_core::endpoint::Endpoint;
 use configurator_core::partition::Partition;
+use configurator_core::request::ObjectRef;
 use kube::Client;
 use tokio::sync::OnceCell;
 use tokio::time::Instant;
@@ -13,17 +14,23 @@ use tokio::time::Instant;
 use super::secrets::LoadedCredentials;
 use crate::cluster::impersonation::acting_as;
 use crate::sinks::Scope;
+use crate::sinks::credentials::Credentials;
 
 /// The longest time for which a changed Secret or a revoked permission goes unnoticed.
 const MAX_AGE: Duration = Duration::from_secs(30);
 /// The time after which the cache repeats a read that failed, or whose credentials the server refused.
 const RETRY_AGE: Duration = Duration::from_secs(1);
+/// The number of entries beyond which the cache keeps no further endpoint of an object. Each of its requests then costs a read.
+const MAX_ENTRIES: usize = 2048;
+/// The largest certificates and keys that the cache keeps for the endpoint of an object, in bytes.
+const MAX_PEM: usize = 32 << 10;
 
 /// An endpoint, the user who reads its Secrets, and the partition, which tells a namespace from an earlier one of the same name.
 type Key = (Arc<Endpoint>, Option<String>, Partition);
 
 pub(super) struct CredentialCache {
     client: Client,
+    host_secret: Option<ObjectRef>,
     entries: parking_lot::Mutex<BTreeMap<Key, Arc<Entry>>>,
 }
 
@@ -44,8 +51,9 @@ impl Entry {
 }
 
 impl CredentialCache {
-    pub(super) fn new(client: Client) -> Self {
+    pub(super) fn new(host_secret: Option<ObjectRef>, client: Client) -> Self {
         Self {
+            host_secret,
             client,
             entries: parking_lot::Mutex::default(),
         }
@@ -59,13 +67,27 @@ impl CredentialCache {
     ) -> Result<Arc<LoadedCredentials>, String> {
         let account = scope.service_account.as_ref();
         let user = account.map(|account| account.user());
-        let entry = self.entry((endpoint.clone(), user, scope.partition.clone()));
+        let key = (endpoint.clone(), user, scope.partition.clone());
+        let entry = self.entry(key.clone());
         let read = || async {
-            LoadedCredentials::read(&acting_as(&self.client, account), endpoint)
-                .await
-                .map(Arc::new)
+            LoadedCredentials::read(
+                &acting_as(&self.client, account),
+                endpoint,
+                self.host_secret.as_ref(),
+            )
+            .await
+            .map(Arc::new)
         };
-        entry.read.get_or_init(read).await.clone()
+        let loaded = entry.read.get_or_init(read).await.clone()?;
+        let Credentials { ca, identity, .. } = &*loaded.credentials;
+        let pems = identity
+            .iter()
+            .flat_map(|(certificate, key)| [certificate, key])
+            .chain(ca);
+        if pems.map(String::len).sum::<usize>() > MAX_PEM && endpoint.choice.is_some() {
+            self.entries.lock().remove(&key);
+        }
+        Ok(loaded)
     }
 
     fn entry(&self, key: Key) -> Arc<Entry> {
@@ -78,7 +100,9 @@ impl CredentialCache {
             created: Instant::now(),
             read: OnceCell::new(),
         });
-        entries.insert(key, entry.clone());
+        if key.0.choice.is_none() || entries.len() < MAX_ENTRIES {
+            entries.insert(key, entry.clone());
+        }
         entry
     }
 }
@@ -87,8 +111,7 @@ impl CredentialCache {
 mod tests {
     use std::convert::Infallible;
 
-    use configurator_core::endpoint::Login;
-    use configurator_core::request::ObjectRef;
+    use configurator_core::endpoint::{Choice, Login};
     use configurator_core::service_account::ServiceAccount;
     use kube::client::Body;
 
@@ -106,7 +129,7 @@ mod tests {
                 secret.to_vec(),
             ))))
         });
-        let cache = CredentialCache::new(Client::new(api, "default"));
+        let cache = CredentialCache::new(None, Client::new(api, "default"));
         let secret = ObjectRef {
             namespace: "shop".into(),
             name: "login".into(),
@@ -137,5 +160,47 @@ mod tests {
         cache.get(&endpoint, &scope).await.unwrap();
         let reader = readers.lock().pop().flatten().unwrap();
         assert_eq!(reader, "system:serviceaccount:shop:a");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn objects_get_no_reserved_secret_and_a_bounded_number_of_entries() {
+        let api = tower::service_fn(|request: http::Request<Body>| {
+            let kind = match request.uri().path().rsplit('/').next() {
+                Some("account") => "kubernetes.io/service-account-token",
+                Some("store") => "configurator.dev/store",
+                _ => "Opaque",
+            };
+            let secret = serde_json::json!({
+                "metadata": {"annotations": {"configurator.dev/allowed-urls": "https://db.example"}},
+                "type": kind, "data": {"username": "YQ==", "password": "YQ=="},
+            });
+            std::future::ready(Ok::<_, Infallible>(http::Response::new(Body::from(
+                secret.to_string().into_bytes(),
+            ))))
+        });
+        let secret = |name: &str| ObjectRef {
+            namespace: "shop".into(),
+            name: name.into(),
+        };
+        let endpoint = |name: &str| {
+            Arc::new(Endpoint {
+                url: "https://db.example".into(),
+                login: Some(Login::Basic(secret(name))),
+                choice: Some(Choice {
+                    secret: true,
+                    ..Choice::default()
+                }),
+                ..Endpoint::default()
+            })
+        };
+        let cache = CredentialCache::new(Some(secret("webhooks")), Client::new(api, "default"));
+        for index in 0..MAX_ENTRIES {
+            cache.entry((endpoint(&index.to_string()), None, Partition::default()));
+        }
+        for name in ["login", "account", "store", "webhooks"] {
+            let loaded = cache.get(&endpoint(name), &Scope::default()).await;
+            assert_eq!(loaded.is_ok(), name == "login", "{name}");
+        }
+        assert_eq!(cache.entries.lock().len(), MAX_ENTRIES);
     }
 }

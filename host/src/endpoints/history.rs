@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use configurator_core::capability::host_of;
+use configurator_core::endpoint::Endpoint;
 use configurator_core::partition::Partition;
 use configurator_core::request::ObjectRef;
 use parking_lot::Mutex;
@@ -15,16 +16,20 @@ use crate::sinks::Scope;
 
 /// The number of credentials that one response is searched for.
 const MAX_PER_RESPONSE: usize = 16;
-/// The memory for one partition, in bytes, so that no namespace displaces the credentials of another.
+/// The memory for one group, in bytes, so that no namespace displaces the credentials of another.
 const MAX_SIZE: usize = 1 << 20;
 /// The memory of an entry without its spellings, rounded up.
 const ENTRY_SIZE: usize = 1 << 10;
-/// The time without a login after which a partition may be dropped. Its namespace may no longer exist.
+/// The time without a login after which a group may be dropped. Its namespace may no longer exist.
 const MAX_IDLE: Duration = Duration::from_secs(7 * 24 * 3600);
 
-/// The credentials of each partition, with the most recently used one first.
+/// A partition, and the namespace of the objects that have named the Secrets, if any. Such a credential is never searched for in the
+/// responses of another namespace, because its owner could then alter them, and a redaction would confirm a guess.
+type Group = (Partition, Option<String>);
+
+/// The credentials of each group, with the most recently used one first.
 #[derive(Default)]
-pub(super) struct CredentialHistory(Mutex<BTreeMap<Partition, VecDeque<Entry>>>);
+pub(super) struct CredentialHistory(Mutex<BTreeMap<Group, VecDeque<Entry>>>);
 
 struct Entry {
     configurator: ObjectRef,
@@ -41,14 +46,24 @@ impl Entry {
 
 impl CredentialHistory {
     /// Records a credential before a request to this URL carries it.
-    pub(super) fn record(&self, scope: &Scope, url: &str, spellings: &Arc<Spellings>) {
+    pub(super) fn record(
+        &self,
+        scope: &Scope,
+        url: &str,
+        spellings: &Arc<Spellings>,
+        endpoint: &Endpoint,
+    ) {
+        let choice = endpoint.choice.as_ref().filter(|choice| choice.secret);
+        let group = (
+            scope.partition.clone(),
+            choice.map(|choice| choice.namespace.clone()),
+        );
         let host = host_of(url);
-        let mut partitions = self.0.lock();
-        if !partitions.contains_key(&scope.partition) {
-            partitions
-                .retain(|_, entries| entries.iter().any(|entry| entry.used.elapsed() < MAX_IDLE));
+        let mut groups = self.0.lock();
+        if !groups.contains_key(&group) {
+            groups.retain(|_, entries| entries.iter().any(|entry| entry.used.elapsed() < MAX_IDLE));
         }
-        let entries = partitions.entry(scope.partition.clone()).or_default();
+        let entries = groups.entry(group).or_default();
         let mut size = spellings.size();
         entries.retain(|entry| {
             if entry.is_for(scope, host.as_deref()) && entry.spellings == *spellings {
@@ -74,7 +89,11 @@ impl CredentialHistory {
         own: Option<&Arc<Spellings>>,
     ) -> EchoFilter {
         let mut credentials = Vec::from_iter(own.cloned());
-        if let Some(entries) = self.0.lock().get(&scope.partition) {
+        let namespace = scope.object.split_once('/').unwrap_or_default().0;
+        let visible = [None, Some(namespace.to_owned())]
+            .map(|namespace| (scope.partition.clone(), namespace));
+        let groups = self.0.lock();
+        for entries in visible.iter().filter_map(|group| groups.get(group)) {
             let host = host_of(url);
             let earlier = entries
                 .iter()
@@ -111,9 +130,19 @@ mod tests {
     #[test]
     fn an_earlier_credential_is_redacted_only_for_its_configurator_and_server() {
         let history = CredentialHistory::default();
-        history.record(&scope("shop", "a"), URL, &spellings("first"));
+        history.record(
+            &scope("shop", "a"),
+            URL,
+            &spellings("first"),
+            &Endpoint::default(),
+        );
         for _ in 0..=MAX_PER_RESPONSE {
-            history.record(&scope("shop", "a"), URL, &spellings("second"));
+            history.record(
+                &scope("shop", "a"),
+                URL,
+                &spellings("second"),
+                &Endpoint::default(),
+            );
         }
         for (name, url, expected) in [
             ("a", "https://api.example/audit", "[redacted] [redacted]"),
@@ -125,15 +154,38 @@ mod tests {
         }
     }
 
+    #[test]
+    fn the_credential_of_an_object_is_redacted_only_in_its_namespace() {
+        let (history, mut endpoint) = (CredentialHistory::default(), Endpoint::default());
+        let choice = endpoint.choice.get_or_insert_default();
+        (choice.namespace, choice.secret) = ("shop".into(), true);
+        history.record(&Scope::default(), URL, &spellings("first"), &endpoint);
+        for (object, expected) in [("shop/db", "[redacted]"), ("bank/db", "first")] {
+            let scope = Scope {
+                object: object.into(),
+                ..Scope::default()
+            };
+            assert_eq!(
+                history.filter(&scope, URL, None).redact_text("first"),
+                expected
+            );
+        }
+    }
+
     #[tokio::test(start_paused = true)]
     async fn the_memory_of_each_namespace_is_bounded_and_freed() {
         let (history, token) = (CredentialHistory::default(), spellings("token"));
         let is_known =
             |namespace: &str| !history.filter(&scope(namespace, "a"), URL, None).is_empty();
-        history.record(&scope("shop", "a"), URL, &token);
-        history.record(&scope("bank", "a"), URL, &token);
+        history.record(&scope("shop", "a"), URL, &token, &Endpoint::default());
+        history.record(&scope("bank", "a"), URL, &token, &Endpoint::default());
         for index in 0..=MAX_SIZE / ENTRY_SIZE {
-            history.record(&scope("shop", &index.to_string()), URL, &token);
+            history.record(
+                &scope("shop", &index.to_string()),
+                URL,
+                &token,
+                &Endpoint::default(),
+            );
         }
         assert_eq!([is_known("shop"), is_known("bank")], [false, true]);
         assert!(
@@ -142,7 +194,7 @@ mod tests {
                 .is_empty()
         );
         tokio::time::advance(MAX_IDLE).await;
-        history.record(&scope("new", "a"), URL, &token);
+        history.record(&scope("new", "a"), URL, &token, &Endpoint::default());
         assert!(!is_known("bank"));
     }
 }

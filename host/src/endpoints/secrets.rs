@@ -7,13 +7,17 @@ use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use configurator_core::endpoint::{CaSource, Endpoint, Login};
+use configurator_core::endpoint::login::{AwsKeys, OAuth2, SigV4};
+use configurator_core::endpoint::{CaSource, Endpoint, Login, SecretFacts};
 use configurator_core::request::ObjectRef;
 use http::{HeaderName, HeaderValue};
 use k8s_openapi::api::core::v1::Secret;
 use kube::{Api, Client};
 
 use super::echo::Spellings;
+use super::login::{LoginSecrets, Token, check_permission};
+use super::sigv4::Keys;
+use crate::cluster::reserved_secrets;
 use crate::objects::describe_error;
 use crate::redaction::MIN_LENGTH;
 use crate::sinks::credentials::Credentials;
@@ -21,23 +25,32 @@ use crate::sinks::credentials::Credentials;
 const READ_TIMEOUT: Duration = Duration::from_secs(10);
 /// The maximum size of a token, user name or password, in bytes. Common servers accept less for all headers together.
 const MAX_VALUE: usize = 32 << 10;
+/// The types of the Secrets that no object can use.
+const RESERVED_TYPES: [&str; 3] = [
+    "kubernetes.io/service-account-token",
+    "bootstrap.kubernetes.io/token",
+    reserved_secrets::TYPE,
+];
 
 /// The credentials of an endpoint, and the texts that would reveal its login.
 pub(super) struct LoadedCredentials {
     pub(super) credentials: Arc<Credentials>,
     pub(super) spellings: Option<Arc<Spellings>>,
+    pub(super) login: LoginSecrets,
+    /// The keys that a Secret has for SigV4.
+    pub(super) keys: Option<Token>,
     is_refused: AtomicBool,
 }
 
 impl LoadedCredentials {
-    pub(super) async fn read(client: &Client, endpoint: &Endpoint) -> Result<Self, String> {
-        let secrets = Secrets::read(client, endpoint).await?;
+    pub(super) async fn read(
+        client: &Client,
+        endpoint: &Endpoint,
+        host_secret: Option<&ObjectRef>,
+    ) -> Result<Self, String> {
+        let secrets = Secrets::read(client, endpoint, host_secret).await?;
         let mut credentials = Credentials {
-            ca: match &endpoint.ca {
-                None => None,
-                Some(CaSource::Pem(pem)) => Some(pem.clone()),
-                Some(CaSource::Secret(secret, key)) => Some(secrets.text(secret, key)?.to_owned()),
-            },
+            ca: secrets.ca(endpoint.ca.as_ref())?,
             ..Credentials::default()
         };
         if let Some(secret) = &endpoint.client_certificate {
@@ -47,8 +60,9 @@ impl LoadedCredentials {
             ));
         }
         let mut spellings = None;
-        if let Some(login) = &endpoint.login {
-            let (name, text, mut confidential) = secrets.header(login)?;
+        if let Some(login) = &endpoint.login
+            && let Some((name, text, mut confidential)) = secrets.header(login)?
+        {
             let name =
                 HeaderName::from_bytes(name.as_bytes()).map_err(|error| error.to_string())?;
             let mut value = HeaderValue::from_str(&text).map_err(|error| error.to_string())?;
@@ -59,9 +73,33 @@ impl LoadedCredentials {
             confidential.push(text);
             spellings = Some(Arc::new(Spellings::of(&confidential)));
         }
+        let (mut login, mut keys) = (LoginSecrets::default(), None);
+        match &endpoint.login {
+            Some(Login::OAuth2(OAuth2 { secret, .. })) => {
+                login.client = (
+                    secrets.word(secret, "client_id")?.into(),
+                    secrets.word(secret, "client_secret")?.into(),
+                );
+                spellings = Some(Arc::new(login.spellings()));
+            }
+            Some(Login::SigV4(SigV4 {
+                keys: AwsKeys::Secret(secret),
+                ..
+            })) => keys = Some(Token::Aws(secrets.aws_keys(secret)?)),
+            _ => {}
+        }
+        if let Some(server) = endpoint.token_server() {
+            login.ca = secrets.ca(server.ca.as_ref())?;
+            login.identity.clone_from(&credentials.identity);
+        }
+        if let Some(account) = endpoint.token_account() {
+            check_permission(client, account).await?;
+        }
         Ok(Self {
             credentials: Arc::new(credentials),
             spellings,
+            login,
+            keys,
             is_refused: AtomicBool::new(false),
         })
     }
@@ -76,27 +114,50 @@ impl LoadedCredentials {
     }
 }
 
+/// The name and the value of a header, and the confidential parts that a server may echo separately.
+type FixedHeader<'a> = (&'a str, String, Vec<String>);
+
 struct Secrets(BTreeMap<ObjectRef, Secret>);
 
 impl Secrets {
-    async fn read(client: &Client, endpoint: &Endpoint) -> Result<Self, String> {
+    /// Reads the Secrets of an endpoint, and checks that their owners allow the choices of an object.
+    async fn read(
+        client: &Client,
+        endpoint: &Endpoint,
+        host_secret: Option<&ObjectRef>,
+    ) -> Result<Self, String> {
         let mut secrets = BTreeMap::new();
         let keys: BTreeSet<ObjectRef> = endpoint.secrets().cloned().collect();
         for key in keys {
             let api: Api<Secret> = Api::namespaced(client.clone(), &key.namespace);
-            let mut found = tokio::time::timeout(READ_TIMEOUT, api.get_opt(&key.name))
+            let found = tokio::time::timeout(READ_TIMEOUT, api.get_opt(&key.name))
                 .await
                 .map_err(|_| format!("cannot read the Secret {key} within {READ_TIMEOUT:?}"))?
                 .map_err(|error| {
                     format!("cannot read the Secret {key}: {}", describe_error(&error))
-                })?
-                .ok_or_else(|| format!("the Secret {key} does not exist; create it"))?;
+                })?;
+            let Some(mut found) = found else { continue };
             for value in found.data.iter_mut().flat_map(BTreeMap::values_mut) {
                 value.0 = configurator_files::to_utf8(&value.0);
             }
             secrets.insert(key, found);
         }
-        Ok(Self(secrets))
+        let secrets = Self(secrets);
+        endpoint.check_consent(|key| {
+            secrets
+                .0
+                .get(key)
+                .map_or_else(SecretFacts::default, |found| SecretFacts {
+                    annotations: found.metadata.annotations.as_ref(),
+                    ca: secrets.text(key, "ca.crt").unwrap_or_default(),
+                    is_reserved: Some(key) == host_secret
+                        || RESERVED_TYPES.contains(&found.type_.as_deref().unwrap_or_default()),
+                })
+        })?;
+        match endpoint.secrets().find(|key| !secrets.0.contains_key(key)) {
+            Some(key) => Err(format!("the Secret {key} does not exist; create it")),
+            None => Ok(secrets),
+        }
     }
 
     fn text(&self, secret: &ObjectRef, key: &str) -> Result<&str, String> {
@@ -121,21 +182,48 @@ impl Secrets {
         }
     }
 
-    /// Returns the name and the value of the header, and the confidential parts that a server may echo separately.
-    fn header<'a>(&self, login: &'a Login) -> Result<(&'a str, String, Vec<String>), String> {
+    /// Returns a line that must not be empty, without the spaces around it.
+    fn word(&self, secret: &ObjectRef, key: &str) -> Result<&str, String> {
+        match self.line(secret, key)?.trim() {
+            "" => Err(format!(
+                "the key {key:?} of the Secret {secret} is empty; set it"
+            )),
+            word => Ok(word),
+        }
+    }
+
+    fn ca(&self, source: Option<&CaSource>) -> Result<Option<String>, String> {
+        Ok(match source {
+            None => None,
+            Some(CaSource::Pem(pem)) => Some(pem.clone()),
+            Some(CaSource::Secret(secret, key)) => Some(self.text(secret, key)?.to_owned()),
+        })
+    }
+
+    fn aws_keys(&self, secret: &ObjectRef) -> Result<Keys, String> {
+        const TOKEN: &str = "AWS_SESSION_TOKEN";
+        let word = |key| self.word(secret, key).map(str::to_owned);
+        let has_token = self
+            .text(secret, TOKEN)
+            .is_ok_and(|text| !text.trim().is_empty());
+        Ok(Keys {
+            id: word("AWS_ACCESS_KEY_ID")?,
+            secret: word("AWS_SECRET_ACCESS_KEY")?,
+            session_token: has_token.then(|| word(TOKEN)).transpose()?,
+            web_identity: None,
+        })
+    }
+
+    fn header<'a>(&self, login: &'a Login) -> Result<Option<FixedHeader<'a>>, String> {
         match login {
+            Login::OAuth2(_) | Login::ServiceAccountToken(_) | Login::SigV4(_) => Ok(None),
             Login::Header {
                 name,
                 prefix,
                 secret,
                 key,
             } => {
-                let value = self.line(secret, key)?.trim();
-                if value.is_empty() {
-                    return Err(format!(
-                        "the key {key:?} of the Secret {secret} is empty; set it"
-                    ));
-                }
+                let value = self.word(secret, key)?;
                 // The Secret may include a scheme or a name, as in `Bearer TOKEN` and `session=TOKEN`.
                 let token = value
                     .split_once(' ')
@@ -143,11 +231,11 @@ impl Secrets {
                 let assigned = token
                     .split_once('=')
                     .map_or(token, |(_, assigned)| assigned.trim_matches('"'));
-                Ok((
+                Ok(Some((
                     name.as_str(),
                     format!("{prefix}{value}"),
                     [value, token, assigned].map(str::to_owned).to_vec(),
-                ))
+                )))
             }
             Login::Basic(secret) => {
                 let (user, password) = (
@@ -162,11 +250,11 @@ impl Secrets {
                 let pair = format!("{user}:{password}");
                 let mut confidential = vec![pair.clone(), password.to_owned()];
                 confidential.extend(is_token(user, password).then(|| user.to_owned()));
-                Ok((
+                Ok(Some((
                     "authorization",
                     format!("Basic {}", STANDARD.encode(&pair)),
                     confidential,
-                ))
+                )))
             }
         }
     }

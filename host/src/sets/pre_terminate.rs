@@ -20,6 +20,7 @@ use serde_json::Value;
 use super::inventory::StoredInventory;
 use super::live::LiveSet;
 use super::reconcile::{SetRun, invalid, restart_instead_of_resend};
+use crate::endpoints::pacing::Admission;
 use crate::executor::{IdempotencyKeys, SendContext};
 use crate::objects::text;
 use crate::readiness::ReadyWhen;
@@ -192,7 +193,10 @@ pub(super) fn check(run: &Run, redactor: &Redactor, requests: &[Request]) -> Res
         ready_when(request).map_err(|error| with_name(invalid(error)))?;
         let plan = plan_of(run, vec![request.clone()])?;
         for step in plan.steps {
-            if let PlannedAction::Refuse(fault) = step.action {
+            // The object's endpoint may be complete only once the set exists.
+            if let PlannedAction::Refuse(fault) = step.action
+                && !run.is_up_to_object(request)
+            {
                 return Err(with_name(fault));
             }
         }
@@ -264,6 +268,7 @@ impl SetRun<'_> {
                 suspects: None,
                 yields: self.yields,
                 open_call: None,
+                admission: Some(&Admission::default()),
             };
             let executed = self.executor.execute(&plan, sending).await;
             for (step, result) in plan.steps.iter().zip(&executed.results) {
@@ -286,7 +291,8 @@ impl SetRun<'_> {
                 }
             }
             self.save(set).await?;
-            if let Some(failure) = conclude(&plan, executed.results, true, false).failure {
+            let concluded = conclude(&plan, executed.results, true, false);
+            if let Some(failure) = self.run.confine_failures(&plan, concluded).failure {
                 return Ok(Preparation::failed(failure, self.redactor));
             }
         }

@@ -45,7 +45,13 @@ impl Run {
             resource_requests: requests,
             ..Requests::default()
         };
-        Plan::of(requests, &EarlierSuccesses::default(), rules)
+        Plan::with_names(
+            requests,
+            &EarlierSuccesses::default(),
+            rules,
+            &entry,
+            &mut self.endpoint_resolver(),
+        )
     }
 
     /// Returns a copy of the step with a different operation. Authorizes the new operation like any other request.
@@ -56,7 +62,7 @@ impl Run {
             operation,
             ..step.request.clone()
         };
-        let action = match rules.authorize(&request) {
+        let action = match rules.authorize(&request, self.resolve_endpoint(&request)) {
             Ok(authorized) => PlannedAction::Send(Box::new(authorized)),
             Err(denied) => PlannedAction::Refuse(denied.into_fault()),
         };

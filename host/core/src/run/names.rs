@@ -88,7 +88,13 @@ impl Run {
         requests: Requests,
         successes: &EarlierSuccesses,
     ) -> Result<Plan, InvalidRequest> {
-        Plan::with_names(requests, successes, self.plan_rules(), self)
+        Plan::with_names(
+            requests,
+            successes,
+            self.plan_rules(),
+            self,
+            &mut self.endpoint_resolver(),
+        )
     }
 
     /// Remembers the results of reads, if the run may create objects.

@@ -165,7 +165,7 @@ impl Run {
     pub(super) fn on_reads(&mut self, plan: &Plan, results: Vec<RequestResult>) -> Step {
         // The plan may have requests for any object of a batch, so no object can leave the batch. The batch fails as a whole, and the queue
         // splits it.
-        let concluded = plan::conclude(plan, results, false, false);
+        let concluded = self.confine_failures(plan, plan::conclude(plan, results, false, false));
         if let Some(failure) = concluded.failure {
             return self.handle_failure(failure);
         }

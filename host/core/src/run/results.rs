@@ -38,6 +38,7 @@ impl Run {
         let is_last = self.leaf.is_none() && self.position + 1 >= self.phases().len();
         let mut concluded = plan::conclude(&plan, results, is_last, self.is_batch());
         self.park_whole_batch(&mut concluded);
+        let concluded = self.confine_failures(&plan, concluded);
         let leaving: BTreeSet<&ObjectRef> = concluded.object_failures.keys().collect();
         let (departed, members): (Vec<RunMember>, _) = std::mem::take(&mut self.members)
             .into_iter()

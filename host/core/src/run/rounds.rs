@@ -167,7 +167,7 @@ impl Run {
                 }
             }
         }
-        let concluded = plan::conclude(&plan, results, false, false);
+        let concluded = self.confine_failures(&plan, plan::conclude(&plan, results, false, false));
         if let Some(failure) = concluded.failure {
             return self.handle_failure(failure);
         }

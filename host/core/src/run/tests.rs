@@ -24,6 +24,8 @@ use crate::request::{
 mod batch;
 mod chain;
 mod effects;
+mod endpoints;
+mod exec;
 mod failure;
 mod graph;
 mod laws;
@@ -267,7 +269,9 @@ impl<'a> Harness<'a> {
             }
             (PlannedAction::Keep(result), _) => {
                 assert!(request.operation.is_mutating(), "a read was not repeated");
-                assert_eq!(self.done.get(&request_key), Some(&request.operation));
+                if result.error.is_none() || !matches!(request.operation, Operation::Exec(_)) {
+                    assert_eq!(self.done.get(&request_key), Some(&request.operation));
+                }
                 self.log(&format!("  keep {}", request.name));
                 return result.clone();
             }

@@ -228,17 +228,20 @@ impl MachineRun {
     }
 
     /// Restarts waiting entries that started before the machine's object or module changed, because the objects that they wait for may
-    /// never become ready.
+    /// never become ready. The same holds for an endpoint that the object no longer names.
     pub(super) fn restart_outdated(&mut self) {
         let mode = self.start.configurator.machine.as_ref();
         let is_pinned = mode.is_some_and(|mode| mode.pins_modules);
         let module = self.context.rollout.choose(&self.start.members);
         let stale_below = self.memory.stale_below;
+        let object = &self.memory.handle.object;
         let is_stale = |parked: &mut ParkedEntry| {
             let waits = matches!(parked.reason, ParkReason::Members | ParkReason::Unready(_));
             let is_old = parked.run.token().is_some_and(|token| token < stale_below);
             let has_other_module = !is_pinned && parked.run.module().digest() != module.digest();
-            waits && !parked.run.has_sent_once() && (is_old || has_other_module)
+            let is_outdated =
+                waits && (is_old || has_other_module) || parked.run.has_outdated_endpoints(object);
+            is_outdated && !parked.run.has_sent_once()
         };
         for parked in self.memory.parked.extract_if(.., is_stale) {
             match parked.run.token() {

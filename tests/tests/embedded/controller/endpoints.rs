@@ -1,5 +1,7 @@
 //! Named HTTP endpoints, against a TLS server that echoes each request.
 
+mod from_object;
+
 use std::convert::Infallible;
 use std::sync::Arc;
 

@@ -1,5 +1,7 @@
 //! A ConfiguratorPolicy limits the Configurators of its namespaces, starting with the next request.
 
+mod endpoints;
+
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result};
