@@ -1,6 +1,7 @@
 package configurator
 
 import (
+	"cmp"
 	"fmt"
 	"hash/fnv"
 	"strings"
@@ -28,8 +29,16 @@ func readName(request Request) string {
 func readTarget(operation Operation) (label, hidden string) {
 	switch read := operation.(type) {
 	case KubernetesOperation:
+		if read.Plural == "" && read.Kind == "" {
+			return cmp.Or(read.Name, "kinds"), ""
+		}
 		resource := strings.TrimSuffix(read.Plural+"."+read.Group, ".")
-		options, _ := read.Body.(JSON)
+		var options JSON
+		// Even the hash of a token must stay out of a name.
+		if read.Body != nil && read.Plural != "tokenreviews" {
+			// An invalid body fails when the SDK sends it.
+			options, _ = JSONOf(read.Body)
+		}
 		return resource + " " + read.Namespace + "/" + read.Name, read.Subresource + read.LabelSelector + read.FieldSelector + string(options)
 	case BasicOperation:
 		return "config " + read.Key, ""

@@ -93,7 +93,7 @@ const (
 	HTTPUnavailable
 	// ExtensionUnavailable: the server behind an extension of the host cannot be reached. Retryable.
 	ExtensionUnavailable
-	// OutcomeUnknown: a Once request was sent and its response was lost. Not retryable. A person must decide what to do.
+	// OutcomeUnknown: a command or a Once request was sent and its response was lost. Not retryable. A person must decide what to do.
 	OutcomeUnknown
 	// NotSent: not sent, because an earlier request or a dependency failed. Not retryable by itself.
 	NotSent

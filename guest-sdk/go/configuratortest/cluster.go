@@ -27,6 +27,19 @@ type FakeCluster struct {
 	Trigger configurator.Trigger
 	// WriteOnly answers each write like a host without a rule that grants get: with only an identity.
 	WriteOnly bool
+	// Headers has the headers of Responses, with names in lower case.
+	Headers map[string][][2]string
+	// Execs and Reviews are answers, of which the first match applies. A request without a match fails fatally.
+	Execs   []FakeExec
+	Reviews []FakeReview
+	// Commands collects the commands.
+	Commands []configurator.Exec
+	// Logs has texts by "NAMESPACE/POD". Append "/CONTAINER" and " previous" for a read with these options.
+	Logs map[string]string
+	// Kinds are the served kinds.
+	Kinds []configurator.ServedKind
+	// ServerVersion is a version such as v1.34.1.
+	ServerVersion string
 }
 
 // Response is the status and the JSON body of an HTTP response.
@@ -41,15 +54,33 @@ func (f *FakeCluster) Cluster() *configurator.Cluster {
 	if f.Trigger.Kind != "" {
 		input = input.WithTriggers(f.Trigger)
 	}
-	return &configurator.Cluster{Input: input, Fake: f.answer}
+	// The error that has ended the attempt. A host does not call the handler again, so ignoring it must not help.
+	var failure error
+	return &configurator.Cluster{Input: input, Fake: func(request configurator.Request) (configurator.RequestResult, error) {
+		var scripted *configurator.RequestResult
+		if failure == nil {
+			f.record(request)
+			scripted, failure = f.script(request)
+		}
+		switch {
+		case failure != nil:
+			return configurator.RequestResult{}, failure
+		case scripted != nil:
+			return *scripted, nil
+		}
+		return f.answer(request)
+	}}
+}
+
+func (f *FakeCluster) record(request configurator.Request) {
+	if own, isWrite := strings.CutPrefix(request.Name, "send#"); isWrite {
+		request.Name = own
+		f.Sent = append(f.Sent, request)
+	}
 }
 
 func (f *FakeCluster) answer(request configurator.Request) (configurator.RequestResult, error) {
 	name := request.Name
-	if own, isWrite := strings.CutPrefix(name, "send#"); isWrite {
-		request.Name = own
-		f.Sent = append(f.Sent, request)
-	}
 	sink := configurator.SinkConfigstore
 	withholds := f.WriteOnly && strings.HasPrefix(name, "send#")
 	var found []any
@@ -60,7 +91,9 @@ func (f *FakeCluster) answer(request configurator.Request) (configurator.Request
 		if !exists {
 			return configurator.RequestResult{}, configurator.Fatal("the fake cluster has no response to `" + key + "`")
 		}
-		return Responded(name, response.Status, response.Body), nil
+		result := Responded(name, response.Status, response.Body)
+		result.HTTPResponse.Headers = f.Headers[key]
+		return result, nil
 	case configurator.KubernetesOperation:
 		sink, found = configurator.SinkKubernetes, f.objects(operation)
 		if withholds {

@@ -35,3 +35,7 @@ func New(method, url string, options ...Option) configurator.Operation {
 	}
 	return operation
 }
+
+// Follow returns the URL that requests a link through a named endpoint. The link is an absolute URL, or starts with a slash. The host
+// refuses it unless it is at or below the endpoint's base URL.
+func Follow(endpoint, link string) string { return "endpoint://" + endpoint + "@" + link }

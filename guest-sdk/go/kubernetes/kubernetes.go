@@ -13,6 +13,11 @@ import configurator "configurator.dev/sdk"
 // object.
 type Resource struct{ Group, Version, Plural, Kind string }
 
+// ResourceOf returns the resource that creates requests for a served kind.
+func ResourceOf(kind configurator.ServedKind) Resource {
+	return Resource{kind.Group, kind.Version, kind.Plural, kind.Kind}
+}
+
 // Option overrides a default of an operation.
 type Option func(*configurator.KubernetesOperation)
 
@@ -96,6 +101,16 @@ func (r Resource) List(namespace string, options ...Option) configurator.Operati
 // [configurator.JSONOf] can serialize.
 func (r Resource) Create(namespace, name string, body any, options ...Option) configurator.Operation {
 	return r.operation(configurator.KubernetesCreate, namespace, name, body, options)
+}
+
+// Review creates a review of this kind, such as [TokenReview], which stores nothing. The namespace is empty, except for a
+// [LocalSubjectAccessReview]. The spec of a [SelfSubjectReview] is nil.
+func (r Resource) Review(namespace string, spec any) configurator.Operation {
+	body := map[string]any{}
+	if spec != nil {
+		body["spec"] = spec
+	}
+	return r.Create(namespace, "", body)
 }
 
 // Apply performs a server-side apply. It takes ownership of the fields in the body, and removes previously applied fields that the body

@@ -1,10 +1,13 @@
 import type { DesiredSetOptions } from './desired.js';
+import type { Kind, ServerVersion } from './discovery.js';
 import type { Headers } from './http.js';
 import type { Input, Trigger } from './input.js';
 import type { Resource } from './kubernetes.js';
 import type { Output } from './output.js';
+import type { ExecOptions, ExecOutput, Log, LogOptions } from './pods.js';
 import type { Operation, Request, RequestOptions } from './request.js';
 import type { HttpResponse, Result } from './result.js';
+import type { Review } from './reviews.js';
 
 /** A parsed document whose type you have not named. */
 export type Untyped = ReturnType<typeof JSON.parse>;
@@ -35,6 +38,12 @@ export class Cluster {
   secret<T = Untyped>(name: string, options?: RequestOptions): T | undefined;
   /** Returns the response to a GET request, whatever its status. */
   fetch(url: string, options?: Headers): HttpResponse;
+  /** Returns the log of a container, or `undefined` if the Pod does not exist. */
+  logs(namespace: string, pod: string, options?: LogOptions): Log | undefined;
+  /** Returns all served kinds, in each of their versions. */
+  kinds(): Kind[];
+  /** Returns the version of the API server. */
+  serverVersion(): ServerVersion;
   /** Returns the result of any read. */
   read<T = Untyped>(operation: Operation, options?: RequestOptions): Result<T>;
   /** Returns the results of reads that the host executes together. */
@@ -44,6 +53,10 @@ export class Cluster {
    * first whether it is needed.
    */
   send<T = Untyped>(name: string, operation: Operation, options?: RequestOptions): Result<T>;
+  /** Runs a command with `send`. Without `name`, the SDK numbers the commands of each Pod, so they must have the same order in every round. */
+  exec(namespace: string, pod: string, command: readonly string[], options?: ExecOptions & RequestOptions & { name?: string }): ExecOutput;
+  /** Asks for a review with `send`. Without `name`, the SDK numbers the reviews of each kind, as in `exec`. */
+  review(kind: Resource, spec?: object, options?: RequestOptions & { name?: string; namespace?: string }): Review;
 }
 
 /** Turns a function of an object and a `Cluster` into a handler. The function may return nothing, and may be `async`. */

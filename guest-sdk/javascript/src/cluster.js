@@ -4,14 +4,17 @@
 
 import { Basic } from './configstore.js';
 import { desiredEntry, desiredSet } from './desired.js';
+import * as discovery from './discovery.js';
 import { HandlerError } from './error.js';
 import { Extension } from './extension.js';
 import * as http from './http.js';
 import { Output } from './output.js';
+import * as pods from './pods.js';
 import { andThen, ignoreUnhandledRejections } from './promise.js';
-import { readName } from './read-name.js';
+import { MAX_LABEL, readName } from './read-name.js';
 import { request } from './request.js';
 import { Result } from './result.js';
+import * as reviews from './reviews.js';
 import { Secret } from './secretstore.js';
 
 export class Cluster {
@@ -20,7 +23,7 @@ export class Cluster {
   /** @type {Output | undefined} */
   suspension;
   /** @type {Map<string, number>} */
-  #reads = new Map();
+  #uses = new Map();
   #answerTo;
   #tryRead;
 
@@ -69,6 +72,20 @@ export class Cluster {
     return this.read(http.get(url, options)).response;
   }
 
+  /** @type {Api['logs']} */
+  logs(namespace, pod, options) {
+    const result = this.read(pods.logs(namespace, pod, options));
+    return result.found && pods.logOf(result);
+  }
+
+  kinds() {
+    return discovery.kindsOf(this.read(discovery.kinds()));
+  }
+
+  serverVersion() {
+    return discovery.serverVersionOf(this.read(discovery.serverVersion()));
+  }
+
   /** @type {Api['read']} */
   read(operation, options) {
     return this.#answer([this.#named(operation, options)], 'read')[0];
@@ -81,10 +98,26 @@ export class Cluster {
 
   /** @type {(...read: Parameters<Api['read']>) => Request} */
   #named(operation, options) {
-    const name = readName(operation, options?.partition);
-    const count = (this.#reads.get(name) ?? 0) + 1;
-    this.#reads.set(name, count);
-    return request(count === 1 ? name : `${name}#${count}`, operation, options);
+    return request(this.#numbered(readName(operation, options?.partition)), operation, options);
+  }
+
+  /** @param {string} name */
+  #numbered(name) {
+    const count = (this.#uses.get(name) ?? 0) + 1;
+    this.#uses.set(name, count);
+    return count === 1 ? name : `${name}#${count}`;
+  }
+
+  /** @type {Api['exec']} */
+  exec(namespace, pod, command, options) {
+    const name = options?.name ?? this.#numbered(`exec ${namespace}/${pod}`.slice(0, MAX_LABEL));
+    return pods.execOutputOf(this.send(name, pods.exec(namespace, pod, command, options), options));
+  }
+
+  /** @type {Api['review']} */
+  review(kind, spec, options) {
+    const name = options?.name ?? this.#numbered(`review ${kind.plural}`);
+    return reviews.reviewOf(this.send(name, reviews.review(kind, spec, options), options));
   }
 
   /** @type {Api['send']} */

@@ -9,12 +9,15 @@ import { HandlerError } from './error.js';
 import { Input } from './input.js';
 import { target } from './read-name.js';
 import { Result } from './result.js';
+import { Script } from './script.js';
 
 export class FakeCluster extends Cluster {
   /** @param {FakeContent} content */
   constructor(content = {}) {
     const input = /** @type {Input & { withTrigger(trigger: Trigger): Input }} */ (content.input ?? Input.of());
-    super(content.trigger ? input.withTrigger(content.trigger) : input, (request) => answer(content, request));
+    const script = new Script(content);
+    super(content.trigger ? input.withTrigger(content.trigger) : input, (request) => script.answer(request) ?? answer(content, request));
+    this.commands = script.commands;
   }
 }
 

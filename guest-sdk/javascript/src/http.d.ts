@@ -21,3 +21,8 @@ export function send(method: string, url: string, options?: Headers & Body): Ope
 export function get(url: string, options?: Headers): Operation;
 /** Creates a POST request. */
 export function post(url: string, options?: Headers & Body): Operation;
+/**
+ * Returns the URL that requests a link through a named endpoint. The link is an absolute URL, or starts with `/`. The host refuses it unless
+ * it is at or below the endpoint's base URL.
+ */
+export function follow(endpoint: string, link: string): string;

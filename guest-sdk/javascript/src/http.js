@@ -25,3 +25,8 @@ export function get(url, { headers } = {}) {
 export function post(url, { headers, body } = {}) {
   return send('POST', url, { headers, body });
 }
+
+/** Returns the URL that requests a link through a named endpoint. */
+export function follow(endpoint, link) {
+  return `endpoint://${endpoint}@${link}`;
+}

@@ -27,10 +27,11 @@ export {
   type SecretContent,
   type TerminationPolicy,
 } from './desired.js';
+export * as discovery from './discovery.js';
 export { Json } from './document.js';
 export { HandlerError, type HandlerErrorOptions } from './error.js';
 export * as extension from './extension.js';
-export { FakeCluster, type FakeContent } from './fake-cluster.js';
+export { FakeCluster, type FakeContent, type FakeExec, type FakeReview, type SentCommand } from './fake-cluster.js';
 export { type HandlerDeclaration, Handlers, handlers, type Run } from './handlers.js';
 export * as http from './http.js';
 export { Input, type InputFacts, type Plan, type Trigger, WatchedObject, type WatchEvent } from './input.js';
@@ -39,6 +40,7 @@ export type { ObjectKey, ObjectRef } from './kubernetes.js';
 export { type Fields, type Level, log } from './log.js';
 export * as metrics from './metrics.js';
 export { type BatchErrorStrategy, type EventType, Output } from './output.js';
+export * as pods from './pods.js';
 export {
   type OnError,
   type Operation,
@@ -51,5 +53,6 @@ export {
 } from './request.js';
 export { type ErrorKind, HttpResponse, type RequestError, type RequestSink, Result } from './result.js';
 export { Results } from './results.js';
+export * as reviews from './reviews.js';
 export * as secretstore from './secretstore.js';
 export { State } from './state.js';

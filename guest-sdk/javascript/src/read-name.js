@@ -3,7 +3,7 @@
 /** @import { Operation } from './request.js' */
 
 /** The longest label, in bytes, that leaves room for the rest of a name. */
-const MAX_LABEL = 200;
+export const MAX_LABEL = 200;
 
 /**
  * Returns the name of a read. URLs and selectors may be confidential, so it has only their hash (FNV-1a).
@@ -33,8 +33,13 @@ export function target({ tag, val }) {
   const read = /** @type {Record<string, string | undefined>} */ (val);
   switch (tag) {
     case 'kubernetes': {
+      if (!read.plural && !read.kind) {
+        return [read.name || 'kinds'];
+      }
+      // Even the hash of a token must stay out of a name.
+      const body = read.plural === 'tokenreviews' ? '' : read.resourceBody;
       const resource = read.group ? `${read.plural}.${read.group}` : read.plural;
-      const hidden = (read.subresource ?? '') + (read.labelSelector ?? '') + (read.fieldSelector ?? '') + (read.resourceBody ?? '');
+      const hidden = (read.subresource ?? '') + (read.labelSelector ?? '') + (read.fieldSelector ?? '') + (body ?? '');
       return [`${resource} ${read.namespace}/${read.name}`, hidden];
     }
     case 'config-basic':

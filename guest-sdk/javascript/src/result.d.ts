@@ -40,6 +40,8 @@ export class HttpResponse {
   readonly body: Uint8Array;
   /** Returns the value of the header with this lower-case name. */
   header(name: string): string | undefined;
+  /** Returns the first link of the `Link` headers with this relation, such as `next`. See also `http.follow`. */
+  link(relation: string): string | undefined;
   /** The body as text. */
   text(): string;
   /** Parses the body. Fails fatally if it is invalid JSON. */

@@ -13,6 +13,20 @@ export class HttpResponse {
     return this.headers.find(([known]) => known === name)?.[1];
   }
 
+  /** Returns the first link of the `Link` headers with this relation, such as `next`. See also `http.follow`. */
+  link(relation) {
+    const links = this.headers.flatMap(([name, value]) => (name === 'link' ? [value] : [])).join();
+    let target;
+    for (const part of links.match(/(?:<[^>]*>?|"(?:[^"\\]|\\.)*"?|[^,;])+/g) ?? []) {
+      const relations = part.toLowerCase().match(/^\s*rel\s*=(.*)/)?.[1].split(/["\s]/);
+      if (target !== undefined && relations?.includes(relation.toLowerCase())) {
+        return target;
+      }
+      target = relations ? undefined : (part.match(/^\s*<([^>]*)/)?.[1] ?? target);
+    }
+    return undefined;
+  }
+
   /** The body as text. */
   text() {
     return new TextDecoder().decode(this.body);

@@ -5,6 +5,7 @@ import {
   type DesiredEntry,
   desiredEntry,
   desiredSet,
+  FakeCluster,
   HandlerError,
   handlers,
   Input,
@@ -127,4 +128,8 @@ const requests: string[] = output.requests.map((one) => one.requestName);
 const timeouts: (number | undefined)[] = output.requests.map((one) => one.timeout);
 const cookies = post('https://hooks.example.com', { headers: [['cookie', 'a=1'], ['cookie', 'b=2']] });
 const failed = Result.failed('a', 'resource-not-found', 'it is not there');
-export { cookies, failed, name, nothing, requests, timeouts };
+const fake = new FakeCluster({ execs: [{ command: ['ls'], stdout: 'a' }], kinds: [POD] });
+const exitCode: number = fake.exec('shop', 'db-0', ['ls', '-l'], { check: false, timeout: 1000 }).exitCode;
+// @ts-expect-error A command is a list.
+fake.exec('shop', 'db-0', 'ls -l');
+export { cookies, exitCode, failed, name, nothing, requests, timeouts };

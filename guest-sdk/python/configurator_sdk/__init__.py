@@ -26,7 +26,23 @@ A handler receives `Input` and `Result`. It produces `Output`, `request` and `Ha
 `configstore`, `secretstore`, `http` and `extension`, and sets with `desired_set`. `handler` adds it to a module.
 """
 
-from . import conditions, configstore, document, extension, http, kubernetes, log, metrics, owners, quantities, secretstore, wire
+from . import (
+    conditions,
+    configstore,
+    discovery,
+    document,
+    extension,
+    http,
+    kubernetes,
+    log,
+    metrics,
+    owners,
+    pods,
+    quantities,
+    reviews,
+    secretstore,
+    wire,
+)
 from .context import Cause, Context, ObjectKey, Signal
 from .desired import (
     OnConflict,
@@ -85,6 +101,7 @@ __all__ = [
     "configstore",
     "desired_entry",
     "desired_set",
+    "discovery",
     "document",
     "extension",
     "handler",
@@ -93,8 +110,10 @@ __all__ = [
     "log",
     "metrics",
     "owners",
+    "pods",
     "quantities",
     "request",
+    "reviews",
     "secretstore",
     "wire",
 ]

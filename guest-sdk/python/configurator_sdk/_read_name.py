@@ -2,7 +2,7 @@
 
 from . import wire
 
-_MAX_LABEL = 200
+MAX_LABEL = 200
 """The longest label, in bytes, that leaves room for the rest of a name."""
 
 
@@ -10,7 +10,7 @@ def of(request: wire.ResourceRequest) -> str:
     """Returns the name of a read. URLs and selectors may be confidential, so it has only their hash (FNV-1a)."""
     label, hidden = target(request.operation)
     hidden += request.partition or ""
-    if len(label.encode()) > _MAX_LABEL:
+    if len(label.encode()) > MAX_LABEL:
         label, hidden = "long", hidden + label
     if not hidden:
         return f"read#{label}"
@@ -24,9 +24,13 @@ def target(operation: wire.Operation) -> tuple[str, str]:
     """Returns the readable part and the hidden part of a target."""
     read = operation.value
     match read:
+        case wire.KubernetesResourceRequest(plural="", kind=""):
+            return read.name or "kinds", ""
         case wire.KubernetesResourceRequest():
             resource = f"{read.plural}.{read.group}" if read.group else read.plural
-            hidden = (read.subresource, read.label_selector, read.field_selector, read.resource_body)
+            # Even the hash of a token must stay out of a name.
+            body = None if read.plural == "tokenreviews" else read.resource_body
+            hidden = (read.subresource, read.label_selector, read.field_selector, body)
             return f"{resource} {read.namespace}/{read.name}", "".join(filter(None, hidden))
         case wire.ConfigBasicRequest():
             return f"config {read.key}", ""

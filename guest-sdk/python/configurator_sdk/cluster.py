@@ -11,7 +11,7 @@ from dataclasses import replace
 from functools import wraps
 from typing import Any, overload
 
-from . import _cached_reads, _read_name, http, wire
+from . import _cached_reads, _read_name, discovery, http, pods, reviews, wire
 from .configstore import Basic
 from .desired import desired_entry, desired_set
 from .errors import HandlerError
@@ -31,6 +31,7 @@ __all__ = ["Cluster", "Object", "desired", "member", "reconciler"]
 # Inside `Cluster`, `list` names a method.
 _Requests = list[wire.ResourceRequest]
 _Results = list[Result]
+_Kinds = list[discovery.Kind]
 
 
 class _Suspended(BaseException):
@@ -50,7 +51,8 @@ class Cluster:
         """The input of the call, with the parameters and the time."""
         self.sent: _Requests = []
         """The requests of `send` so far, for tests."""
-        self._reads: dict[str, int] = {}
+        self._uses: dict[str, int] = {}
+        self._failure: HandlerError | None = None
         self._suspension: Output | None = None
         self._answers = dict(input.last.results.all()) if input.last else {}
 
@@ -103,6 +105,38 @@ class Cluster:
         """Returns the response to a GET request, whatever its status."""
         return self.read(http.get(url, headers=headers)).response
 
+    def logs(
+        self,
+        namespace: str,
+        pod: str,
+        *,
+        container: str | None = None,
+        tail_lines: int | None = None,
+        limit_bytes: int | None = None,
+        since_seconds: int | None = None,
+        previous: bool = False,
+    ) -> pods.Log | None:
+        """Returns the log of a container, or `None` if the Pod does not exist."""
+        operation = pods.logs(
+            namespace,
+            pod,
+            container=container,
+            tail_lines=tail_lines,
+            limit_bytes=limit_bytes,
+            since_seconds=since_seconds,
+            previous=previous,
+        )
+        result = self.read(operation)
+        return None if result.found is None else pods.Log.of(result)
+
+    def kinds(self) -> _Kinds:
+        """Returns all served kinds, in each of their versions."""
+        return discovery.Kind.all_of(self.read(discovery.kinds()))
+
+    def server_version(self) -> discovery.ServerVersion:
+        """Returns the version of the API server."""
+        return discovery.ServerVersion.of(self.read(discovery.server_version()))
+
     def read(self, operation: wire.Operation, **options: Any) -> Result:
         """Returns the result of any read. Takes the options of `request`."""
         return self.read_all([operation], **options)[0]
@@ -111,9 +145,7 @@ class Cluster:
         """Returns the results of reads that the host executes together. Takes the options of `request`."""
         reads = [request("", operation, **options) for operation in operations]
         for read in reads:
-            name = _read_name.of(read)
-            count = self._reads[name] = self._reads.get(name, 0) + 1
-            read.request_name = name if count == 1 else f"{name}#{count}"
+            read.request_name = self._numbered(_read_name.of(read))
         return self._answer(reads, are_reads=True)
 
     def send(self, name: str, operation: wire.Operation, **options: Any) -> Result:
@@ -126,6 +158,39 @@ class Cluster:
         write = request(name, operation, **options)
         self.sent.append(write)
         return self._answer([replace(write, request_name=f"send#{name}")], are_reads=False)[0]
+
+    def exec(
+        self,
+        namespace: str,
+        pod: str,
+        command: Sequence[str],
+        *,
+        name: str | None = None,
+        container: str | None = None,
+        stdin: str | bytes | None = None,
+        check: bool = True,
+        limit_bytes: int | None = None,
+        binary: bool = False,
+        **options: Any,
+    ) -> pods.ExecOutput:
+        """Runs a command with `send`. Takes the options of `pods.exec` and of `request`, such as `timeout`.
+
+        Without `name`, the SDK numbers the commands of each Pod, so they must have the same order in every round.
+        """
+        operation = pods.exec(
+            namespace, pod, command, container=container, stdin=stdin, check=check, limit_bytes=limit_bytes, binary=binary
+        )
+        name = name or self._numbered(f"exec {namespace}/{pod}"[: _read_name.MAX_LABEL])
+        return pods.ExecOutput.of(self.send(name, operation, **options))
+
+    def review(self, kind: Resource, spec: Any = None, *, namespace: str = "", name: str | None = None, **options: Any) -> reviews.Review:
+        """Asks for a review with `send`. Without `name`, the SDK numbers the reviews of each kind, as in `exec`."""
+        name = name or self._numbered(f"review {kind.plural}")
+        return reviews.Review.of(self.send(name, reviews.review(kind, spec, namespace=namespace), **options))
+
+    def _numbered(self, name: str) -> str:
+        count = self._uses[name] = self._uses.get(name, 0) + 1
+        return name if count == 1 else f"{name}#{count}"
 
     def _find(self, operation: wire.Operation) -> Object | None:
         found = self.read(operation).found
@@ -181,6 +246,9 @@ def reconciler(name: Function | str = "", /, **metadata: Any) -> Reconciler | Ca
         @wraps(function)
         def call(watched: Mapping[str, Any], cluster: Cluster) -> Output:
             output = function(Object(watched), cluster)
+            # A function must not pass its test by catching an error that a host would never show it.
+            if isinstance(cluster, Cluster) and cluster._failure:
+                raise cluster._failure
             return Output() if output is None else output
 
         @handler(name or function.__name__, **metadata)

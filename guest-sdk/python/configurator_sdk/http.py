@@ -8,7 +8,7 @@ from collections.abc import Iterable, Mapping
 
 from . import wire
 
-__all__ = ["Headers", "get", "post", "send"]
+__all__ = ["Headers", "follow", "get", "post", "send"]
 
 Headers = Mapping[str, str] | Iterable[tuple[str, str]]
 """Values by name, or name-value pairs, in which a name may repeat."""
@@ -39,3 +39,11 @@ def get(url: str, *, headers: Headers | None = None) -> wire.Operation:
 def post(url: str, *, headers: Headers | None = None, body: bytes | str | None = None) -> wire.Operation:
     """Creates a POST request."""
     return send("POST", url, headers=headers, body=body)
+
+
+def follow(endpoint: str, link: str) -> str:
+    """Returns the URL that requests a link through a named endpoint.
+
+    The link is an absolute URL, or starts with `/`. The host refuses it unless it is at or below the endpoint's base URL.
+    """
+    return f"endpoint://{endpoint}@{link}"

@@ -1,5 +1,6 @@
 """The results of requests."""
 
+import re
 from collections.abc import Iterable
 from typing import Any
 
@@ -26,6 +27,19 @@ class HttpResponse:
     def header(self, name: str) -> str | None:
         """Returns the value of the header with this lower-case name."""
         return next((value for known, value in self.headers if known == name), None)
+
+    def link(self, relation: str) -> str | None:
+        """Returns the first link of the `Link` headers with this relation, such as `next`. See also `http.follow`."""
+        links, target = ",".join(value for name, value in self.headers if name == "link"), None
+        for part in map(str.strip, re.findall(r'(?:<[^>]*>?|"(?:[^"\\]|\\.)*"?|[^,;])+', links)):
+            name, _, value = part.lower().partition("=")
+            if part.startswith("<"):
+                target = part.strip("<>")
+            elif name.strip() == "rel":
+                if target is not None and relation.lower() in value.replace('"', " ").split():
+                    return target
+                target = None
+        return None
 
     def json(self) -> Any:
         """Parses the body. Fails fatally if it is invalid JSON."""

@@ -5,14 +5,16 @@ from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
 from . import _read_name, document, wire
+from ._script import FakeExec, FakeReview, Script, SentCommand
 from .cluster import Cluster
+from .discovery import Kind
 from .errors import HandlerError
 from .inputs import Input
 from .objects import Object
 from .results import RequestSink, Result
 from .triggers import Trigger
 
-__all__ = ["FakeCluster"]
+__all__ = ["FakeCluster", "FakeExec", "FakeReview", "SentCommand"]
 
 _SINKS = {"config": RequestSink.CONFIGSTORE, "secret": RequestSink.SECRETSTORE, "member": RequestSink.KUBERNETES}
 
@@ -22,9 +24,12 @@ class FakeCluster(Cluster):
 
     - `objects`: Kubernetes objects, which need `kind` and `metadata`.
     - `members`, `config`, `secrets`: objects and values by name.
-    - `responses`: a status and a body for each request, such as `GET https://example.org/users/ada`.
+    - `responses`: a status, a body and optional pairs of headers for each request, such as `GET https://example.org/users/ada`.
     - `trigger`: the reason for the run.
     - `write_only`: answers each write like a host without a rule that grants `get`, with only an identity.
+    - `execs`, `reviews`: answers, of which the first match applies. A request without a match fails the test.
+    - `logs`: texts by `NAMESPACE/POD`. Append `/CONTAINER` and ` previous` for a read with these options.
+    - `kinds`, `server_version`: the served kinds, and a version such as `v1.34.1`.
     """
 
     def __init__(
@@ -34,15 +39,23 @@ class FakeCluster(Cluster):
         members: Mapping[str, Any] | None = None,
         config: Mapping[str, str] | None = None,
         secrets: Mapping[str, Any] | None = None,
-        responses: Mapping[str, tuple[int, Any]] | None = None,
+        responses: Mapping[str, tuple[int, Any] | tuple[int, Any, Iterable[tuple[str, str]]]] | None = None,
         input: Input | None = None,
         trigger: Trigger | None = None,
         write_only: bool = False,
+        execs: Iterable[FakeExec] = (),
+        logs: Mapping[str, str] | None = None,
+        reviews: Iterable[FakeReview] = (),
+        kinds: Iterable[Kind] = (),
+        server_version: str | None = None,
     ) -> None:
         super().__init__(input or Input.of())
         if trigger:
             self.input = Input(self.input._wire)
             self.input.triggers = [trigger]
+        self.commands: list[SentCommand] = []
+        """The commands so far."""
+        self._script = Script(list(execs), logs or {}, list(reviews), list(kinds), server_version, self.commands)
         self._objects = [Object(one) for one in objects]
         self._write_only = write_only
         self._responses = responses or {}
@@ -53,6 +66,16 @@ class FakeCluster(Cluster):
         }
 
     def _answer_to(self, request: wire.ResourceRequest) -> Result:
+        if self._failure:
+            raise self._failure
+        try:
+            scripted = self._script.answer(request)
+        except HandlerError as error:
+            self._failure = error
+            raise
+        return scripted or self._look_up(request)
+
+    def _look_up(self, request: wire.ResourceRequest) -> Result:
         name, operation = request.request_name, request.operation.value
         if isinstance(operation, wire.HttpRequest):
             key = f"{operation.method} {operation.url}"

@@ -1,7 +1,9 @@
 //! Straight-line handlers.
 
 mod fake;
+mod fake_exec;
 mod read_name;
+mod script;
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -10,11 +12,15 @@ use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
 
 pub use self::fake::FakeCluster;
+pub use self::fake_exec::{FakeExec, SentCommand};
 use crate::bindings::configurator::handler::cached_reads;
 use crate::configstore::Basic;
+use crate::discovery::{self, Kind, ServerVersion};
 use crate::extension::Extension;
 use crate::http::Http;
-use crate::kubernetes::{Get, Kubernetes, List, Location, Resource};
+use crate::kubernetes::{Create, Get, Kubernetes, List, Location, Resource};
+use crate::pods::{Exec, ExecOutput, Log, Logs};
+use crate::reviews::Review;
 use crate::secretstore::Secret;
 use crate::{
     Content, DesiredEntry, DesiredSet, HandlerError, HttpResponse, Input, Operation, Output,
@@ -63,11 +69,11 @@ pub struct Cluster {
     input: Input,
     answers: BTreeMap<String, ResultEntry>,
     /// The function is a pointer, so that modules do not contain its code.
-    fake: Option<(FakeCluster, FakeAnswer)>,
+    fake: Option<(RefCell<FakeCluster>, FakeAnswer)>,
     state: RefCell<State>,
 }
 
-type FakeAnswer = fn(&FakeCluster, &Request) -> Result<RequestResult, HandlerError>;
+type FakeAnswer = fn(&mut FakeCluster, &Request) -> Result<RequestResult, HandlerError>;
 
 #[derive(Debug, Default)]
 struct State {
@@ -153,6 +159,21 @@ impl Cluster {
         self.read(Http::get(url))?.response().cloned()
     }
 
+    /// Returns the log of a container, or `None` if the Pod does not exist.
+    pub fn logs(&self, logs: Logs) -> Result<Option<Log>, HandlerError> {
+        self.find(logs.into())
+    }
+
+    /// Returns all served kinds, in each of their versions.
+    pub fn kinds(&self) -> Result<Vec<Kind>, HandlerError> {
+        self.read(discovery::kinds())?.kinds()
+    }
+
+    /// Returns the version of the API server.
+    pub fn server_version(&self) -> Result<ServerVersion, HandlerError> {
+        self.read(discovery::server_version())?.server_version()
+    }
+
     /// Returns the result of any read.
     pub fn read(&self, operation: impl Into<Operation>) -> Result<RequestResult, HandlerError> {
         self.read_all([operation])?.pop().ok_or_else(suspended)
@@ -221,6 +242,22 @@ impl Cluster {
             .ok_or_else(suspended)
     }
 
+    /// Runs a command with [`send`](Cluster::send). The name must stand for the same command in every round. For a timeout, use
+    /// [`send_request`](Cluster::send_request) and [`RequestResult::exec_output`].
+    pub fn exec(&self, name: &str, exec: Exec) -> Result<ExecOutput, HandlerError> {
+        self.send(name, exec)?.exec_output()
+    }
+
+    /// Asks for a [review](Resource::review) with [`send`](Cluster::send).
+    pub fn review(&self, name: &str, review: Kubernetes<Create>) -> Result<Review, HandlerError> {
+        self.send(name, review)?.review()
+    }
+
+    /// Returns the commands so far, for tests.
+    pub fn commands(&self) -> Vec<SentCommand> {
+        self.sent().iter().filter_map(SentCommand::of).collect()
+    }
+
     /// Returns the requests of [`send`](Cluster::send) so far, for tests.
     pub fn sent(&self) -> Vec<Request> {
         self.state.borrow().sent.clone()
@@ -248,7 +285,7 @@ impl Cluster {
         if let Some((fake, answer)) = &self.fake {
             return requests
                 .iter()
-                .map(|request| answer(fake, request))
+                .map(|request| answer(&mut fake.borrow_mut(), request))
                 .collect();
         }
         let mut state = self.state.borrow_mut();

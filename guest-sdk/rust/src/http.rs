@@ -72,6 +72,12 @@ impl Http {
     }
 }
 
+/// Returns the URL that requests a link through a named endpoint. The link is an absolute URL, or starts with `/`. The host refuses it
+/// unless it is at or below the endpoint's base URL.
+pub fn follow(endpoint: &str, link: &str) -> String {
+    format!("endpoint://{endpoint}@{link}")
+}
+
 impl HttpResponse {
     /// Returns the response if its status is 2xx.
     ///
@@ -92,6 +98,26 @@ impl HttpResponse {
         found.map(|(_, value)| value.as_str())
     }
 
+    /// Returns the first link of the `Link` headers with this relation, such as `next`. See also [`follow`].
+    pub fn link(&self, relation: &str) -> Option<&str> {
+        let headers = self.headers.iter().filter(|(name, _)| name == "link");
+        let mut target = None;
+        for part in headers.flat_map(|(_, value)| link_parts(value)) {
+            if part.starts_with('<') {
+                target = Some(part.trim_matches(['<', '>']));
+            } else if let Some((name, value)) = part.split_once('=')
+                && name.trim().eq_ignore_ascii_case("rel")
+                && let Some(target) = target.take()
+                && value
+                    .split(['"', ' ', '\t'])
+                    .any(|one| one.eq_ignore_ascii_case(relation))
+            {
+                return Some(target);
+            }
+        }
+        None
+    }
+
     /// Parses the body as JSON into `T`.
     ///
     /// # Errors
@@ -103,6 +129,23 @@ impl HttpResponse {
             document.ok_or_else(|| HandlerError::fatal("the response body is not valid JSON"))?;
         json::read(document, "the response body")
     }
+}
+
+/// Splits a `Link` header at the commas and semicolons outside of `<…>` and quotes.
+fn link_parts(header: &str) -> impl Iterator<Item = &str> {
+    let (mut closer, mut is_escaped) = (None, false);
+    let parts = header.split(move |character| {
+        match (closer, character) {
+            _ if is_escaped => is_escaped = false,
+            (Some('"'), '\\') => is_escaped = true,
+            (None, '<') => closer = Some('>'),
+            (None, '"') => closer = Some('"'),
+            (None, ',' | ';') => return true,
+            _ => closer = closer.filter(|closer| *closer != character),
+        }
+        false
+    });
+    parts.map(str::trim)
 }
 
 impl From<Http> for Operation {
@@ -125,6 +168,29 @@ mod tests {
             body: body.to_owned(),
         }
         .json()
+    }
+
+    #[test]
+    fn a_link_is_found_despite_delimiters_in_urls_and_titles() -> Result<(), HandlerError> {
+        let response = crate::FakeCluster::new()
+            .response("GET endpoint://api@/1", 200, "{}")
+            .response_header(
+                "GET endpoint://api@/1",
+                "Link",
+                r#"</0>; title="\", </x>; rel=next"; rel=prev; rel=next"#,
+            )
+            .response_header(
+                "GET endpoint://api@/1",
+                "Link",
+                r#"</y>; flag, </A?b=1,2;3>; REL = "last Next""#,
+            )
+            .build()
+            .fetch(follow("api", "/1"))?;
+        assert_eq!(
+            ["prev", "next", "nex"].map(|relation| response.link(relation)),
+            [Some("/0"), Some("/A?b=1,2;3"), None]
+        );
+        Ok(())
     }
 
     #[test]

@@ -234,7 +234,7 @@ impl<N: Into<String>, M: Into<String>> From<(N, M)> for Location {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[must_use]
 pub struct Kubernetes<V> {
-    request: KubernetesResourceRequest,
+    pub(crate) request: KubernetesResourceRequest,
     verb: PhantomData<V>,
 }
 

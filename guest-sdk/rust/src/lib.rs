@@ -41,6 +41,7 @@
 //! - Input: [`Input`], [`RequestResult`], [`Trigger`].
 //! - Output: [`Output`], [`Request`], [`HandlerError`].
 //! - Requests: [`kubernetes`], [`configstore`], [`secretstore`], [`http`], [`extension`], and a [`DesiredSet`].
+//! - Commands, logs and questions to the API server: [`pods`], [`reviews`], [`discovery`].
 //! - Parts of objects: [`conditions`], [`owners`], [`quantities`].
 //! - Modules: [`module!`], [`Handler`], [`Registry`].
 //!
@@ -123,16 +124,20 @@ mod request_line;
 pub mod configstore;
 mod desired;
 mod desired_line;
+pub mod discovery;
 pub mod extension;
 pub mod http;
 pub mod kubernetes;
 pub mod metrics;
+pub mod pods;
+pub mod reviews;
 pub mod secretstore;
 
 pub mod conditions;
 pub mod owners;
 pub mod quantities;
 
+mod base64;
 mod json;
 pub mod log;
 mod text;
@@ -145,7 +150,7 @@ mod panic_hook;
 #[cfg(any(test, all(target_arch = "wasm32", feature = "bump-allocator")))]
 mod bump;
 
-pub use self::cluster::{Cluster, FakeCluster, desired, member};
+pub use self::cluster::{Cluster, FakeCluster, FakeExec, SentCommand, desired, member};
 pub use self::handler::{Handler, Registry};
 pub use self::input_builder::InputBuilder;
 pub use self::json::Json;

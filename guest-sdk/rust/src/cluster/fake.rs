@@ -5,8 +5,11 @@ use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 
-use super::{Cluster, read_name};
+use super::script::Script;
+use super::{Cluster, FakeExec, read_name};
 use crate::bindings::configurator::handler::requests::{KubernetesResourceRequest, KubernetesVerb};
+use crate::discovery::Kind;
+use crate::kubernetes::Resource;
 use crate::{HandlerError, Input, Json, Operation, Request, RequestResult, RequestSink, Trigger};
 
 /// Plain objects that answer the reads of a unit test. A write changes nothing, and appears in [`Cluster::sent`].
@@ -19,6 +22,8 @@ pub struct FakeCluster {
     /// The members, keys and secrets, by the labels of their reads.
     documents: BTreeMap<String, Json>,
     responses: BTreeMap<String, (u16, Json)>,
+    headers: BTreeMap<String, Vec<(String, String)>>,
+    script: Script,
     is_write_only: bool,
 }
 
@@ -79,6 +84,44 @@ impl FakeCluster {
         self
     }
 
+    /// Adds a header to the [response](FakeCluster::response) to a request.
+    pub fn response_header(mut self, request: &str, name: &str, value: &str) -> FakeCluster {
+        let headers = self.headers.entry(request.to_owned()).or_default();
+        headers.push((name.to_ascii_lowercase(), value.to_owned()));
+        self
+    }
+
+    /// Adds an answer to commands. The first match applies, and a command without a match fails fatally.
+    pub fn exec(mut self, answer: FakeExec) -> FakeCluster {
+        self.script.execs.push(answer);
+        self
+    }
+
+    /// Adds the log of `NAMESPACE/POD`. Append `/CONTAINER` and ` previous` for a read with these options.
+    pub fn log(mut self, source: &str, text: &str) -> FakeCluster {
+        self.script.logs.insert(source.to_owned(), text.to_owned());
+        self
+    }
+
+    /// Adds the status for the reviews of a kind whose spec has the fields of `spec`. The first match applies, and a review without a match
+    /// fails fatally.
+    pub fn review(mut self, kind: Resource, spec: Value, status: Value) -> FakeCluster {
+        self.script.reviews.push((kind, spec, status));
+        self
+    }
+
+    /// Adds a served kind.
+    pub fn kind(mut self, kind: Kind) -> FakeCluster {
+        self.script.kinds.push(kind);
+        self
+    }
+
+    /// Sets the version of the server, such as `v1.34.1`.
+    pub fn server_version(mut self, version: &str) -> FakeCluster {
+        self.script.version = Some(version.to_owned());
+        self
+    }
+
     /// Answers each write like a host without a rule that grants `get`: with only an identity.
     pub fn write_only(mut self) -> FakeCluster {
         self.is_write_only = true;
@@ -98,12 +141,15 @@ impl FakeCluster {
         Cluster {
             input,
             answers: BTreeMap::new(),
-            fake: Some((self, answer)),
+            fake: Some((RefCell::new(self), answer)),
             state: RefCell::default(),
         }
     }
 
-    fn answer(&self, request: &Request) -> Result<RequestResult, HandlerError> {
+    fn answer(&mut self, request: &Request) -> Result<RequestResult, HandlerError> {
+        if let Some(answer) = self.script.answer(request) {
+            return answer;
+        }
         let name = request.request_name.as_str();
         if self.is_write_only
             && name.starts_with("send#")
@@ -117,7 +163,11 @@ impl FakeCluster {
                 let missing =
                     || HandlerError::fatal(format!("the fake cluster has no response to `{key}`"));
                 let (status, body) = self.responses.get(&key).ok_or_else(missing)?;
-                return Ok(RequestResult::responded(name, *status, body.clone()));
+                let mut result = RequestResult::responded(name, *status, body.clone());
+                if let Some(response) = &mut result.http_response {
+                    response.headers = self.headers.get(&key).cloned().unwrap_or_default();
+                }
+                return Ok(result);
             }
             Operation::Kubernetes(request) => {
                 return Ok(RequestResult::answered(

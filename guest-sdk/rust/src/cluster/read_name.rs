@@ -24,13 +24,26 @@ pub(super) fn of(request: &Request) -> String {
 /// Returns the readable part and the hidden part of a target.
 pub(super) fn target(operation: &Operation) -> (String, String) {
     match operation {
+        Operation::Kubernetes(read) if read.plural.is_empty() && read.kind.is_empty() => {
+            let label = if read.name.is_empty() {
+                "kinds"
+            } else {
+                &read.name
+            };
+            (label.to_owned(), String::new())
+        }
         Operation::Kubernetes(read) => {
             let dot = if read.group.is_empty() { "" } else { "." };
             let hidden = [
                 &read.subresource,
                 &read.label_selector,
                 &read.field_selector,
-                &read.resource_body,
+                // Even the hash of a token must stay out of a name.
+                if read.plural == "tokenreviews" {
+                    &None
+                } else {
+                    &read.resource_body
+                },
             ]
             .map(|part| text(part.as_ref()));
             (

@@ -13,6 +13,7 @@ import { desired, extension, plan, planReads } from './sets.js';
 import { allOrNothing, appConf, basic, entries, secrets, twoLayers } from './stores.js';
 import * as straight from './straight.js';
 import { syntax } from './syntax.js';
+import { workload } from './workload.js';
 
 export default handlers({
   'kubernetes-reads': { run: reads, description: 'Gets and lists.' },
@@ -70,4 +71,5 @@ export default handlers({
   'straight-step': straight.step,
   'straight-origin': straight.origin,
   'straight-reads': straight.reads,
+  'straight-workload': workload,
 });

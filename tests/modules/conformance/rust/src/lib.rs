@@ -16,6 +16,7 @@ mod requests;
 mod sets;
 mod stores;
 mod straight;
+mod workload;
 
 use configurator_sdk::{Accepts, Handler, HandlerError, Input, View, reconciler};
 use serde_json::Value;
@@ -72,6 +73,7 @@ configurator_sdk::module! {
         reconciler!("straight-step", straight::step),
         reconciler!("straight-origin", straight::origin),
         reconciler!("straight-reads", straight::reads),
+        reconciler!("straight-workload", workload::workload),
         reconciler!("straight-token", straight::token),
         reconciler!("straight-password", straight::password),
     ],
