@@ -1,4 +1,4 @@
-// Package webhook turns functions into handlers for spec.webhooks. They default, validate or convert an object, and cannot send requests.
+// Package webhook turns functions into handlers for spec.webhooks. They default, validate or convert an object, and can only read.
 //
 //	configurator.Handler{Name: "validate", Run: webhook.Validator(validate)}
 package webhook
@@ -29,6 +29,24 @@ type Request struct {
 	Input *configurator.Input `json:"-"`
 	// Warnings go to the client.
 	Warnings []string `json:"-"`
+	// SubResource is the subresource that the client writes, such as scale. It is empty for the object itself.
+	SubResource string `json:"subResource"`
+	// Cluster reads Kubernetes and the stores. In a test, take it from a configuratortest.FakeCluster.
+	Cluster *configurator.Cluster `json:"-"`
+	// Causes are the fields that the handler has denied.
+	Causes []Cause `json:"-"`
+}
+
+// Cause is an invalid field.
+type Cause struct {
+	// Field is a path, such as spec.ports[0].name.
+	Field   string `json:"field"`
+	Message string `json:"message"`
+}
+
+// DenyField denies the write because of a field. The handler continues, so it can report several.
+func (r *Request) DenyField(field, format string, args ...any) {
+	r.Causes = append(r.Causes, Cause{field, fmt.Sprintf(format, args...)})
 }
 
 // UserInfo identifies a client.
@@ -87,26 +105,26 @@ func Converter(convert func(object map[string]any, apiVersion string) error) Run
 
 type verdict struct {
 	Denied   *string         `json:"denied,omitempty"`
+	Causes   []Cause         `json:"causes,omitempty"`
 	Warnings []string        `json:"warnings,omitempty"`
 	Base     json.RawMessage `json:"base,omitempty"`
 	Object   any             `json:"object,omitempty"`
 }
 
 func admit[T any](review func(*T, *Request, *verdict) error) Run {
-	return func(input *configurator.Input) (*configurator.Output, error) {
-		var object T
-		request := Request{Input: input, OldObject: "null"}
-		if err := errors.Join(input.Object(&object), input.Arg(argument, &request)); err != nil {
+	return configurator.Reconciler(func(object *T, cluster *configurator.Cluster) (*configurator.Output, error) {
+		request := Request{Input: cluster.Input, Cluster: cluster, OldObject: "null"}
+		if err := cluster.Input.Arg(argument, &request); err != nil {
 			return nil, err
 		}
 		var result verdict
-		if err := review(&object, &request, &result); errors.As(err, new(*Denial)) {
+		if err := review(object, &request, &result); errors.As(err, new(*Denial)) {
 			message := err.Error()
 			result = verdict{Denied: &message}
 		} else if err != nil {
 			return nil, err
 		}
-		result.Warnings = request.Warnings
+		result.Warnings, result.Causes = request.Warnings, request.Causes
 		return &configurator.Output{Output: result}, nil
-	}
+	})
 }

@@ -29,6 +29,7 @@ func TestOutputs(t *testing.T) {
 		{validate, `{"oldObject":{"size":2},"userInfo":{"username":"u"}}`, `{"denied":"size: 1 is not 2","warnings":["u"]}`},
 		{Defaulter(func(object *app, _ *Request) error { object.Size++; return nil }), `{}`, `{"base":{"size":1},"object":{"size":2}}`},
 		{Defaulter(func(*app, *Request) error { return errors.New("failure") }), `{}`, `failure`},
+		{Validator(func(_, _ *app, r *Request) error { r.DenyField("size", "no %s", r.SubResource); return nil }), `{"subResource":"scale"}`, `{"causes":[{"field":"size","message":"no scale"}]}`},
 		{Converter(func(object map[string]any, to string) error { object["to"] = to; return nil }), `{"desiredAPIVersion":"v2"}`, `{"object":{"size":1,"to":"v2"}}`},
 	} {
 		input := configuratortest.Input(app{1})
@@ -41,5 +42,17 @@ func TestOutputs(t *testing.T) {
 		if got != test.want {
 			t.Errorf("got %s, want %s", got, test.want)
 		}
+	}
+}
+
+func TestAnIgnoredSuspensionAllowsNothing(t *testing.T) {
+	input := configuratortest.Input(app{1})
+	input.Args = []configurator.Named{{Name: argument, JSON: `{}`}}
+	output, err := Validator(func(_, _ *app, request *Request) error {
+		_, _, _ = request.Cluster.Config("limit")
+		return nil
+	})(input)
+	if err != nil || output.Output != nil || len(output.Reads) != 1 {
+		t.Errorf("got %+v, %v", output, err)
 	}
 }

@@ -1,3 +1,4 @@
+import type { Cluster } from './cluster.js';
 import type { Input } from './input.js';
 import type { Output } from './output.js';
 
@@ -15,16 +16,26 @@ export interface Request<T> {
   warn(message: string): void;
 }
 
+/** The request that a handler receives. A function that needs none of these members can take a `Request`. */
+export interface Review<T> extends Request<T> {
+  /** The subresource that the client writes, such as `scale`. Empty for the object itself. */
+  readonly subResource: string;
+  /** Reads Kubernetes and the stores. In a test, pass a `FakeCluster`. */
+  readonly cluster: Cluster;
+  /** Denies the write because of a field, such as `spec.ports[0].name`. The handler continues, so it can report several. */
+  denyField(field: string, message: string): void;
+}
+
 /** Denies a write. Any other exception is a failure, to which `failurePolicy` applies. */
 export class Denied extends Error {}
 
 /** Returns a handler whose function allows a write, or throws `Denied`. For a deletion, it receives the stored object. */
-export function validator<T>(validate: (object: T, request: Request<T>) => Promise<void>): (input: Input<T>) => Promise<Output>;
-export function validator<T>(validate: (object: T, request: Request<T>) => void): (input: Input<T>) => Output;
+export function validator<T>(validate: (object: T, request: Review<T>) => Promise<void>): (input: Input<T>) => Promise<Output>;
+export function validator<T>(validate: (object: T, request: Review<T>) => void): (input: Input<T>) => Output;
 
 /** Returns a handler whose function changes an object in place. */
-export function defaulter<T>(setDefaults: (object: T, request: Request<T>) => Promise<void>): (input: Input<T>) => Promise<Output>;
-export function defaulter<T>(setDefaults: (object: T, request: Request<T>) => void): (input: Input<T>) => Output;
+export function defaulter<T>(setDefaults: (object: T, request: Review<T>) => Promise<void>): (input: Input<T>) => Promise<Output>;
+export function defaulter<T>(setDefaults: (object: T, request: Review<T>) => void): (input: Input<T>) => Output;
 
 /**
  * Returns a handler whose function converts an object in place. The host then sets the object's `apiVersion`. Integers beyond

@@ -3,6 +3,7 @@
 /** @import { Input } from './index.js' */
 /** @typedef {(object: unknown, request: object) => unknown} Review */
 
+import { reconciler } from './cluster.js';
 import { Output } from './output.js';
 import { andThen } from './promise.js';
 
@@ -12,13 +13,13 @@ export class Denied extends Error {}
 
 /** @param {Review} validate */
 export function validator(validate) {
-  return (/** @type {Input} */ input) => admit(input, validate, {});
+  return reconciler((object, cluster) => admit(object, cluster, validate, {}));
 }
 
 /** @param {Review} setDefaults */
 export function defaulter(setDefaults) {
   // `base` has the same rounded numbers as the object, so the host does not count them as changes.
-  return (/** @type {Input} */ input) => admit(input, setDefaults, { base: JSON.parse(JSON.stringify(input.object)), object: input.object });
+  return reconciler((object, cluster) => admit(object, cluster, setDefaults, { base: JSON.parse(JSON.stringify(object)), object }));
 }
 
 /** @param {(object: unknown, apiVersion: string) => unknown} convert */
@@ -30,22 +31,28 @@ export function converter(convert) {
 }
 
 /**
- * @param {Input} input
+ * @param {unknown} object
+ * @param {{ input: Input }} cluster
  * @param {Review} review
  * @param {object} ifAllowed
  */
-function admit(input, review, ifAllowed) {
+function admit(object, cluster, review, ifAllowed) {
+  const { input } = cluster;
   /** @type {string[]} */
   const warnings = [];
   const warn = (/** @type {string} */ message) => void warnings.push(message);
-  return andThen(
-    () => review(input.object, { ...input.arg(ARGUMENT), input, warn }),
-    (result) => allow(result, { ...ifAllowed, warnings }),
+  /** An earlier host refuses even an empty list. @type {{ causes?: object[] }} */
+  const invalid = {};
+  const denyField = (/** @type {string} */ field, /** @type {string} */ message) => void (invalid.causes ??= []).push({ field, message });
+  const output = andThen(
+    () => review(object, { subResource: '', ...input.arg(ARGUMENT), input, cluster, warn, denyField }),
+    (result) => allow(result, { ...ifAllowed, ...invalid, warnings }),
     (error) => {
       if (!(error instanceof Denied)) throw error;
-      return new Output().output({ denied: error.message, warnings });
+      return new Output().output({ denied: error.message, ...invalid, warnings });
     },
   );
+  return /** @type {Output} */ (output);
 }
 
 /**

@@ -33,3 +33,14 @@ test('an async function is awaited', async () => {
   assert.deepEqual(JSON.parse(denial.toWire().output), { denied: 'no', warnings: [] });
   await assert.rejects(validator(async () => false)(input), TypeError);
 });
+
+test('denied fields become causes', () => {
+  const validate = validator((_, request) => request.denyField('size', `no ${request.subResource}`));
+  assert.deepEqual(call(validate, { subResource: 'scale' }), { causes: [{ field: 'size', message: 'no scale' }], warnings: [] });
+});
+
+test('a swallowed suspension allows nothing', () => {
+  const validate = validator((_, { cluster }) => assert.throws(() => cluster.config('limit')));
+  const { output, reads } = validate(Input.of({ args: { 'configurator.dev/webhook': {} } })).toWire();
+  assert.deepEqual([output, reads.length], [undefined, 1]);
+});

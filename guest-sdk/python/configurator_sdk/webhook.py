@@ -4,6 +4,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any
 
+from .cluster import Cluster
 from .handlers import _check_name, handler
 from .inputs import Input
 from .outputs import Output
@@ -31,6 +32,16 @@ class Request:
     input: Input = field(default_factory=Input.of)
     """The parameters and the context."""
     warnings: list[str] = field(default_factory=list)
+    sub_resource: str = ""
+    """The subresource that the client writes, such as `scale`. Empty for the object itself."""
+    cluster: Cluster = field(default_factory=lambda: Cluster(Input.of()), compare=False)
+    """Reads Kubernetes and the stores. In a test, pass a `testing.FakeCluster`."""
+    causes: list[dict[str, str]] = field(default_factory=list)
+    """The `field` and the `message` of each call of `deny_field`."""
+
+    def deny_field(self, field: str, message: str) -> None:
+        """Denies the write because of a field, such as `spec.ports[0].name`. The handler continues, so it can report several."""
+        self.causes.append({"field": field, "message": message})
 
     def warn(self, message: str) -> None:
         """Adds a warning for the client."""
@@ -73,12 +84,21 @@ def _admission(name: str, *, is_mutating: bool) -> Callable[[Review], Review]:
         @handler(name)
         def run(input: Input) -> Output:
             given = input.arg(_ARGUMENT)
-            request = Request(given["operation"], given["oldObject"], given["userInfo"], given["dryRun"], input)
+            cluster = Cluster(input)
+            request = Request(given["operation"], given["oldObject"], given["userInfo"], given["dryRun"], input, cluster=cluster)
+            request.sub_resource = given.get("subResource", "")
+            verdict: dict[str, Any] = {"object": input.object if is_mutating else None}
             try:
                 _call(review, input.object, request)
             except Denied as denial:
-                return Output().output({"denied": str(denial), "warnings": request.warnings})
-            return Output().output({"object": input.object if is_mutating else None, "warnings": request.warnings})
+                verdict = {"denied": str(denial)}
+            except BaseException:
+                if cluster._suspension is None:
+                    raise
+            # An earlier host refuses even an empty list.
+            if request.causes:
+                verdict["causes"] = request.causes
+            return cluster._suspension or Output().output({**verdict, "warnings": request.warnings})
 
         return review
 

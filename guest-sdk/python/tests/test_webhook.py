@@ -3,6 +3,7 @@ import unittest
 from unittest.mock import patch
 
 from configurator_sdk import HandlerError, Input, handlers, webhook
+from configurator_sdk.testing import FakeCluster
 
 UPDATE = {"operation": "UPDATE", "oldObject": {"size": 2}, "userInfo": {"username": "u"}, "dryRun": False}
 
@@ -27,6 +28,22 @@ class WebhookTest(unittest.TestCase):
         self.assertEqual(call(webhook.defaulter, lambda app, _: app.update(size=3))["object"], {"size": 3})
         converted = call(webhook.converter, lambda app, to: app.update(to=to), {"desiredAPIVersion": "v2"})
         self.assertEqual(converted, {"object": {"size": 1, "to": "v2"}})
+
+    def test_denied_fields_become_causes(self):
+        verdict = call(webhook.validator, lambda _, request: request.deny_field("size", request.sub_resource), {**UPDATE, "subResource": "scale"})
+        self.assertEqual(verdict["causes"], [{"field": "size", "message": "scale"}])
+
+    def test_a_read_suspends_unless_a_fake_cluster_answers(self):
+        def validate(app, request):
+            request.warn(request.cluster.config("limit"))
+
+        with patch.dict(handlers._HANDLERS):
+            webhook.validator("webhook")(validate)
+            output = handlers.call("webhook", Input.of({}, args={"configurator.dev/webhook": UPDATE})).to_wire()
+        self.assertEqual((output.output, len(output.reads)), (None, 1))
+        request = webhook.Request(cluster=FakeCluster(config={"limit": "3"}))
+        validate({}, request)
+        self.assertEqual(request.warnings, ["3"])
 
     def test_a_returned_value_is_a_failure(self):
         with self.assertRaisesRegex(HandlerError, "must return None"):

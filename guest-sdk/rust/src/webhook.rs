@@ -1,4 +1,4 @@
-//! Handlers for `spec.webhooks`, which default, validate or convert an object. They cannot send requests.
+//! Handlers for `spec.webhooks`, which default, validate or convert an object. They can read, but send no other requests.
 //!
 //! ```
 //! use configurator_sdk::webhook::{self, Request};
@@ -16,11 +16,11 @@
 //! assert!(validate(&json!({"spec": {"replicas": 11}}), &mut Request::default()).is_err());
 //! ```
 
-use serde::de::DeserializeOwned;
+use serde::de::{DeserializeOwned, IgnoredAny};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use crate::{HandlerError, Input, Output};
+use crate::{Cluster, HandlerError, Input, Output};
 
 const ARGUMENT: &str = "configurator.dev/webhook";
 const DENIED: &str = "configurator.dev/denied";
@@ -41,6 +41,22 @@ pub struct Request<T> {
     /// The warnings for the client.
     #[serde(skip)]
     pub warnings: Vec<String>,
+    /// The subresource that the client writes, such as `scale`. Empty for the object itself.
+    #[serde(default)]
+    pub sub_resource: String,
+    /// The fields that the handler has denied.
+    #[serde(skip)]
+    pub causes: Vec<Cause>,
+}
+
+/// An invalid field.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Cause {
+    /// The path of the field, such as `spec.ports[0].name`.
+    pub field: String,
+    /// The problem.
+    pub message: String,
 }
 
 /// The identity of a client.
@@ -62,6 +78,8 @@ impl<T> Default for Request<T> {
             user_info: UserInfo::default(),
             dry_run: false,
             warnings: Vec::new(),
+            sub_resource: String::new(),
+            causes: Vec::new(),
         }
     }
 }
@@ -72,19 +90,31 @@ impl<T> Request<T> {
         self.warnings.push(message.into());
     }
 
+    /// Denies the write because of a field. The handler continues, so it can report several.
+    pub fn deny_field(&mut self, field: impl Into<String>, message: impl Into<String>) {
+        self.causes.push(Cause {
+            field: field.into(),
+            message: message.into(),
+        });
+    }
+
     fn respond(
         self,
         result: Result<(), HandlerError>,
         base: Option<Value>,
         object: Option<Value>,
     ) -> Result<Output, HandlerError> {
-        let verdict = match result {
+        let mut verdict = match result {
             Ok(()) => json!({"warnings": self.warnings, "base": base, "object": object}),
             Err(error) if error.code.as_deref() == Some(DENIED) => {
                 json!({"warnings": self.warnings, "denied": error.message})
             }
             Err(error) => return Err(error),
         };
+        // An earlier host refuses the field.
+        if let Some(fields) = verdict.as_object_mut().filter(|_| !self.causes.is_empty()) {
+            fields.insert("causes".to_owned(), json!(self.causes));
+        }
         Ok(Output::new().output(verdict))
     }
 }
@@ -119,6 +149,52 @@ pub fn default<T: Serialize + DeserializeOwned>(
     let base = serde_json::to_value(&object)?;
     let result = run(&mut object, &mut request);
     request.respond(result, Some(base), Some(serde_json::to_value(&object)?))
+}
+
+/// Works like [`validate`] for a function that reads from a [`Cluster`].
+///
+/// ```
+/// use configurator_sdk::kubernetes::CONFIG_MAP;
+/// use configurator_sdk::webhook::{self, Request};
+/// use configurator_sdk::{Cluster, FakeCluster, Handler, HandlerError};
+/// use serde_json::{Value, json};
+///
+/// fn validate(_: &Value, request: &mut Request<Value>, cluster: &Cluster) -> Result<(), HandlerError> {
+///     if cluster.get::<Value>(CONFIG_MAP, ("shop", "settings"))?.is_none() {
+///         request.deny_field("spec.settings", "the ConfigMap does not exist");
+///     }
+///     Ok(())
+/// }
+///
+/// const VALIDATE: Handler = Handler::new("validate", |input| webhook::validate_with(input, validate));
+/// let mut request = Request::default();
+/// validate(&json!({}), &mut request, &FakeCluster::new().build())?;
+/// assert_eq!(request.causes[0].field, "spec.settings");
+/// # Ok::<(), HandlerError>(())
+/// ```
+///
+/// # Errors
+/// Fails like [`validate`].
+pub fn validate_with<T: DeserializeOwned>(
+    input: &Input,
+    run: impl FnOnce(&T, &mut Request<T>, &Cluster) -> Result<(), HandlerError>,
+) -> Result<Output, HandlerError> {
+    Cluster::run(input, |_: IgnoredAny, cluster| {
+        validate(input, |object, request| run(object, request, cluster))
+    })
+}
+
+/// Works like [`default`] for a function that reads from a [`Cluster`].
+///
+/// # Errors
+/// Fails like [`default`].
+pub fn default_with<T: Serialize + DeserializeOwned>(
+    input: &Input,
+    run: impl FnOnce(&mut T, &mut Request<T>, &Cluster) -> Result<(), HandlerError>,
+) -> Result<Output, HandlerError> {
+    Cluster::run(input, |_: IgnoredAny, cluster| {
+        default(input, |object, request| run(object, request, cluster))
+    })
 }
 
 /// Lets a function convert an object to the `apiVersion` in its second argument. The host then sets the object's `apiVersion`.

@@ -59,7 +59,7 @@ async fn insert(
     write_kind: WriteKind,
     mut warnings: Vec<String>,
 ) -> Result<VerbResponse> {
-    let prepared = prepare(server, call, object, write_kind, &mut warnings)?;
+    let prepared = prepare(server, call, object, write_kind, &mut warnings).await?;
     let name = object::name(&prepared);
     if quota::applies_to(server, call, name)? {
         quota::admit(server, call, name).await?;
@@ -95,7 +95,7 @@ pub(crate) enum WriteKind {
 }
 
 /// Turns a decoded document into a new object in its stored form.
-pub(crate) fn prepare(
+pub(crate) async fn prepare(
     server: &Inner,
     call: &Call,
     mut object: Value,
@@ -154,7 +154,7 @@ pub(crate) fn prepare(
     let hides_name =
         write_kind == WriteKind::Generated && dynamic_admission::admitting(server, call).is_some();
     let generated = hides_name.then(|| object::metadata_mut(&mut object).remove("name"));
-    mutate(server, call, &mut object, None)?;
+    mutate(server, call, &mut object, None).await?;
     if let Some(name) = generated
         .flatten()
         .filter(|_| object::name(&object).is_empty())
@@ -183,7 +183,7 @@ pub(crate) fn prepare(
         let name = object::name(&object).to_owned();
         return Err(Status::invalid(resource, &name, &errors));
     }
-    dynamic_admission::validate(server, call, Some(&mut object), None, call.query.dry_run)?;
+    dynamic_admission::validate(server, call, Some(&mut object), None, call.query.dry_run).await?;
     warnings.extend(admission::drop_duplicate_owners(&mut object));
     warnings.dedup();
     Ok(object)
@@ -219,13 +219,13 @@ pub(crate) fn record_ownership(
 }
 
 /// Lets the webhooks change an object, and applies the schema to the result.
-pub(crate) fn mutate(
+pub(crate) async fn mutate(
     server: &Inner,
     call: &Call,
     object: &mut Value,
     old: Option<&Value>,
 ) -> Result<()> {
-    if !dynamic_admission::mutate(server, call, object, old)? {
+    if !dynamic_admission::mutate(server, call, object, old).await? {
         return Ok(());
     }
     let resource = &call.resource;

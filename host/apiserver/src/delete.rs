@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use futures::future::BoxFuture;
 use http::StatusCode;
 use jiff::Timestamp;
 use serde::Deserialize;
@@ -9,7 +10,7 @@ use serde_json::{Value, json};
 
 use crate::call::{Call, VerbResponse};
 use crate::json_body::Purpose;
-use crate::object::{self, FOREGROUND, ORPHAN, timestamp};
+use crate::object::{self, FOREGROUND, LiveObject, ORPHAN, timestamp};
 use crate::output::ListMeta;
 use crate::query::Query;
 use crate::read;
@@ -19,7 +20,7 @@ use crate::state::Inner;
 use crate::status::{Result, Status};
 use crate::target::Target;
 use crate::update::put_or_finish;
-use crate::write::{Outcome, WriteAction};
+use crate::write::{Admit, Outcome, WriteAction};
 
 /// The options of a deletion, from the body or the query parameters.
 #[derive(Debug, Default, Deserialize)]
@@ -343,18 +344,46 @@ pub(crate) async fn delete(
         ));
     }
     server
-        .commit(target, deletion.dry_run, |live| {
-            let live = live.ok_or_else(|| Status::not_found(resource, &target.name))?;
-            crate::dynamic_admission::validate(
+        .commit(target, deletion.dry_run, |_| {
+            Ok(Removal {
                 server,
                 call,
-                None,
-                Some(&live.value),
-                deletion.dry_run,
-            )?;
-            deletion.write_action(resource, &live.value, call.now())
+                deletion,
+                name: &target.name,
+            })
         })
         .await
+}
+
+/// The deletion of one object, before admission.
+struct Removal<'r> {
+    server: &'r Inner,
+    call: &'r Call,
+    deletion: &'r Deletion,
+    name: &'r str,
+}
+
+impl Admit for Removal<'_> {
+    fn admit<'a>(self, live: Option<&'a LiveObject>) -> BoxFuture<'a, Result<WriteAction>>
+    where
+        Self: 'a,
+    {
+        Box::pin(async move {
+            let (call, deletion) = (self.call, self.deletion);
+            let old = &live
+                .ok_or_else(|| Status::not_found(&call.resource, self.name))?
+                .value;
+            crate::dynamic_admission::validate(
+                self.server,
+                call,
+                None,
+                Some(old),
+                deletion.dry_run,
+            )
+            .await?;
+            deletion.write_action(&call.resource, old, call.now())
+        })
+    }
 }
 
 pub(crate) async fn collection(server: &Arc<Inner>, call: &Call) -> Result<VerbResponse> {

@@ -12,7 +12,7 @@ use crate::webhooks::{Admission, WebhookError, Webhooks};
 use crate::{keys, object};
 
 /// Lets the webhooks change an object. Returns false if its kind has none.
-pub(crate) fn mutate(
+pub(crate) async fn mutate(
     server: &Inner,
     call: &Call,
     object: &mut Value,
@@ -22,12 +22,25 @@ pub(crate) fn mutate(
         return Ok(false);
     };
     let resource = &call.resource;
-    let status = resource.status.then(|| object.get("status").cloned());
+    let subresource = call.path.subresource.as_deref();
+    let status = (resource.status && subresource.is_none()).then(|| object.get("status").cloned());
+    let scale = resource
+        .scale
+        .as_ref()
+        .filter(|_| subresource == Some("scale"));
+    let scale = scale.map(|paths| (&paths.spec_replicas, object.clone()));
     let write = Admission {
         is_mutating: true,
         ..admission(server, call, Some(&mut *object), old)?
     };
-    admit(&*webhooks, call, write)?;
+    admit(&*webhooks, call, write).await?;
+    // A Scale carries only the replicas.
+    if let Some((path, sent)) = scale {
+        let changed = std::mem::replace(object, sent);
+        if let Some(replicas) = object.pointer_mut(path) {
+            *replicas = changed.pointer(path).cloned().unwrap_or(Value::from(0));
+        }
+    }
     if let Some(status) = status {
         object::set_field(object, "status", status);
     }
@@ -35,7 +48,7 @@ pub(crate) fn mutate(
 }
 
 /// Lets the webhooks refuse a write.
-pub(crate) fn validate(
+pub(crate) async fn validate(
     server: &Inner,
     call: &Call,
     object: Option<&mut Value>,
@@ -43,14 +56,17 @@ pub(crate) fn validate(
     is_dry_run: bool,
 ) -> Result<()> {
     match admitting(server, call) {
-        Some(webhooks) => admit(
-            &*webhooks,
-            call,
-            Admission {
-                is_dry_run,
-                ..admission(server, call, object, old)?
-            },
-        ),
+        Some(webhooks) => {
+            admit(
+                &*webhooks,
+                call,
+                Admission {
+                    is_dry_run,
+                    ..admission(server, call, object, old)?
+                },
+            )
+            .await
+        }
         None => Ok(()),
     }
 }
@@ -58,8 +74,12 @@ pub(crate) fn validate(
 /// Returns the webhooks, if this write needs them.
 pub(crate) fn admitting(server: &Inner, call: &Call) -> Option<Arc<dyn Webhooks>> {
     let webhooks = server.webhooks.get()?;
-    (call.path.subresource.is_none() && webhooks.admits(&call.resource.group, &call.resource.kind))
-        .then_some(webhooks)
+    let (group, kind) = (&call.resource.group, &call.resource.kind);
+    let is_needed = match &call.path.subresource {
+        None => webhooks.admits(group, kind),
+        Some(subresource) => webhooks.admits_subresource(group, kind, subresource),
+    };
+    is_needed.then_some(webhooks)
 }
 
 fn admission<'a>(
@@ -87,6 +107,8 @@ fn admission<'a>(
         is_mutating: false,
         group: &call.resource.group,
         kind: &call.resource.kind,
+        subresource: call.path.subresource.as_deref(),
+        field_manager: call.query.field_manager.as_deref(),
         namespace,
         object,
         old,
@@ -95,11 +117,20 @@ fn admission<'a>(
     })
 }
 
-fn admit(webhooks: &dyn Webhooks, call: &Call, mut write: Admission<'_>) -> Result<()> {
-    webhooks.admit(&mut write).map_err(|error| match error {
-        WebhookError::Denied(message) => Status::new(StatusCode::FORBIDDEN, "Forbidden", message),
-        WebhookError::Failed(message) => Status::internal(message),
-    })?;
+async fn admit(webhooks: &dyn Webhooks, call: &Call, mut write: Admission<'_>) -> Result<()> {
+    webhooks
+        .admit_async(&mut write)
+        .await
+        .map_err(|error| match error {
+            WebhookError::Denied(message) => {
+                Status::new(StatusCode::FORBIDDEN, "Forbidden", message)
+            }
+            WebhookError::Invalid { message, details } => Status {
+                details: Some(details),
+                ..Status::new(StatusCode::UNPROCESSABLE_ENTITY, "Invalid", message)
+            },
+            WebhookError::Failed(message) => Status::internal(message),
+        })?;
     call.webhook_warnings.lock().extend(write.warnings);
     Ok(())
 }

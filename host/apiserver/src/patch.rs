@@ -14,7 +14,7 @@ use crate::json_body::Purpose;
 use crate::object::{self, LiveObject};
 use crate::state::Inner;
 use crate::status::{Result, Status};
-use crate::write::WriteAction;
+use crate::write::Admit as _;
 use crate::{conversion, update};
 
 pub(crate) async fn patch(
@@ -62,7 +62,13 @@ pub(crate) async fn patch(
             let live = live.ok_or_else(|| Status::not_found(&call.resource, name))?;
             warnings.clear();
             let desired = patched(call, live, kind, (&document, &duplicates), &mut warnings)?;
-            update::change(server, call, live, desired, part, WriteKind::Update)
+            Ok(update::Proposal::new(
+                server,
+                call,
+                desired,
+                part,
+                WriteKind::Update,
+            ))
         })
         .await?;
     update::response(call, &outcome, warnings)
@@ -321,20 +327,20 @@ async fn apply(server: &Arc<Inner>, call: &Call, name: &str, part: Part) -> Resu
         let mut desired =
             apply::apply(request).map_err(|error| apply_error_status(call, &object_key, error))?;
         desired = conversion::to_stored(&call.resource, desired);
-        match live {
-            Some(live) => {
-                if let Some(Value::String(revision)) = revision {
-                    object::set_meta(&mut desired, "resourceVersion", json!(revision));
-                }
-                update::change(server, call, live, desired, part, WriteKind::Applied)
-            }
-            None => create::prepare(server, call, desired, WriteKind::Applied, &mut Vec::new())
-                .map(WriteAction::Put),
+        if let (Some(_), Some(Value::String(revision))) = (live, revision) {
+            object::set_meta(&mut desired, "resourceVersion", json!(revision));
         }
+        Ok(update::Proposal::new(
+            server,
+            call,
+            desired,
+            part,
+            WriteKind::Applied,
+        ))
     };
     if crate::quota::applies_to(server, call, name)? {
         // An invalid Pod must not use up the quota.
-        compute(None)?;
+        compute(None)?.admit(None).await?;
         crate::quota::admit(server, call, name).await?;
     }
     let outcome = server

@@ -49,7 +49,13 @@ pub(crate) async fn handle(
                 patched(call, scale_of(paths, &live.value), &document)?
             };
             let desired = scaled(resource, paths, live, &scale)?;
-            update::change(server, call, live, desired, Part::Scale, WriteKind::Update)
+            Ok(update::Proposal::new(
+                server,
+                call,
+                desired,
+                Part::Scale,
+                WriteKind::Update,
+            ))
         })
         .await?;
     let body = scale_of(

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use configurator_schema::FieldError;
+use futures::future::BoxFuture;
 use http::StatusCode;
 use serde_json::{Value, json};
 
@@ -12,7 +13,7 @@ use crate::object::{self, LiveObject};
 use crate::resource::Resource;
 use crate::state::Inner;
 use crate::status::{Result, Status};
-use crate::write::{Outcome, WriteAction};
+use crate::write::{Admit, Outcome, WriteAction};
 use crate::{admission, crd, dynamic_admission};
 
 pub(crate) async fn replace(
@@ -34,7 +35,7 @@ pub(crate) async fn replace(
             None => create::decode(call, call.document()?.0, Vec::new(), &mut Vec::new())?,
         };
         match live {
-            Some(live) => {
+            Some(_) => {
                 let revision = object::meta(&document, "resourceVersion");
                 if revision.is_empty()
                     && (call.resource.custom.is_some() || !call.resource.rules.unconditional_update)
@@ -56,14 +57,17 @@ pub(crate) async fn replace(
                         &[error],
                     ));
                 }
-                change(server, call, live, document, part, WriteKind::Update)
             }
-            None if creates && object::meta(&document, "resourceVersion").is_empty() => {
-                create::prepare(server, call, document, WriteKind::Update, &mut Vec::new())
-                    .map(WriteAction::Put)
-            }
-            None => Err(Status::not_found(&call.resource, name)),
+            None if creates && object::meta(&document, "resourceVersion").is_empty() => {}
+            None => return Err(Status::not_found(&call.resource, name)),
         }
+        Ok(Proposal::new(
+            server,
+            call,
+            document,
+            part,
+            WriteKind::Update,
+        ))
     };
     let outcome = server
         .commit(&call.target(name), call.query.dry_run, compute)
@@ -102,11 +106,55 @@ pub(crate) fn response(
     })
 }
 
+/// The object that a request wants to store, before admission. It creates the object if none exists.
+pub(crate) struct Proposal<'r> {
+    server: &'r Inner,
+    call: &'r Call,
+    desired: Value,
+    part: Part,
+    write_kind: WriteKind,
+}
+
+impl<'r> Proposal<'r> {
+    pub(crate) fn new(
+        server: &'r Inner,
+        call: &'r Call,
+        desired: Value,
+        part: Part,
+        write_kind: WriteKind,
+    ) -> Self {
+        Self {
+            server,
+            call,
+            desired,
+            part,
+            write_kind,
+        }
+    }
+}
+
+impl Admit for Proposal<'_> {
+    fn admit<'a>(self, live: Option<&'a LiveObject>) -> BoxFuture<'a, Result<WriteAction>>
+    where
+        Self: 'a,
+    {
+        Box::pin(async move {
+            let (server, call, desired) = (self.server, self.call, self.desired);
+            match live {
+                Some(live) => change(server, call, live, desired, self.part, self.write_kind).await,
+                None => create::prepare(server, call, desired, self.write_kind, &mut Vec::new())
+                    .await
+                    .map(WriteAction::Put),
+            }
+        })
+    }
+}
+
 /// Computes the write that updates a stored object to `desired`.
 ///
 /// `desired` is a whole object, but the update takes only `part` from it. The server writes nothing if only the timestamps of managed
 /// fields would change.
-pub(crate) fn change(
+async fn change(
     server: &Inner,
     call: &Call,
     live: &LiveObject,
@@ -180,7 +228,10 @@ pub(crate) fn change(
     let old = normalized.as_ref().unwrap_or(old);
     // The writer owns the changes that it sent, and none that a webhook makes.
     let unmutated = dynamic_admission::admitting(server, call).map(|_| desired.clone());
-    create::mutate(server, call, &mut desired, Some(old))?;
+    create::mutate(server, call, &mut desired, Some(old)).await?;
+    if let Some(sent) = unmutated.as_ref().filter(|_| part == Part::Status) {
+        desired = keep_other_parts(resource, sent, desired, part);
+    }
     if &*resource.storage == crd::STORAGE {
         crd::prepare_update(server, old, &mut desired, call.now());
     }
@@ -239,7 +290,8 @@ pub(crate) fn change(
         Some(&mut desired),
         Some(old),
         call.query.dry_run,
-    )?;
+    )
+    .await?;
     if equal_ignoring_timestamps(old, &desired) {
         return Ok(WriteAction::Keep);
     }

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use futures::future::BoxFuture;
 use parking_lot::RwLock;
 use serde_json::Value;
 
@@ -14,6 +15,19 @@ use crate::status::{Result, Status};
 pub trait Webhooks: Send + Sync {
     /// Returns whether the writes of a kind need [`admit`](Self::admit).
     fn admits(&self, group: &str, kind: &str) -> bool;
+
+    /// Works like [`admits`](Self::admits) for the writes of a subresource. The default is false.
+    fn admits_subresource(&self, _group: &str, _kind: &str, _subresource: &str) -> bool {
+        false
+    }
+
+    /// Works like [`admit`](Self::admit), which the default calls, but may wait, even for requests to this server.
+    fn admit_async<'a>(
+        &'a self,
+        write: &'a mut Admission<'_>,
+    ) -> BoxFuture<'a, Result<(), WebhookError>> {
+        Box::pin(std::future::ready(self.admit(write)))
+    }
 
     /// Changes or checks a write.
     ///
@@ -38,6 +52,10 @@ pub struct Admission<'a> {
     pub group: &'a str,
     /// The kind.
     pub kind: &'a str,
+    /// The subresource. The objects are whole, even for `scale`.
+    pub subresource: Option<&'a str>,
+    /// The field manager that the client has named.
+    pub field_manager: Option<&'a str>,
     /// The Namespace of the object, or the object if it is a Namespace. `None` for other cluster-scoped objects.
     pub namespace: Option<Value>,
     /// The new object. `None` for a deletion.
@@ -71,6 +89,14 @@ pub enum WebhookError {
     /// A webhook failed. The client gets the status 500.
     #[error("{0}")]
     Failed(String),
+    /// A webhook denied fields of the object. The client gets the status 422.
+    #[error("{message}")]
+    Invalid {
+        /// The `message` of the Status.
+        message: String,
+        /// The `details` of the Status, with the causes.
+        details: Value,
+    },
 }
 
 /// The current webhooks of a server. Clones share them, so open watches see a replacement.

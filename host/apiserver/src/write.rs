@@ -9,6 +9,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use configurator_store::{Read, StoreError, Transaction, WriteError};
+use futures::future::BoxFuture;
 use serde_json::{Value, json};
 
 use crate::history::{self, Change, ChangeKind};
@@ -30,6 +31,22 @@ pub(crate) enum WriteAction {
     /// Removes the object because an update removed its last finalizer. Watchers receive the previous state, and the client receives the
     /// updated one.
     Finish(Value),
+}
+
+/// A write that may have to wait for admission.
+pub(crate) trait Admit {
+    fn admit<'a>(self, live: Option<&'a LiveObject>) -> BoxFuture<'a, Result<WriteAction>>
+    where
+        Self: 'a;
+}
+
+impl Admit for WriteAction {
+    fn admit<'a>(self, _: Option<&'a LiveObject>) -> BoxFuture<'a, Result<WriteAction>>
+    where
+        Self: 'a,
+    {
+        Box::pin(std::future::ready(Ok(self)))
+    }
 }
 
 /// The result of a write.
@@ -54,11 +71,11 @@ impl Inner {
     }
 
     /// Changes one object. Calls `compute` again if another writer changes the object concurrently.
-    pub(crate) async fn commit(
+    pub(crate) async fn commit<W: Admit>(
         self: &Arc<Self>,
         target: &Target,
         dry_run: bool,
-        mut compute: impl FnMut(Option<&LiveObject>) -> Result<WriteAction>,
+        mut compute: impl FnMut(Option<&LiveObject>) -> Result<W>,
     ) -> Result<Outcome> {
         for _ in 0..MAX_ATTEMPTS {
             let live = self.live(target)?;
@@ -74,7 +91,9 @@ impl Inner {
                 }
                 None => None,
             };
-            let (value, remove) = match compute(converted.as_ref().or(live.as_ref()))? {
+            let served = converted.as_ref().or(live.as_ref());
+            let admitting = compute(served)?.admit(served);
+            let (value, remove) = match admitting.await? {
                 WriteAction::Keep => {
                     let live =
                         live.ok_or_else(|| Status::not_found(&target.resource, &target.name))?;

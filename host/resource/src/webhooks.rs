@@ -17,6 +17,28 @@ pub struct WebhooksSpec {
     pub convert: Option<ConversionWebhookSpec>,
 }
 
+impl WebhooksSpec {
+    /// Returns whether the updates of a subresource call any handler.
+    #[must_use]
+    pub fn covers(&self, subresource: &str) -> bool {
+        self.default
+            .iter()
+            .chain(&self.validate)
+            .any(|webhook| webhook.covers(subresource))
+    }
+
+    /// Returns the warning about `validate` that applies if the watched kind has the subresource `scale`.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn scale_warning(&self) -> Option<&'static str> {
+        let validate = self.validate.as_ref()?;
+        let is_bypassed = validate.operations.contains(&WebhookOperationSpec::Update)
+            && !validate.covers("scale")
+            && !validate.subresources.as_ref().is_some_and(Vec::is_empty);
+        is_bypassed.then_some("`kubectl scale` and autoscalers bypass the handler (set `subresources: [scale]`, or `subresources: []` to accept that)")
+    }
+}
+
 /// A defaulting or validating webhook.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq)]
 #[serde(rename_all = "camelCase")]
@@ -33,6 +55,63 @@ pub struct AdmissionWebhookSpec {
     #[serde(default = "default_timeout")]
     #[schemars(range(min = 1, max = 30))]
     pub timeout_seconds: u32,
+    /// The subresources whose updates also call the handler, with the whole object: `scale`, `status`, and for Pods, `ephemeralcontainers`
+    /// and `resize`. An empty list ends the warning that `scale` bypasses a validator.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = 4))]
+    pub subresources: Option<Vec<String>>,
+    /// With `IfNeeded`, the API server calls the handler again if a later webhook changes the object. Only `default` supports it. Defaults
+    /// to `Never`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reinvocation_policy: Option<ReinvocationPolicySpec>,
+    /// Conditions that must all hold for a write to reach the handler.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 16))]
+    pub match_conditions: Vec<MatchConditionSpec>,
+}
+
+impl Default for AdmissionWebhookSpec {
+    fn default() -> Self {
+        Self {
+            handler: String::new(),
+            operations: default_operations(),
+            failure_policy: FailurePolicySpec::default(),
+            timeout_seconds: default_timeout(),
+            subresources: None,
+            reinvocation_policy: None,
+            match_conditions: Vec::new(),
+        }
+    }
+}
+
+impl AdmissionWebhookSpec {
+    /// Returns whether the updates of a subresource call the handler.
+    #[must_use]
+    pub fn covers(&self, subresource: &str) -> bool {
+        self.subresources
+            .iter()
+            .flatten()
+            .any(|name| name == subresource)
+    }
+}
+
+/// A condition on the writes that reach a webhook.
+#[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, Default, PartialEq, Eq)]
+pub struct MatchConditionSpec {
+    /// A unique name, in the form of a label's key.
+    pub name: String,
+    /// A boolean CEL expression over `object`, `oldObject` and `request`.
+    pub expression: String,
+}
+
+/// The rule for calling a defaulting webhook a second time.
+#[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum ReinvocationPolicySpec {
+    /// One call for each write.
+    #[default]
+    Never,
+    /// A second call if a later webhook has changed the object.
+    IfNeeded,
 }
 
 /// A conversion webhook.

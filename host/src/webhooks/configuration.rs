@@ -3,22 +3,36 @@
 use configurator_core::request::ObjectRef;
 use serde_json::{Value, json};
 
-use super::handlers::Hook;
+use super::handlers::{Hook, WebhookHandlers};
 use super::registration::Kept;
 use super::registry::Entries;
-use super::route::Route;
+use super::route::{Route, SCALE_SUFFIX};
 use super::{WebhookOptions, matching};
 use crate::objects;
+use crate::resource::webhooks::AdmissionWebhookSpec;
 
 /// Returns the name by which the messages of the API server refer to a webhook.
-pub(super) fn webhook_name(ObjectRef { namespace, name }: &ObjectRef) -> String {
+pub(super) fn webhook_name(key: &ObjectRef) -> String {
+    name_in("configurator.dev", key)
+}
+
+/// Returns the name of the webhook for `scale`. It is separate, because a Scale has no labels for the `objectSelector`.
+pub(super) fn scale_webhook_name(key: &ObjectRef) -> String {
+    name_in("scale.configurator.dev", key)
+}
+
+fn name_in(domain: &str, ObjectRef { namespace, name }: &ObjectRef) -> String {
     match namespace.as_str() {
-        "" => format!("{name}.cluster.configurator.dev"),
-        _ => format!("{name}.{namespace}.namespace.configurator.dev"),
+        "" => format!("{name}.cluster.{domain}"),
+        _ => format!("{name}.{namespace}.namespace.{domain}"),
     }
 }
 
-pub(super) fn client_config(options: &WebhookOptions, bundle: &str, route: &Route) -> Value {
+pub(super) fn client_config(
+    options: &WebhookOptions,
+    bundle: &str,
+    route: &impl ToString,
+) -> Value {
     let path = route.to_string();
     match &options.authority {
         Some(authority) => json!({"caBundle": bundle, "url": format!("https://{authority}{path}")}),
@@ -40,42 +54,87 @@ pub(super) fn admission(
 ) -> Vec<Value> {
     let mut excluded = options.exclude_namespaces.clone();
     excluded.push(options.namespace.clone());
-    let webhooks = entries.iter().filter_map(|(key, entry)| {
-        let spec = hook.admission(entry.effective()).filter(|_| entry.has(hook))?;
-        let route = Route::new(hook, &entry.declared);
-        let name = webhook_name(key);
-        let mut webhook = match &entry.handlers {
-            None => {
-                let found = || current.iter().find(|webhook| objects::text(webhook, "/name") == name);
-                let webhook = kept.get(&route).cloned().or_else(|| found().cloned())?;
-                kept.insert(route.clone(), webhook.clone());
-                webhook
-            }
-            Some(handlers) => json!({
-                "name": name,
-                "admissionReviewVersions": ["v1"],
-                "sideEffects": "None",
-                "matchPolicy": "Equivalent",
-                "failurePolicy": spec.failure_policy,
-                "timeoutSeconds": spec.timeout_seconds,
-                "namespaceSelector": matching::namespace_selector(handlers, &excluded),
-                "objectSelector": handlers.declared.spec.watch.label_selector,
-                "matchConditions": matching::conditions(handlers),
-                "rules": [{
-                    "apiGroups": [handlers.configurator.watch.group],
-                    "apiVersions": [handlers.configurator.watch.version],
-                    "resources": [handlers.watched.plural],
-                    "operations": Vec::from_iter(spec.operations.iter().map(|operation| operation.name())),
-                    "scope": if handlers.watched.is_namespaced { "Namespaced" } else { "Cluster" },
-                }],
-            }),
+    let mut all = Vec::new();
+    for (key, entry) in entries {
+        let Some(spec) = hook
+            .admission(entry.effective())
+            .filter(|_| entry.has(hook))
+        else {
+            continue;
         };
-        let fields = webhook.as_object_mut()?;
-        fields.insert("clientConfig".to_owned(), client_config(options, bundle, &route));
-        if hook == Hook::Default {
-            fields.insert("reinvocationPolicy".to_owned(), json!("Never"));
+        let route = Route::new(hook, &entry.declared);
+        for (name, is_scale) in [(webhook_name(key), false), (scale_webhook_name(key), true)] {
+            let webhook = match &entry.handlers {
+                None => {
+                    let id = (route.clone(), name.clone());
+                    let found = || {
+                        current
+                            .iter()
+                            .find(|webhook| objects::text(webhook, "/name") == name)
+                    };
+                    let webhook = kept.get(&id).cloned().or_else(|| found().cloned());
+                    kept.extend(webhook.clone().map(|webhook| (id, webhook)));
+                    webhook
+                }
+                Some(_) if is_scale && !spec.covers("scale") => None,
+                Some(handlers) => Some(webhook(handlers, spec, &excluded, is_scale)),
+            };
+            let Some(Value::Object(mut fields)) = webhook else {
+                continue;
+            };
+            let path = format!("{route}{}", if is_scale { SCALE_SUFFIX } else { "" });
+            fields.insert("name".to_owned(), json!(name));
+            fields.insert(
+                "clientConfig".to_owned(),
+                client_config(options, bundle, &path),
+            );
+            if hook == Hook::Default {
+                fields
+                    .entry("reinvocationPolicy")
+                    .or_insert(json!(spec.reinvocation_policy.unwrap_or_default()));
+            }
+            all.push(Value::Object(fields));
         }
-        Some(webhook)
+    }
+    all
+}
+
+fn webhook(
+    handlers: &WebhookHandlers,
+    spec: &AdmissionWebhookSpec,
+    excluded: &[String],
+    is_scale: bool,
+) -> Value {
+    let (watch, plural) = (&handlers.configurator.watch, &handlers.watched.plural);
+    let rule = |resource: &str, operations: Vec<&str>| {
+        json!({
+            "apiGroups": [watch.group],
+            "apiVersions": [watch.version],
+            "resources": [resource],
+            "operations": operations,
+            "scope": if handlers.watched.is_namespaced { "Namespaced" } else { "Cluster" },
+        })
+    };
+    let operations = spec.operations.iter().map(|operation| operation.name());
+    let mut rules = Vec::from_iter((!is_scale).then(|| rule(plural, operations.collect())));
+    for name in spec.subresources.iter().flatten() {
+        if (name == "scale") == is_scale {
+            rules.push(rule(&format!("{plural}/{name}"), vec!["UPDATE"]));
+        }
+    }
+    let mut webhook = json!({
+        "admissionReviewVersions": ["v1"],
+        "sideEffects": "None",
+        "matchPolicy": "Equivalent",
+        "failurePolicy": spec.failure_policy,
+        "timeoutSeconds": spec.timeout_seconds,
+        "namespaceSelector": matching::namespace_selector(handlers, excluded),
+        "objectSelector": if is_scale { json!({}) } else { json!(handlers.declared.spec.watch.label_selector) },
+        "rules": rules,
     });
-    webhooks.collect()
+    let conditions = matching::conditions(handlers, spec, is_scale);
+    if !conditions.is_empty() {
+        json_patch::merge(&mut webhook, &json!({"matchConditions": conditions}));
+    }
+    webhook
 }

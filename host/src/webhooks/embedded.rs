@@ -1,71 +1,49 @@
 //! Lets an embedded API call the handlers, and selects the writes as a cluster does.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use configurator_apiserver::{Admission, WebhookError, Webhooks};
 use configurator_core::document::Document;
 use futures::FutureExt as _;
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
-use kube::core::{Selector, SelectorExt as _};
-use serde::Deserialize as _;
+use futures::future::BoxFuture;
 use serde_json::{Value, json};
 use tokio::runtime::{Handle, RuntimeFlavor};
 
-use super::configuration::webhook_name;
-use super::handlers::{AdmissionRequest, Hook, Verdict, WebhookHandlers};
-use super::matching::{NAME_LABEL, namespace_selector};
+use super::configuration::{scale_webhook_name, webhook_name};
+use super::handlers::{AdmissionRequest, Hook, WebhookHandlers};
+use super::matching::{NAME_LABEL, hold, labels, matches, namespace_selector};
 use super::registry::{Registry, not_running};
 use crate::call_mode::CallMode;
 use crate::objects::{items, text};
-use crate::resource::webhooks::FailurePolicySpec;
+use crate::resource::webhooks::{AdmissionWebhookSpec, FailurePolicySpec, ReinvocationPolicySpec};
+
+const UNFINISHED: &str = "the call did not finish";
 
 impl Webhooks for Registry {
     fn admits(&self, group: &str, kind: &str) -> bool {
         !self.of_kind(group, kind).is_empty()
     }
 
+    fn admits_subresource(&self, group: &str, kind: &str, subresource: &str) -> bool {
+        let all = self.of_kind(group, kind);
+        all.iter()
+            .flat_map(|handlers| &handlers.declared.spec.webhooks)
+            .any(|spec| spec.covers(subresource))
+    }
+
+    fn admit_async<'a>(
+        &'a self,
+        write: &'a mut Admission<'_>,
+    ) -> BoxFuture<'a, Result<(), WebhookError>> {
+        Box::pin(self.review_all(write))
+    }
+
     fn admit(&self, write: &mut Admission<'_>) -> Result<(), WebhookError> {
-        let hook = if write.is_mutating {
-            Hook::Default
-        } else {
-            Hook::Validate
-        };
-        for handlers in self.of_kind(write.group, write.kind) {
-            let Some(spec) = hook.admission(&handlers.declared) else {
-                continue;
-            };
-            if spec
-                .operations
-                .iter()
-                .all(|operation| operation.name() != write.operation())
-                || !selects(&handlers, write)
-            {
-                continue;
-            }
-            let name = webhook_name(&handlers.configurator.key);
-            let timer = handlers.series.start_review(hook.name(), &handlers.clock);
-            let verdict = match self.review(&handlers, hook, write) {
-                Ok(verdict) => verdict,
-                Err(_) if spec.failure_policy == FailurePolicySpec::Ignore => continue,
-                Err(error) => {
-                    return Err(WebhookError::Failed(format!(
-                        "failed calling webhook {name:?}: {error}"
-                    )));
-                }
-            };
-            timer.finish(verdict.denied.is_none());
-            write.warnings.extend(verdict.warnings);
-            if let Some(message) = verdict.denied {
-                return Err(WebhookError::Denied(format!(
-                    "admission webhook {name:?} denied the request: {message}"
-                )));
-            }
-            if let (Some(object), Some(changed)) = (write.object.as_deref_mut(), verdict.object) {
-                *object = changed;
-            }
-        }
-        Ok(())
+        let unfinished = || Err(WebhookError::Failed(UNFINISHED.to_owned()));
+        self.admit_async(write)
+            .now_or_never()
+            .unwrap_or_else(unfinished)
     }
 
     fn convert(&self, object: &Value, api_version: &str) -> Result<Option<Value>, String> {
@@ -80,10 +58,19 @@ impl Webhooks for Registry {
             .series
             .start_review(Hook::Convert.name(), &handlers.clock);
         let converted =
-            run_inline(handlers.convert(&CallMode::Inline, &document(object)?, api_version))?;
+            inline(handlers.convert(&CallMode::Inline, &document(object)?, api_version))
+                .now_or_never()
+                .ok_or(UNFINISHED)??;
         timer.finish(true);
         Ok(Some(converted))
     }
+}
+
+/// The effect of a webhook that lets a write pass.
+enum Reviewed {
+    Skipped,
+    Unchanged,
+    Changed,
 }
 
 impl Registry {
@@ -105,35 +92,118 @@ impl Registry {
         found
     }
 
-    /// Calls a handler with the objects in its watched version.
-    fn review(
+    /// Calls each webhook, and then those with `IfNeeded` whose object another one has changed since.
+    async fn review_all(&self, write: &mut Admission<'_>) -> Result<(), WebhookError> {
+        let hook = if write.is_mutating {
+            Hook::Default
+        } else {
+            Hook::Validate
+        };
+        let all = self.of_kind(write.group, write.kind);
+        let (mut current, mut outdated) = (BTreeSet::new(), BTreeSet::new());
+        for is_first in [true, false] {
+            for (index, handlers) in all.iter().enumerate() {
+                let Some(spec) = hook.admission(&handlers.declared) else {
+                    continue;
+                };
+                if !(is_first || outdated.contains(&index)) || !selects(handlers, spec, write) {
+                    continue;
+                }
+                match self.review(handlers, hook, spec, write).await {
+                    Ok(Reviewed::Skipped) => continue,
+                    Ok(Reviewed::Changed) => outdated.append(&mut current),
+                    Ok(Reviewed::Unchanged) => {}
+                    Err(WebhookError::Failed(_))
+                        if spec.failure_policy == FailurePolicySpec::Ignore => {}
+                    Err(error) => return Err(error),
+                }
+                if spec.reinvocation_policy == Some(ReinvocationPolicySpec::IfNeeded) {
+                    current.insert(index);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Calls a handler if its match conditions hold, and applies its verdict.
+    async fn review(
         &self,
         handlers: &WebhookHandlers,
         hook: Hook,
+        spec: &AdmissionWebhookSpec,
+        write: &mut Admission<'_>,
+    ) -> Result<Reviewed, WebhookError> {
+        let key = &handlers.configurator.key;
+        let name = match write.subresource {
+            Some("scale") => scale_webhook_name(key),
+            _ => webhook_name(key),
+        };
+        let failed = |error: String| {
+            WebhookError::Failed(format!("failed calling webhook {name:?}: {error}"))
+        };
+        let request = self.request(handlers, write).map_err(failed)?;
+        let conditions = &spec.match_conditions;
+        let is_matched = conditions.is_empty()
+            || hold(conditions, &variables(handlers, write, &request)).map_err(failed)?;
+        if !is_matched || request.is_status_of(key) {
+            return Ok(Reviewed::Skipped);
+        }
+        let timer = handlers.series.start_review(hook.name(), &handlers.clock);
+        let mut verdict = inline(handlers.admit(&CallMode::Inline, hook, &request))
+            .await
+            .map_err(failed)?;
+        timer.finish(verdict.is_allowed());
+        write.warnings.append(&mut verdict.warnings);
+        if let Some(denial) = verdict.denial(&handlers.configurator.watch, &request.name) {
+            let message = format!(
+                "admission webhook {name:?} denied the request: {}",
+                denial.message
+            );
+            return Err(match denial.details {
+                Some(details) => WebhookError::Invalid { message, details },
+                None => WebhookError::Denied(message),
+            });
+        }
+        if let (Some(object), Some(changed)) = (write.object.as_deref_mut(), verdict.object) {
+            let changed = self
+                .in_version(&changed, text(object, "/apiVersion"))
+                .map_err(failed)?;
+            if std::mem::replace(object, changed) != *object {
+                return Ok(Reviewed::Changed);
+            }
+        }
+        Ok(Reviewed::Unchanged)
+    }
+
+    /// Returns the request of a write, with the objects in the watched version.
+    fn request(
+        &self,
+        handlers: &WebhookHandlers,
         write: &Admission<'_>,
-    ) -> Result<Verdict, String> {
+    ) -> Result<AdmissionRequest, String> {
         let watched = |object: &Value| {
             document(&self.in_version(object, &handlers.declared.spec.watch.api_version)?)
         };
-        let object = write.object.as_deref();
-        let request = AdmissionRequest {
-            uid: object
-                .or(write.old)
-                .map_or("", |object| text(object, "/metadata/uid"))
-                .to_owned(),
-            object: object.map(watched).transpose()?,
+        Ok(AdmissionRequest {
+            uid: field(write, "/metadata/uid").to_owned(),
+            object: write.object.as_deref().map(watched).transpose()?,
             old_object: write.old.map(watched).transpose()?,
             operation: write.operation().to_owned(),
             user_info: Some(document(
                 &json!({"username": "system:admin", "groups": ["system:masters"]}),
             )?),
             dry_run: write.is_dry_run,
-        };
-        let mut verdict = run_inline(handlers.admit(&CallMode::Inline, hook, &request))?;
-        if let (Some(changed), Some(object)) = (&mut verdict.object, object) {
-            *changed = self.in_version(changed, text(object, "/apiVersion"))?;
-        }
-        Ok(verdict)
+            sub_resource: write.subresource.unwrap_or_default().to_owned(),
+            namespace: write
+                .namespace
+                .as_ref()
+                .map_or("", |found| text(found, "/metadata/name"))
+                .to_owned(),
+            name: field(write, "/metadata/name").to_owned(),
+            options: write
+                .field_manager
+                .map_or(json!({}), |name| json!({"fieldManager": name})),
+        })
     }
 
     fn in_version(&self, object: &Value, api_version: &str) -> Result<Value, String> {
@@ -149,28 +219,55 @@ fn document(value: &Value) -> Result<Document, String> {
     Document::of(value).map_err(|error| error.to_string())
 }
 
-/// Runs a call in [`CallMode::Inline`], which never waits. The other tasks of this thread move to another one, if there is one.
-fn run_inline<T>(call: impl Future<Output = Result<T, String>>) -> Result<T, String> {
-    let run = || {
-        call.now_or_never()
-            .unwrap_or_else(|| Err("the call did not finish".to_owned()))
-    };
-    match Handle::try_current().map(|runtime| runtime.runtime_flavor()) {
-        Ok(RuntimeFlavor::MultiThread) => tokio::task::block_in_place(run),
-        _ => run(),
-    }
+/// Runs calls in [`CallMode::Inline`]. The other tasks of this thread move to another one, if there is one.
+async fn inline<F: Future>(calls: F) -> F::Output {
+    let mut calls = Box::pin(calls);
+    let flavor = Handle::try_current().map(|runtime| runtime.runtime_flavor());
+    std::future::poll_fn(|context| match flavor {
+        Ok(RuntimeFlavor::MultiThread) => tokio::task::block_in_place(|| calls.poll_unpin(context)),
+        _ => calls.poll_unpin(context),
+    })
+    .await
 }
 
-fn selects(handlers: &WebhookHandlers, write: &Admission<'_>) -> bool {
-    let labels = |object: &Value| {
-        object
-            .pointer("/metadata/labels")
-            .and_then(|labels| BTreeMap::<String, String>::deserialize(labels).ok())
-            .unwrap_or_default()
+fn field<'w>(write: &'w Admission<'_>, pointer: &str) -> &'w str {
+    write
+        .object
+        .as_deref()
+        .or(write.old)
+        .map_or("", |object| text(object, pointer))
+}
+
+/// Returns `object`, `oldObject` and `request` for match conditions.
+fn variables(
+    handlers: &WebhookHandlers,
+    write: &Admission<'_>,
+    request: &AdmissionRequest,
+) -> [Value; 3] {
+    let kind = |version: &str| match write.subresource {
+        Some("scale") => json!({"group": "autoscaling", "version": "v1", "kind": "Scale"}),
+        _ => json!({"group": write.group, "version": version, "kind": write.kind}),
     };
-    let matches = |selector: LabelSelector, labels: BTreeMap<String, String>| {
-        Selector::try_from(selector).is_ok_and(|selector| selector.matches(&labels))
-    };
+    let resource = |version: &str| json!({"group": write.group, "version": version, "resource": handlers.watched.plural});
+    let watched = &handlers.configurator.watch.version;
+    let sent = field(write, "/apiVersion")
+        .rsplit('/')
+        .next()
+        .unwrap_or_default();
+    let mut attributes = json!({
+        "kind": kind(watched), "resource": resource(watched), "subResource": request.sub_resource,
+        "requestKind": kind(sent), "requestResource": resource(sent), "requestSubResource": request.sub_resource,
+        "name": request.name, "namespace": request.namespace, "operation": request.operation,
+        "userInfo": request.user_info, "dryRun": request.dry_run, "options": request.options,
+    });
+    // A cluster omits empty texts, and an expression that reads one fails.
+    if let Value::Object(fields) = &mut attributes {
+        fields.retain(|_, value| value.as_str() != Some(""));
+    }
+    [json!(request.object), json!(request.old_object), attributes]
+}
+
+fn selects(handlers: &WebhookHandlers, spec: &AdmissionWebhookSpec, write: &Admission<'_>) -> bool {
     let is_in_namespace = write.namespace.as_ref().is_none_or(|namespace| {
         let name = text(namespace, "/metadata/name");
         let mut labels = labels(namespace);
@@ -181,6 +278,11 @@ fn selects(handlers: &WebhookHandlers, write: &Admission<'_>) -> bool {
     });
     let object = write.object.as_deref();
     is_in_namespace
+        && spec
+            .operations
+            .iter()
+            .any(|operation| operation.name() == write.operation())
+        && write.subresource.is_none_or(|name| spec.covers(name))
         && object.into_iter().chain(write.old).any(|object| {
             matches(
                 handlers.declared.spec.watch.label_selector.clone(),

@@ -1,4 +1,4 @@
-//! Calls the webhook handlers of a Configurator. This code has no client and no sink, so a handler can only respond.
+//! Calls the webhook handlers of a Configurator. A handler can only read and respond.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -6,10 +6,10 @@ use std::time::Duration;
 use configurator_background::work::Background;
 use configurator_core::configurator::Configurator;
 use configurator_core::document::Document;
-use configurator_core::handler::{
-    HandlerInput, HandlerOutput, Outcome, ResourceObject, WatchEvent, WatchedObject,
-};
-use configurator_core::metric;
+use configurator_core::handler::{HandlerInput, ResourceObject, WatchEvent, WatchedObject};
+use configurator_core::request::ObjectRef;
+use configurator_core::rounds::is_suspension;
+use configurator_core::{field_manager, metric};
 use configurator_guest::log::LogSink;
 use configurator_guest::module::Module;
 use configurator_guest::owner::owner_of;
@@ -21,11 +21,13 @@ use tokio::sync::Semaphore;
 
 use super::failures::{Attempt, Failures};
 use super::mutation;
+use super::reads::{Reads, Rounds};
+use super::verdict::{Response, Verdict, shortened, texts, verdict_of};
 use crate::call_mode::CallMode;
 use crate::clock::SharedClock;
 use crate::metrics::{Metrics, Series};
 use crate::permissions::WatchedResource;
-use crate::redaction::{Redact, Redacted, Redactor};
+use crate::redaction::{Redacted, Redactor, Source};
 use crate::resource::webhooks::AdmissionWebhookSpec;
 use crate::{call_report, objects, resource, seal};
 
@@ -35,9 +37,6 @@ const ARGUMENT: &str = "configurator.dev/webhook";
 pub(crate) const REVIEW_BYTES: usize = 32 << 20;
 /// The longest time for which an API server waits for any webhook.
 pub(super) const MAX_TIMEOUT: Duration = Duration::from_secs(30);
-/// The limit on the characters of a denial, a warning or a failure.
-const MAX_MESSAGE: usize = 4096;
-const MAX_WARNINGS: usize = 32;
 
 /// The type of a webhook.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -79,7 +78,7 @@ impl Hook {
 }
 
 /// The `request` of an AdmissionReview. Its serialized form is the handler's argument.
-#[derive(Default, Serialize, Deserialize)]
+#[derive(Clone, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub(super) struct AdmissionRequest {
     #[serde(skip_serializing)]
@@ -90,48 +89,25 @@ pub(super) struct AdmissionRequest {
     pub(super) operation: String,
     pub(super) user_info: Option<Document>,
     pub(super) dry_run: bool,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub(super) sub_resource: String,
+    #[serde(skip_serializing)]
+    pub(super) namespace: String,
+    #[serde(skip_serializing)]
+    pub(super) name: String,
+    #[serde(skip_serializing)]
+    pub(super) options: Value,
 }
 
-/// The `output` of a handler.
-#[derive(Clone, Default, Deserialize)]
-#[serde(default, deny_unknown_fields)]
-pub(super) struct Verdict {
-    pub(super) denied: Option<String>,
-    pub(super) warnings: Vec<String>,
-    pub(super) object: Option<Value>,
-    /// The object as the handler's type represents it, before any change.
-    base: Option<Value>,
-}
-
-/// A verdict, or the reason why the handler gave none.
-type Response = Result<Verdict, String>;
-
-impl Redact for Response {
-    fn redact(&mut self, redactor: &Redactor) {
-        texts(self)
-            .into_iter()
-            .for_each(|text| text.redact(redactor));
+impl AdmissionRequest {
+    /// Returns whether the write has the field manager of a Configurator's statuses or machine states. A handler that denied those would
+    /// keep the host from reporting an invalid object, or from finishing its deletion.
+    pub(super) fn is_status_of(&self, configurator: &ObjectRef) -> bool {
+        let manager = objects::text(&self.options, "/fieldManager");
+        self.sub_resource == "status"
+            && (manager == field_manager::of_status(configurator)
+                || manager == field_manager::of_states(configurator))
     }
-}
-
-/// Returns the texts that the client sees.
-fn texts(response: &mut Response) -> Vec<&mut String> {
-    match response {
-        Ok(Verdict {
-            denied,
-            warnings,
-            object: _,
-            base: _,
-        }) => warnings.iter_mut().chain(denied).collect(),
-        Err(error) => vec![error],
-    }
-}
-
-fn shortened(mut response: Response) -> Response {
-    for text in texts(&mut response) {
-        *text = text.chars().take(MAX_MESSAGE).collect();
-    }
-    response
 }
 
 /// The webhooks of one generation of a Configurator, with one module.
@@ -151,6 +127,7 @@ pub(crate) struct WebhookHandlers {
     /// The unused part of [`REVIEW_BYTES`].
     pub(crate) review_bytes: Arc<Semaphore>,
     pub(crate) failures: Arc<Failures>,
+    pub(crate) reads: Arc<Reads>,
 }
 
 impl WebhookHandlers {
@@ -158,6 +135,28 @@ impl WebhookHandlers {
         hook.admission(&self.declared).map_or(MAX_TIMEOUT, |spec| {
             Duration::from_secs(spec.timeout_seconds.into())
         })
+    }
+
+    /// Awaits what the host must look up before a call. Its failure counts like that of the handler.
+    pub(super) async fn look_up<T>(
+        &self,
+        hook: Hook,
+        lookup: impl Future<Output = Result<T, String>>,
+    ) -> Result<T, String> {
+        let attempt = Attempt::start(self, hook);
+        lookup.await.or_else(|error| {
+            let redacted = self.redactor.pass(Err(error));
+            self.log_failure(hook, &redacted);
+            attempt.finish(Err(redacted.into_inner().err().unwrap_or_default()))
+        })
+    }
+
+    fn log_failure(&self, hook: Hook, response: &Redacted<Response>) {
+        let key = &self.configurator.key;
+        if let Err(redacted) = &**response {
+            // `simulate` recognizes a failed review by the field `webhook`.
+            tracing::warn!(configurator = %key, webhook = hook.name(), "{redacted}");
+        }
     }
 
     /// Calls the defaulting or validating handler.
@@ -187,13 +186,25 @@ impl WebhookHandlers {
             request,
         )?;
         let attempt = Attempt::start(self, hook);
-        let response = self.call(mode, hook, input, object.size(), secrets).await;
+        let reviewed = ObjectRef {
+            // The review of a Namespace has its name as the namespace.
+            namespace: if self.watched.is_namespaced {
+                request.namespace.clone()
+            } else {
+                String::new()
+            },
+            name: request.name.clone(),
+        };
+        let rounds = Rounds::new(self, hook, reviewed);
+        let response = self
+            .call(mode, hook, input, object.size(), secrets, Some(rounds))
+            .await;
         attempt.finish(response.into_inner().and_then(|mut verdict| {
             // An API server drops a warning with a control character.
             for warning in &mut verdict.warnings {
                 *warning = warning.replace(char::is_control, " ");
             }
-            if let Some(changed) = verdict.object.take() {
+            if let Some(changed) = verdict.object.take().filter(|_| verdict.is_allowed()) {
                 verdict.object = Some(mutation::defaulted(
                     &object.to_value(),
                     verdict.base.as_ref(),
@@ -227,11 +238,15 @@ impl WebhookHandlers {
         )?;
         let attempt = Attempt::start(self, Hook::Convert);
         let response = self
-            .call(mode, Hook::Convert, input, object.size(), Vec::new())
+            .call(mode, Hook::Convert, input, object.size(), Vec::new(), None)
             .await;
         attempt.finish(response.into_inner().and_then(|verdict| {
-            match (verdict.denied, verdict.object) {
-                (Some(message), _) => Err(message),
+            let name = objects::text(&original, "/metadata/name");
+            match (
+                verdict.denial(&self.configurator.watch, name),
+                verdict.object,
+            ) {
+                (Some(denial), _) => Err(denial.message),
                 (None, Some(Value::Object(converted))) => {
                     Ok(mutation::converted(&original, converted, api_version))
                 }
@@ -264,14 +279,15 @@ impl WebhookHandlers {
         Ok(Arc::new(input))
     }
 
-    /// Calls a handler. `secrets` are the Secrets under review.
+    /// Calls a handler until it responds. `secrets` are the Secrets under review. A conversion has no `rounds`.
     async fn call(
         &self,
         mode: &CallMode,
         hook: Hook,
-        input: Arc<HandlerInput>,
+        mut input: Arc<HandlerInput>,
         object_size: usize,
-        secrets: Vec<Document>,
+        mut secrets: Vec<Document>,
+        mut rounds: Option<Rounds<'_>>,
     ) -> Redacted<Response> {
         let key = &self.configurator.key;
         let handler = hook.handler(&self.declared).unwrap_or_default();
@@ -286,35 +302,47 @@ impl WebhookHandlers {
         let lines = Arc::new(Mutex::new(Vec::new()));
         let held = lines.clone();
         let log: LogSink = Arc::new(move |line| held.lock().push(line));
-        let report = mode
-            .call(
-                keyed.as_ref().unwrap_or(&self.guest),
-                &self.module,
-                handler,
-                &input,
-                limits,
-                log.clone(),
-            )
-            .await;
-        call_report::log_trap(&log, &report.result);
-        let outcome = call_report::outcome_of(&report.result);
+        let guest = keyed.as_ref().unwrap_or(&self.guest);
         let mut samples = Vec::new();
-        let mut verdict = report
-            .result
-            .map_err(|fault| fault.to_string())
-            .and_then(|mut output| {
-                let requests = &mut output.requests.resource_requests;
-                metric::extract(requests, &mut samples, self.configurator.max_requests);
-                verdict_of(hook, output)
-            })
-            .map_err(|error| format!("the handler {handler:?} failed: {error}"));
-        let outcome = if outcome == "ok" && verdict.is_err() {
-            "invalid_output"
-        } else {
-            outcome
+        let verdict = loop {
+            // A new call logs the lines of a suspended one again.
+            lines.lock().clear();
+            let report = mode
+                .call(guest, &self.module, handler, &input, limits, log.clone())
+                .await;
+            call_report::log_trap(&log, &report.result);
+            let (outcome, cost) = (call_report::outcome_of(&report.result), report.cost);
+            let count = |outcome| self.series.call(outcome, cost.cpu_time, cost.log_dropped);
+            let verdict = match (report.result, &mut rounds) {
+                (Ok(output), Some(rounds)) if is_suspension(&output) => {
+                    count(outcome);
+                    match Box::pin(rounds.answer(output, Arc::make_mut(&mut input))).await {
+                        Ok(()) => continue,
+                        Err(error) => break Err(error),
+                    }
+                }
+                (Ok(output), None) if is_suspension(&output) => {
+                    Err("a conversion cannot send requests, because even a read may need a conversion; use parameters".to_owned())
+                }
+                (Ok(mut output), _) => {
+                    let requests = &mut output.requests.resource_requests;
+                    metric::extract(requests, &mut samples, self.configurator.max_requests);
+                    verdict_of(hook, output)
+                }
+                (Err(fault), _) => Err(fault.to_string()),
+            };
+            count(if outcome == "ok" && verdict.is_err() {
+                "invalid_output"
+            } else {
+                outcome
+            });
+            break verdict;
         };
-        self.series
-            .call(outcome, report.cost.cpu_time, report.cost.log_dropped);
+        let mut verdict =
+            verdict.map_err(|error| format!("the handler {handler:?} failed: {error}"));
+        let reviews_secret = !secrets.is_empty();
+        let (read, sources) = rounds.map(Rounds::into_secrets).unwrap_or_default();
+        secrets.extend(read);
         let lines = std::mem::take(&mut *lines.lock());
         let shown = texts(&mut verdict).into_iter().map(|text| text.len());
         let labels = samples.iter().flat_map(|sample| sample.labels.values());
@@ -326,9 +354,12 @@ impl WebhookHandlers {
         if shown == 0 && samples.is_empty() {
             return self.redactor.pass(verdict);
         }
-        // The embedded API cannot wait for another thread.
+        // A simulation and an embedded conversion cannot wait for another thread.
         let size = match mode {
-            CallMode::Parallel => shown + secrets.iter().map(Document::size).sum::<usize>(),
+            CallMode::Parallel => {
+                let sizes = secrets.iter().map(Document::size);
+                shown + sizes.chain(sources.iter().map(Source::size)).sum::<usize>()
+            }
             CallMode::Inline | CallMode::Charged(_) => 0,
         };
         let (configurator, known) = (key.clone(), self.redactor.clone());
@@ -339,10 +370,13 @@ impl WebhookHandlers {
                 let mut redactor = known;
                 let changed = verdict
                     .iter()
-                    .filter(|_| !secrets.is_empty())
+                    .filter(|_| reviews_secret)
                     .filter_map(|verdict| verdict.object.clone());
                 for secret in secrets.iter().map(Document::to_value).chain(changed) {
                     Arc::make_mut(&mut redactor).learn_secret(&secret);
+                }
+                if !sources.is_empty() {
+                    Arc::make_mut(&mut redactor).learn_from(&sources);
                 }
                 if let Some(reported) = metrics.running_handlers_of(&configurator) {
                     for sample in samples {
@@ -359,36 +393,7 @@ impl WebhookHandlers {
                 redactor.pass(verdict).map(shortened)
             });
         let redacted = redacting.await;
-        if let Err(redacted) = &*redacted {
-            // `simulate` recognizes a failed review by the field `webhook`.
-            tracing::warn!(configurator = %key, webhook = hook.name(), "{redacted}");
-        }
+        self.log_failure(hook, &redacted);
         redacted
     }
-}
-
-fn verdict_of(hook: Hook, mut output: HandlerOutput) -> Result<Verdict, String> {
-    if let Outcome::Failed(error) = output.outcome {
-        return Err(error.message);
-    }
-    let document = output.output.take();
-    let mut empty = HandlerOutput::default();
-    empty.requests.execute_strategy = output.requests.execute_strategy;
-    empty.requests.batch_error_strategy = output.requests.batch_error_strategy;
-    if output != empty {
-        return Err("a webhook handler may only set `output`; move its requests, sets, statuses and events to a phase".to_owned());
-    }
-    let verdict = document
-        .map(|document| document.read::<Verdict>())
-        .transpose();
-    let mut verdict = verdict
-        .map_err(|error| format!("invalid `output`: {error}"))?
-        .unwrap_or_default();
-    verdict.warnings.truncate(MAX_WARNINGS);
-    if hook == Hook::Validate && verdict.object.is_some() {
-        return Err(
-            "a validating handler cannot change the object; use spec.webhooks.default".to_owned(),
-        );
-    }
-    Ok(verdict)
 }

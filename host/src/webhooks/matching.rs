@@ -1,10 +1,17 @@
 //! Selects the writes that an admission webhook sees. The API server evaluates these rules, so they also hold while no host runs.
-//! `embedded.rs` evaluates the same conditions without CEL.
+//! The host evaluates them for an embedded API, and for the object behind a Scale.
 
+use std::collections::BTreeMap;
+
+use configurator_schema::cel::MatchCondition;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, LabelSelectorRequirement};
+use kube::core::{Selector, SelectorExt as _};
+use serde::Deserialize as _;
 use serde_json::{Value, json};
 
 use super::handlers::WebhookHandlers;
+use crate::declaration::webhooks::{FINALIZER_CONDITION, NAMESPACE_CONDITION};
+use crate::resource::webhooks::{AdmissionWebhookSpec, MatchConditionSpec};
 
 pub(super) const NAME_LABEL: &str = "kubernetes.io/metadata.name";
 
@@ -43,10 +50,17 @@ pub(super) fn namespace_selector(handlers: &WebhookHandlers, excluded: &[String]
 }
 
 /// Returns the `matchConditions` of a webhook.
-pub(super) fn conditions(handlers: &WebhookHandlers) -> Vec<Value> {
-    let mut conditions = vec![
-        json!({"name": "not-a-finalizer-removal", "expression": format!("!({REMOVES_FINALIZERS})")}),
-    ];
+pub(super) fn conditions(
+    handlers: &WebhookHandlers,
+    spec: &AdmissionWebhookSpec,
+    is_scale: bool,
+) -> Vec<Value> {
+    let mut conditions = Vec::new();
+    if !is_scale {
+        conditions.push(
+            json!({"name": FINALIZER_CONDITION, "expression": format!("!({REMOVES_FINALIZERS})")}),
+        );
+    }
     // A pattern with any other character matches no namespace, and must not reach the expression.
     let is_plain = |pattern: &&String| {
         pattern
@@ -61,7 +75,54 @@ pub(super) fn conditions(handlers: &WebhookHandlers) -> Vec<Value> {
         .filter(is_plain);
     let excluded = Vec::from_iter(excluded.map(|pattern| pattern.replace('*', ".*"))).join("|");
     if handlers.watched.is_namespaced && !excluded.is_empty() {
-        conditions.push(json!({"name": "not-an-excluded-namespace", "expression": format!("!request.namespace.matches('^({excluded})$')")}));
+        conditions.push(json!({"name": NAMESPACE_CONDITION, "expression": format!("!request.namespace.matches('^({excluded})$')")}));
+    }
+    // The API server would evaluate a condition about the object on the Scale.
+    let is_about_object = |text: &str| text.contains("object") || text.contains("oldObject");
+    let mut declared = Vec::from_iter(&spec.match_conditions);
+    declared.retain(|one| !(is_scale && is_about_object(&one.expression)));
+    if handlers.configurator.key.namespace.is_empty() {
+        conditions.extend(declared.iter().map(|one| json!(one)));
+    } else if !declared.is_empty() {
+        // Conditions that exhaust the API server's budget fail a write, even if another one is false. Those of a tenant therefore do not
+        // run for the removal of a finalizer. Each has compiled alone, and the line break ends a comment.
+        let all = Vec::from_iter(declared.iter().map(|one| format!("({}\n)", one.expression)));
+        let guard = if is_scale {
+            "false"
+        } else {
+            REMOVES_FINALIZERS
+        };
+        conditions.push(
+            json!({"name": "declared", "expression": format!("({guard}) || {}", all.join(" && "))}),
+        );
     }
     conditions
+}
+
+/// Evaluates conditions on `object`, `oldObject` and `request`. As in a cluster, a false one outweighs the error of another.
+pub(super) fn hold(conditions: &[MatchConditionSpec], values: &[Value; 3]) -> Result<bool, String> {
+    let mut result = Ok(true);
+    for MatchConditionSpec { name, expression } in conditions {
+        match MatchCondition::compile(expression, false).and_then(|one| one.evaluate(values)) {
+            Ok(true) => {}
+            Ok(false) => return Ok(false),
+            Err(error) => {
+                result = Err(format!(
+                    "the match condition {name:?} resulted in error: {error}"
+                ))
+            }
+        }
+    }
+    result
+}
+
+pub(super) fn labels(object: &Value) -> BTreeMap<String, String> {
+    object
+        .pointer("/metadata/labels")
+        .and_then(|labels| BTreeMap::deserialize(labels).ok())
+        .unwrap_or_default()
+}
+
+pub(super) fn matches(selector: LabelSelector, labels: BTreeMap<String, String>) -> bool {
+    Selector::try_from(selector).is_ok_and(|selector| selector.matches(&labels))
 }

@@ -14,15 +14,18 @@ pub(crate) mod handlers;
 mod list_items;
 mod matching;
 mod mutation;
+pub(crate) mod reads;
 mod registered;
 mod registrar;
 pub(crate) mod registration;
 pub(crate) mod registry;
 mod reviews;
 mod route;
+pub(crate) mod scale;
 mod server;
 pub mod stanza;
 mod trust;
+mod verdict;
 
 use std::net::TcpListener;
 use std::sync::Arc;
@@ -97,6 +100,23 @@ pub(crate) enum Caller {
     Cluster(Box<WebhookOptions>),
     #[cfg(feature = "test-support")]
     Embedded(configurator_apiserver::ApiServer),
+}
+
+impl Caller {
+    /// Returns the Secret with the host's certificate.
+    pub(crate) fn secret(&self) -> Option<configurator_core::request::ObjectRef> {
+        match self {
+            Self::Cluster(options) => Some(configurator_core::request::ObjectRef {
+                namespace: options.namespace.clone(),
+                name: options
+                    .certificate_secret
+                    .clone()
+                    .unwrap_or_else(|| options.service()),
+            }),
+            #[cfg(feature = "test-support")]
+            Self::Embedded(_) => None,
+        }
+    }
 }
 
 /// The webhooks of a host.

@@ -7,7 +7,7 @@ use kube::Client;
 use serde_json::Value;
 
 use super::Webhooks;
-use super::configuration::webhook_name;
+use super::configuration::{scale_webhook_name, webhook_name};
 use super::handlers::Hook;
 use super::registrar::kind_of;
 use crate::objects::{self, items, text};
@@ -24,7 +24,7 @@ impl Webhooks {
         let Some(registrar) = &self.registrar else {
             return Ok(resources);
         };
-        let name = webhook_name(key);
+        let names = [webhook_name(key), scale_webhook_name(key)];
         for hook in [Hook::Default, Hook::Validate] {
             let api = objects::api_for(client.clone(), &kind_of(hook), "");
             let configuration: Value = objects::get_json(&api, &registrar.options.name)
@@ -34,12 +34,12 @@ impl Webhooks {
             let own = items(&configuration, "/webhooks")
                 .iter()
                 .chain(registration.kept.values())
-                .filter(|webhook| text(webhook, "/name") == name);
+                .filter(|webhook| names.iter().any(|name| name == text(webhook, "/name")));
             let rules = own.flat_map(|webhook| items(webhook, "/rules"));
             resources.extend(rules.map(|rule| {
                 (
                     text(rule, "/apiGroups/0").to_owned(),
-                    text(rule, "/resources/0").to_owned(),
+                    text(rule, "/resources/0").split('/').take(1).collect(),
                 )
             }));
         }

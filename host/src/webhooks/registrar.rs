@@ -162,6 +162,7 @@ impl Registrar {
                 .await;
             pass.failures.extend(synced.err());
         }
+        pass.note_overdue(&self.registration.borrow(), self.clock.now());
         pass
     }
 
@@ -252,7 +253,7 @@ impl Registrar {
         pass.observe(hook, current);
         // The writer may have loaded the module, or seen a denial.
         if exists && !is_writer {
-            pass.kept.retain(|route, _| route.hook != hook);
+            pass.kept.retain(|(route, _), _| route.hook != hook);
         }
         let webhooks = configuration::admission(
             &self.options,

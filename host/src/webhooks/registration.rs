@@ -1,6 +1,7 @@
 //! Writes a webhook configuration, and tracks whose webhooks the cluster has accepted.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use configurator_core::field_manager;
 use configurator_core::time::Timestamp;
@@ -8,7 +9,7 @@ use kube::ResourceExt as _;
 use kube::api::{Api, DynamicObject, ObjectMeta, Patch, PatchParams, PostParams};
 use serde_json::{Value, json};
 
-use super::configuration::webhook_name;
+use super::configuration::{scale_webhook_name, webhook_name};
 use super::handlers::Hook;
 use super::registry::Entries;
 use super::route::Route;
@@ -18,8 +19,11 @@ use crate::resource;
 /// The annotation without which AKS adds selectors to each webhook, which the hosts would remove again.
 const AKS_OPT_OUT: &str = "admissions.enforcer/disabled";
 
-/// The admission webhooks of the Configurators without a loaded module, as the host found them.
-pub(super) type Kept = BTreeMap<Route, Value>;
+/// The time that the writing replica gets to register a webhook.
+const PENDING_TIMEOUT: Duration = Duration::from_secs(50);
+
+/// The admission webhooks of the Configurators without a loaded module, as the host found them, by route and name.
+pub(super) type Kept = BTreeMap<(Route, String), Value>;
 
 /// The outcome of one pass of the registrar.
 #[derive(Default, PartialEq, Eq)]
@@ -28,6 +32,7 @@ pub(crate) struct Registration {
     generations: BTreeMap<String, Option<i64>>,
     /// The names of the webhooks that are not written yet.
     pub(super) pending: BTreeSet<String>,
+    pending_since: BTreeMap<String, Timestamp>,
     /// The errors of single webhooks, by name.
     pub(super) refused: BTreeMap<String, String>,
     /// The errors that affect all webhooks.
@@ -47,7 +52,7 @@ pub(crate) struct Registration {
 impl Registration {
     pub(super) fn new(entries: &Entries, last: &Self) -> Self {
         let mut kept = last.kept.clone();
-        kept.retain(|route, _| {
+        kept.retain(|(route, _), _| {
             entries.get(&route.key).is_some_and(|entry| {
                 entry.handlers.is_none()
                     && entry.has(route.hook)
@@ -73,7 +78,7 @@ impl Registration {
         &self,
         declared: &resource::Configurator,
     ) -> [(&'static str, Option<&String>); 2] {
-        let refused = self.refused.get(&webhook_name(&declared.key()));
+        let refused = names(declared).find_map(|name| self.refused.get(&name));
         [
             ("CertificateInvalid", self.invalid_certificate.as_ref()),
             ("RegistrationFailed", refused.or(self.failures.first())),
@@ -87,7 +92,7 @@ impl Registration {
     ) -> Option<(&'static str, String)> {
         let generation = self.generations.get(&declared.uid().unwrap_or_default());
         let is_pending = generation != Some(&declared.metadata.generation)
-            || self.pending.contains(&webhook_name(&declared.key()));
+            || names(declared).any(|name| self.pending.contains(&name));
         self.problems(declared)
             .into_iter()
             .find_map(|(reason, error)| Some((reason, error?.clone())))
@@ -161,12 +166,31 @@ impl Registration {
         let current = by_name(items(&configuration.data, "/webhooks"));
         for (name, webhook) in by_name(wanted) {
             let is_same = |other: &Value| {
-                ["clientConfig", "rules", "failurePolicy"]
-                    .into_iter()
-                    .all(|field| other.get(field) == webhook.get(field))
+                [
+                    "clientConfig",
+                    "rules",
+                    "failurePolicy",
+                    "matchConditions",
+                    "reinvocationPolicy",
+                ]
+                .into_iter()
+                .all(|field| other.get(field) == webhook.get(field))
             };
             if !current.get(&name).is_some_and(is_same) {
                 self.pending.insert(name);
+            }
+        }
+    }
+
+    /// Reports the webhooks that stay pending. If an earlier release writes the configuration, it omits fields without knowing.
+    pub(super) fn note_overdue(&mut self, last: &Self, now: Timestamp) {
+        for name in &self.pending {
+            let since = last.pending_since.get(name).copied().unwrap_or(now);
+            self.pending_since.insert(name.clone(), since);
+            if now.since(since) >= PENDING_TIMEOUT {
+                self.refused.entry(name.clone()).or_insert_with(|| {
+                    format!("the host that writes the configuration has not registered the webhook {name} as declared, so writes may pass unchecked; upgrade all hosts, and check that each has loaded the Configurator")
+                });
             }
         }
     }
@@ -194,7 +218,7 @@ impl Registration {
             match replace(api, configuration, webhooks, dry_run).await {
                 Err(error) if is_refusal(&error) => {
                     let message = format!(
-                        "the cluster refuses the webhook {name}; check spec.watch: {}",
+                        "the cluster refuses the webhook {name}; check spec.watch and matchConditions: {}",
                         objects::describe_error(&error)
                     );
                     self.refused.insert(name, message);
@@ -204,6 +228,11 @@ impl Registration {
         }
         Ok(())
     }
+}
+
+fn names(declared: &resource::Configurator) -> impl Iterator<Item = String> {
+    let key = declared.key();
+    [webhook_name(&key), scale_webhook_name(&key)].into_iter()
 }
 
 /// Returns whether the content of a configuration may have caused an error. An object that is too large for etcd causes a 500.
@@ -272,5 +301,32 @@ pub(super) fn descriptive_metadata(configuration: &DynamicObject) -> ObjectMeta 
         labels,
         annotations,
         ..ObjectMeta::default()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_webhook_that_the_writer_keeps_registering_without_its_conditions_is_an_error() {
+        let wanted = [json!({"name": "a", "matchConditions": [{"name": "b"}]})];
+        let bare = [json!({"name": "a"})];
+        let mut last = Registration::default();
+        for (seconds, written, errors) in [
+            (0, &bare, 0),
+            (30, &bare, 0),
+            (60, &bare, 1),
+            (61, &wanted, 0),
+            (62, &bare, 0),
+        ] {
+            let configuration =
+                serde_json::from_value(json!({"metadata": {}, "webhooks": written})).unwrap();
+            let mut pass = Registration::default();
+            pass.compare(&configuration, &wanted);
+            pass.note_overdue(&last, Timestamp::from_millis(seconds * 1000));
+            assert_eq!(pass.errors().count(), errors, "at {seconds}");
+            last = pass;
+        }
     }
 }

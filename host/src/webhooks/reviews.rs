@@ -8,9 +8,12 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
-use super::handlers::{AdmissionRequest, Hook, REVIEW_BYTES, Verdict, WebhookHandlers};
+use super::handlers::{AdmissionRequest, Hook, REVIEW_BYTES, WebhookHandlers};
+use super::scale;
+use super::verdict::{Denial, Verdict};
 use crate::call_mode::CallMode;
 use crate::metrics::ReviewTimer;
+use crate::objects::text;
 
 /// A failed review. The API server applies the failure policy, and shows the text.
 pub(super) type Failure = (StatusCode, String);
@@ -48,15 +51,17 @@ pub(super) async fn admit(
 ) -> Result<String, Failure> {
     let request: AdmissionRequest = parse(body)?;
     let verdict = match handlers {
-        Some(handlers) => handlers
-            .admit(&CallMode::Parallel, hook, &request)
-            .await
-            .map_err(internal)?,
+        Some(handlers) => verdict(handlers, hook, &request, body).await?,
         None => Verdict::default(),
     };
-    timer.finish(verdict.denied.is_none());
-    let mut response = match (verdict.denied, verdict.object.zip(request.object)) {
-        (Some(message), _) => {
+    timer.finish(verdict.is_allowed());
+    let denial =
+        handlers.and_then(|handlers| verdict.denial(&handlers.configurator.watch, &request.name));
+    let mut response = match (denial, verdict.object.zip(request.object)) {
+        (Some(Denial { message, details }), _) if details.is_some() => {
+            json!({"allowed": false, "status": {"code": 422, "reason": "Invalid", "message": message, "details": details}})
+        }
+        (Some(Denial { message, .. }), _) => {
             json!({"allowed": false, "status": {"code": 403, "reason": "Forbidden", "message": message}})
         }
         (None, Some((changed, original))) => {
@@ -73,6 +78,32 @@ pub(super) async fn admit(
     Ok(format!(
         r#"{{"apiVersion":"admission.k8s.io/v1","kind":"AdmissionReview","response":{response}}}"#
     ))
+}
+
+async fn verdict(
+    handlers: &WebhookHandlers,
+    hook: Hook,
+    request: &AdmissionRequest,
+    body: &[u8],
+) -> Result<Verdict, Failure> {
+    if request.sub_resource == "scale" {
+        return Box::pin(scale::admit(handlers, hook, request, parse(body)?))
+            .await
+            .map_err(internal);
+    }
+    // Any client can choose a field manager, so the user must match too.
+    if request.is_status_of(&handlers.configurator.key)
+        && let Some(user) = &request.user_info
+    {
+        let own = Box::pin(handlers.look_up(hook, handlers.reads.username())).await;
+        if own.map_err(internal)? == text(&user.to_value(), "/username") {
+            return Ok(Verdict::default());
+        }
+    }
+    handlers
+        .admit(&CallMode::Parallel, hook, request)
+        .await
+        .map_err(internal)
 }
 
 /// Responds to a ConversionReview, with one call for each object.

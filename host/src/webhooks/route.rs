@@ -9,6 +9,9 @@ use configurator_core::request::ObjectRef;
 use super::handlers::Hook;
 use crate::resource;
 
+/// The end of the path for `scale`. An earlier release does not know this path, so it never gives a Scale to a handler.
+pub(super) const SCALE_SUFFIX: &str = "/scale";
+
 /// One webhook of one Configurator.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Route {
@@ -27,6 +30,7 @@ impl Route {
     }
 
     pub(super) fn parse(path: &str) -> Option<Self> {
+        let path = path.strip_suffix(SCALE_SUFFIX).unwrap_or(path);
         let (hook, rest) = path.strip_prefix('/')?.split_once('/')?;
         let (key, uid) = rest.rsplit_once('/')?;
         let (namespace, name) = key.split_once('/').unwrap_or(("", key));

@@ -14,6 +14,7 @@ use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
 use super::WorkerReport;
+use crate::cache::ReadCache;
 use crate::mailbox::Mailbox;
 use crate::rollout::Rollout;
 use crate::tasks::liveness::unbounded;
@@ -94,6 +95,7 @@ pub struct WorkerHandle {
     pub configurator: Arc<Configurator>,
     /// The watched kind.
     pub resource: ApiResource,
+    pub(crate) cache: ReadCache,
     /// The worker's latest report.
     pub report: watch::Receiver<WorkerReport>,
     pub(super) stop: CancellationToken,

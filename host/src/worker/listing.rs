@@ -148,6 +148,9 @@ impl Listing {
 impl Worker {
     /// Lists the objects again and restarts their watches.
     pub(super) fn list(&mut self) {
+        if !self.parts.configurator.has_runs() {
+            return;
+        }
         let namespaces = self.watched_namespaces(self.parts.is_namespaced);
         self.listing.reset(namespaces);
         // Read the ledger before the first run needs it, so that the host records nothing twice.

@@ -108,7 +108,8 @@ impl Worker {
 
     pub(super) fn report(&mut self) {
         // A host without shards is idle, because other hosts handle all objects.
-        let is_idle = self.parts.claim.is_some() && self.held_shards.is_empty();
+        let is_idle = self.parts.claim.is_some() && self.held_shards.is_empty()
+            || !self.parts.configurator.has_runs();
         let mut counts = self.queue.counts();
         let held = self.held().count();
         counts.objects += held;

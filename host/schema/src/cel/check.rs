@@ -10,6 +10,7 @@ use crate::schema::{Kind, Node};
 
 /// The maximum nesting depth of an expression. Evaluation is recursive, so the check rejects deeper expressions.
 const DEPTH_MAX: usize = 120;
+const RESTRICTED_DEPTH_MAX: usize = 24;
 
 /// The functions that rules may call, in addition to the operators.
 const FUNCTIONS: &[&str] = &[
@@ -123,17 +124,23 @@ pub(super) fn check(program: &Program, node: &Node, root: bool) -> Result<(), St
     let mut check = Check {
         root: root.then_some(std::ptr::from_ref(node)),
         scopes: Vec::new(),
+        is_restricted: false,
     };
     check.scopes.push(("self", Some(node)));
     check.scopes.push(("oldSelf", Some(node)));
     check.visit(program.expression(), 0).map(drop)
 }
 
-/// Checks the names in an expression over one variable of unknown type.
-pub(super) fn check_with_variable(program: &Program, variable: &str) -> Result<(), String> {
+/// Checks the names in an expression over variables of unknown types.
+pub(super) fn check_with_variables(
+    program: &Program,
+    variables: &[&str],
+    is_restricted: bool,
+) -> Result<(), String> {
     let mut check = Check {
         root: None,
-        scopes: vec![(variable, None)],
+        scopes: variables.iter().map(|name| (*name, None)).collect(),
+        is_restricted,
     };
     check.visit(program.expression(), 0).map(drop)
 }
@@ -157,17 +164,31 @@ struct Check<'a> {
     root: Option<*const Node>,
     /// The variables in scope, innermost last, each with its schema if known.
     scopes: Vec<(&'a str, Option<&'a Node>)>,
+    /// True to refuse what can make an API server slow. Each map literal can double the size of the types that it checks.
+    is_restricted: bool,
 }
 
 impl<'a> Check<'a> {
     /// Checks an expression, and returns the schema of its result if known.
     fn visit(&mut self, expr: &'a IdedExpr, depth: usize) -> Result<Option<&'a Node>, String> {
-        if depth > DEPTH_MAX {
-            return Err(format!(
-                "the expression nests deeper than {DEPTH_MAX} levels"
-            ));
+        let limit = if self.is_restricted {
+            RESTRICTED_DEPTH_MAX
+        } else {
+            DEPTH_MAX
+        };
+        if depth > limit {
+            return Err(format!("the expression nests deeper than {limit} levels"));
         }
         match &expr.expr {
+            Expr::Map(map) if self.is_restricted && !map.entries.is_empty() => {
+                Err("it builds a map, which only a ClusterConfigurator may do".to_owned())
+            }
+            Expr::Comprehension(inner)
+                if self.is_restricted
+                    && self.scopes.iter().any(|(name, _)| *name == inner.accu_var) =>
+            {
+                Err("it nests loops, which only a ClusterConfigurator may do".to_owned())
+            }
             Expr::Unspecified | Expr::Literal(_) => Ok(None),
             Expr::Ident(name) => self.variable(name),
             Expr::Select(select) => match self.visit(&select.operand, depth + 1)? {

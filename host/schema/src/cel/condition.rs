@@ -1,6 +1,6 @@
 //! A condition over an object of any shape.
 
-use cel::{Context, Value as CelValue};
+use cel::{Context, Program, Value as CelValue};
 use serde_json::Value;
 
 use super::{Budget, MeteredProgram, RULE_LENGTH_MAX, check, environment, meter, value};
@@ -45,6 +45,15 @@ impl Condition {
     /// # Errors
     /// Fails if the expression is invalid, uses a variable other than `object`, is longer than 4096 bytes, or is nested too deeply.
     pub fn compile(source: &str) -> Result<Self, ConditionError> {
+        Self::checked(source, |program| {
+            check::check_with_variables(program, &[OBJECT], false)
+        })
+    }
+
+    pub(super) fn checked(
+        source: &str,
+        check: impl FnOnce(&Program) -> Result<(), String>,
+    ) -> Result<Self, ConditionError> {
         if source.len() > RULE_LENGTH_MAX {
             let message = format!("it is longer than {RULE_LENGTH_MAX} bytes");
             return Err(ConditionError::Compile(message));
@@ -52,7 +61,7 @@ impl Condition {
         let program = environment()
             .compile(source)
             .map_err(|error| ConditionError::Compile(error.to_string()))?;
-        check::check_with_variable(&program, OBJECT).map_err(ConditionError::Compile)?;
+        check(&program).map_err(ConditionError::Compile)?;
         Ok(Self {
             program: MeteredProgram::new(&program),
         })
@@ -63,13 +72,23 @@ impl Condition {
     /// # Errors
     /// Fails if evaluation fails, does not return a bool, or exceeds its budget.
     pub fn evaluate(&self, object: &Value) -> Result<bool, ConditionError> {
-        let object = value::convert(any_node(), object, false);
-        let budget = meter::size_of(&object)
+        self.evaluate_with([(OBJECT, object)])
+    }
+
+    pub(super) fn evaluate_with<'a>(
+        &self,
+        variables: impl IntoIterator<Item = (&'a str, &'a Value)>,
+    ) -> Result<bool, ConditionError> {
+        let (mut context, mut size) = (Context::with_env(environment()), 0);
+        for (name, value) in variables {
+            let value = value::convert(any_node(), value, false);
+            size += meter::size_of(&value);
+            context.add_variable_from_value(name, value);
+        }
+        let budget = size
             .saturating_mul(BUDGET_PER_BYTE)
             .saturating_add(BASE_BUDGET)
             .min(MAX_BUDGET);
-        let mut context = Context::with_env(environment());
-        context.add_variable_from_value(OBJECT, object);
         let result = self.program.execute(&context, &mut Budget(budget));
         match result.map_err(|_| ConditionError::TooCostly)? {
             Ok(CelValue::Bool(result)) => Ok(result),

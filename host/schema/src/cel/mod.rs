@@ -18,11 +18,14 @@ mod check;
 mod condition;
 mod formats;
 mod library;
+mod match_condition;
 mod meter;
 mod program;
 mod value;
 
 pub use self::condition::{Condition, ConditionError};
+#[doc(hidden)]
+pub use self::match_condition::MatchCondition;
 pub(crate) use self::meter::Budget;
 use self::{meter::BudgetExceeded, program::MeteredProgram};
 

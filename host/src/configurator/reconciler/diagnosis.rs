@@ -1,6 +1,7 @@
 //! Gathers the facts that only the status needs. None of them decides what runs.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
@@ -18,7 +19,10 @@ use crate::permissions::WatchedResource;
 use crate::resource::Configurator;
 use crate::tasks::in_background;
 use crate::tenancy::permissions::{PermissionVerdict, review_refused};
-use crate::webhooks::Webhooks;
+use crate::webhooks::{Webhooks, scale};
+
+/// The interval at which the host checks whether a kind has gained or lost the subresource `scale`.
+const SCALE_INTERVAL: Duration = Duration::from_mins(5);
 
 pub(super) struct Diagnosis {
     key_risk: watch::Receiver<Option<(&'static str, String)>>,
@@ -30,6 +34,9 @@ pub(super) struct Diagnosis {
     /// Follows the source of the running generation while the host refuses a newer one. It ends when `source_error` changes.
     probe: Option<BoxFuture<'static, Option<String>>>,
     source_error: Option<String>,
+    /// Follows the watched kind while `scale` could bypass the validator. It ends when `is_scalable` changes.
+    scale_probe: Option<BoxFuture<'static, bool>>,
+    is_scalable: bool,
 }
 
 /// The generation that the host loaded last.
@@ -52,7 +59,33 @@ impl Diagnosis {
             verdict: None,
             probe: None,
             source_error: None,
+            scale_probe: None,
+            is_scalable: false,
         }
+    }
+
+    /// Returns the warning that `scale` bypasses the validator, and keeps it up to date.
+    fn follow_scale(&mut self, host: &Arc<HostContext>) -> Option<&'static str> {
+        let spec = &self.running.as_ref()?.resource.spec;
+        let warning = spec.webhooks.as_ref()?.scale_warning()?;
+        let (host, kind, known) = (
+            host.clone(),
+            spec.watch.group_version_kind()?,
+            self.is_scalable,
+        );
+        let probing = async move {
+            while scale::is_served(&host.client, &kind.group, &kind.kind)
+                .await
+                .unwrap_or(known)
+                == known
+            {
+                host.clock.sleep(SCALE_INTERVAL).await;
+            }
+            !known
+        };
+        self.scale_probe
+            .get_or_insert_with(|| in_background(probing.boxed()));
+        known.then_some(warning)
     }
 
     /// Waits until a fact changes.
@@ -62,6 +95,7 @@ impl Diagnosis {
             Ok(()) = self.key_risk.changed() => {}
             verdict = take_output(&mut self.review) => self.verdict = verdict,
             error = take_output(&mut self.probe) => self.source_error = error,
+            is_scalable = take_output(&mut self.scale_probe) => self.is_scalable = is_scalable,
         }
     }
 }
@@ -87,6 +121,7 @@ impl Reconciler {
                     .clone()
                     .filter(|_| loaded.fallback_reason.is_none()),
             }),
+            is_scalable: self.inputs.diagnosis.is_scalable,
             ..Diagnosis::new(&self.host)
         };
         self.find_overrides(&loaded.configurator);
@@ -135,6 +170,7 @@ impl Reconciler {
             .as_ref()
             .or(self.permissions.verdict())
             .cloned();
+        let bypass = diagnosis.follow_scale(&self.host);
         let previous = diagnosis.running.as_ref().filter(|running| {
             self.worker.is_some()
                 && observed.refusal.is_some()
@@ -143,6 +179,7 @@ impl Reconciler {
         let overrides = diagnosis
             .overrides
             .clone()
+            .with_bypass(bypass)
             .with_commands(newest, previous.map(|_| observed.is_suspended));
         observed.overridden = overrides.condition();
         observed

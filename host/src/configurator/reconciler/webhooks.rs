@@ -1,28 +1,32 @@
 //! Checks the webhooks of a Configurator, and keeps its entry in the host's registry up to date.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use configurator_core::capability::{Capabilities, KubernetesRule};
 use configurator_core::configurator::Configurator;
 use configurator_core::handler::Accepts;
 use configurator_core::request::KubernetesVerb;
 use configurator_guest::module::Module;
-use tokio::sync::{Semaphore, watch};
+use tokio::sync::{OnceCell, Semaphore, watch};
 
 use super::Reconciler;
 use super::account::check_permissions;
 use super::check::check;
 use super::load::{LoadedConfigurator, load};
+use crate::cluster::impersonation::acting_as;
 use crate::configurator::status::{Refusal, WEBHOOK_FAILING};
 use crate::host_context::HostContext;
 use crate::permissions::{Permissions, WatchedResource};
 use crate::redaction::Redactor;
 use crate::resource;
+use crate::resource::webhooks::WebhooksSpec;
+use crate::tenancy::permissions::is_allowed;
 use crate::tenancy::policies::NamespacePolicy;
 use crate::webhooks::handlers::{Hook, REVIEW_BYTES, WebhookHandlers};
+use crate::webhooks::reads::Reads;
 use crate::webhooks::registration::Registration;
 use crate::webhooks::registry::Entry;
-use crate::webhooks::{Webhooks, failures};
+use crate::webhooks::{Webhooks, failures, scale};
 
 /// Checks that the host may serve the webhooks, and registers a conversion.
 pub(super) async fn prepare(
@@ -42,6 +46,11 @@ pub(super) async fn prepare(
     };
     check_patching(host, policy, declared, configurator, watched).await?;
     check_webhook_handlers(declared, module)?;
+    check_subresources(host, spec, configurator, watched)
+        .await
+        .map_err(|reason| {
+            Refusal::temporary("SubresourceUnavailable", format!("spec.webhooks: {reason}"))
+        })?;
     if spec.convert.is_none() {
         return Ok(());
     }
@@ -65,6 +74,35 @@ pub(super) async fn prepare(
             .await
             .map_err(refusal),
     }
+}
+
+/// Checks that the kind has the declared subresources, and that the host can review `scale`.
+async fn check_subresources(
+    host: &HostContext,
+    spec: &WebhooksSpec,
+    configurator: &Configurator,
+    watched: &WatchedResource,
+) -> Result<(), String> {
+    if spec.covers("status") && !watched.has_status {
+        return Err(
+            "the watched kind has no subresource status; remove it from subresources".to_owned(),
+        );
+    }
+    if !spec.covers("scale") {
+        return Ok(());
+    }
+    scale::replicas_path(&host.client, &configurator.watch, &watched.plural).await?;
+    let client = acting_as(&host.client, configurator.service_account.as_ref());
+    let mut permissions = Permissions::default();
+    permissions.grant_scaled_objects(configurator, watched);
+    for permission in permissions.to_list() {
+        if let Ok(false) = is_allowed(&client, &permission).await {
+            return Err(format!(
+                "scale needs the permission to {permission}; apply the output of `configurator rbac --separate -f FILE`"
+            ));
+        }
+    }
+    Ok(())
 }
 
 /// Checks that a tenant with a defaulting webhook could also patch the objects. Returns the rule that it needs for that.
@@ -155,6 +193,19 @@ pub fn check_webhook_handlers(
     Ok(())
 }
 
+fn reads_of(host: &HostContext, configurator: &Configurator) -> Reads {
+    Reads {
+        sinks: host.requests.executor.sinks().clone(),
+        policies: host.tenancy.policies.clone(),
+        responses: host.requests.response_budget.clone(),
+        cache: OnceLock::new(),
+        slots: Semaphore::new(configurator.concurrency),
+        host_client: host.client.clone(),
+        client: acting_as(&host.client, configurator.service_account.as_ref()),
+        username: OnceCell::new(),
+    }
+}
+
 impl Reconciler {
     /// Serves the webhooks of a loaded generation. Call this before its worker starts, because a watch may need the conversion.
     pub(super) fn serve_webhooks(
@@ -187,6 +238,7 @@ impl Reconciler {
                 redactor: Arc::new(redactor),
                 background: self.host.handlers.background.clone(),
                 review_bytes: Arc::new(Semaphore::new(REVIEW_BYTES)),
+                reads: Arc::new(reads_of(&self.host, &loaded.configurator)),
                 failures: unchanged
                     .map(|earlier| earlier.failures.clone())
                     .unwrap_or_default(),
@@ -204,6 +256,13 @@ impl Reconciler {
             .filter(|_| self.webhooks.is_some());
         self.inputs.registration = serving.and_then(Webhooks::registration);
         self.publish_webhooks(false);
+    }
+
+    /// Lets the handlers read from the worker's cache. Call this once both belong to one generation, and so to one account.
+    pub(super) fn share_cache_with_webhooks(&self) {
+        if let (Some(handlers), Some(worker)) = (&self.webhooks, &self.worker) {
+            handlers.reads.cache.get_or_init(|| worker.cache.clone());
+        }
     }
 
     /// Copies the state of the webhooks into the status and the metrics.

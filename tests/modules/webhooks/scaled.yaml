@@ -1,0 +1,11 @@
+apiVersion: configurator.dev/v1alpha1
+kind: ClusterConfigurator
+metadata: {name: scaled}
+spec:
+  watch: {apiVersion: apps/v1, kind: Deployment, labelSelector: {matchLabels: {checked: "true"}}}
+  module: {file: webhooks.wasm}
+  webhooks:
+    validate:
+      handler: validate
+      subresources: [scale]
+      matchConditions: [{name: not-paused, expression: "!has(object.spec.paused)"}]
