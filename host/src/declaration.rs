@@ -6,15 +6,17 @@ mod capabilities;
 mod chain;
 mod endpoints;
 mod flows;
+mod from_object;
 mod handler;
 mod machine;
 mod modules;
 mod namespace;
 pub mod policy;
+mod rate_limit;
 pub(crate) mod schedule;
 mod size;
 mod watch;
-mod webhooks;
+pub(crate) mod webhooks;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -133,10 +135,14 @@ pub fn check(
             None,
             Some(machine::check(machine, &flows.shared_with(&key.namespace))?),
         ),
+        (None, None) if spec.has_only_webhooks() => {
+            webhooks::check_without_runs(spec)?;
+            (Vec::new(), None, None)
+        }
         (None, None) | (Some(_), Some(_)) => {
             return Err(invalid_field(
                 "spec",
-                "must have either a chain or a machine",
+                "must have either a chain or a machine, or only webhooks",
             ));
         }
     };
@@ -171,6 +177,7 @@ pub fn check(
     };
     let mut rules = capabilities(&spec.capabilities)?;
     rules.endpoints = endpoints::check(&spec.endpoints, &key)?;
+    rules.keep_endpoint_fields(&mut watch.fields);
     let mut partition = Partition::default();
     if key.namespace.is_empty() {
         namespace::check_partitions(&mut rules)?;

@@ -21,6 +21,7 @@ use parking_lot::{Mutex, MutexGuard};
 
 use self::targets::{Target, Targets};
 use crate::clock::SharedClock;
+use crate::endpoints::pacing::{Admission, Pacer, Sender};
 use crate::events::{HostEvent, Publisher, RunPublisher, Subject};
 use crate::metrics::Metrics;
 use crate::redaction::Redactor;
@@ -74,6 +75,7 @@ struct Inner {
     publisher: RunPublisher,
     metrics: Arc<Metrics>,
     targets: Mutex<Targets>,
+    pacer: Pacer,
 }
 
 impl DeclarativeRequests {
@@ -97,6 +99,7 @@ impl DeclarativeRequests {
                 publisher: publisher.for_runs().clone(),
                 metrics,
                 targets,
+                pacer: Pacer::default(),
             }),
         }
     }
@@ -144,6 +147,11 @@ impl DeclarativeRequests {
         self.targets().len()
     }
 
+    /// Returns the pacer, which the requests of runs share with declarative ones.
+    pub(crate) fn pacer(&self) -> &Pacer {
+        &self.inner.pacer
+    }
+
     fn targets(&self) -> MutexGuard<'_, Targets> {
         self.inner.targets.lock()
     }
@@ -160,8 +168,8 @@ impl DeclarativeRequests {
         loop {
             let sink = job.operation.sink();
             let started_at = self.inner.clock.now();
-            let Some(response) = self.send(&job).await else {
-                // Another host now handles the object, and the handler will issue the same request there.
+            let Some(response) = self.send_in_turn(&name, &job).await else {
+                // The object is gone, or another host now handles it, and the handler will issue the same request there.
                 let mut targets = self.targets();
                 let Some(next) = targets.get_mut(&name).and_then(Target::take_next) else {
                     targets.remove(&name);
@@ -228,6 +236,37 @@ impl DeclarativeRequests {
                 None => {}
             }
         }
+    }
+
+    /// Makes one attempt when the endpoint, if any, admits it. Returns `None` also if the request is canceled meanwhile.
+    async fn send_in_turn(
+        &self,
+        name: &str,
+        job: &DeclarativeJob,
+    ) -> Option<Result<SinkResponse, Fault>> {
+        let is_canceled = || {
+            self.targets()
+                .get_mut(name)
+                .is_none_or(|target| target.is_canceled)
+        };
+        let was_canceled = is_canceled();
+        let admission = Admission::default();
+        if let Err(fault) = self
+            .pacer()
+            .admit(&job.operation, Sender::Repeating(&admission))
+            .await
+        {
+            return Some(Err(fault));
+        }
+        if !was_canceled && is_canceled() {
+            return None;
+        }
+        let result = self.send(job).await?;
+        if let Ok(response) = &result {
+            self.pacer()
+                .record(&job.operation, response, &*self.inner.clock, &job.retry);
+        }
+        Some(result)
     }
 
     /// Makes one attempt. Returns `None` if this host no longer handles the object.
@@ -319,6 +358,8 @@ fn target_of(job: &DeclarativeJob) -> String {
                 job.scope.configurator, request.method, request.url, job.request_name
             )
         }
+        // The core refuses a declarative exec.
+        Operation::Exec(request) => format!("{} {request}", job.scope.configurator),
         Operation::Extension(request) => format!(
             "extension {} {} {}",
             job.scope.configurator, request.extension, request.target

@@ -20,6 +20,7 @@ pub(crate) use self::graph::{GraphPlan, ReadyConditions};
 use crate::cache::ReadCache;
 use crate::clock::SharedClock;
 use crate::declarative::{DeclarativeJob, DeclarativeRequests};
+use crate::endpoints::pacing::Admission;
 use crate::events::Subject;
 use crate::metrics::Metrics;
 use crate::open_call::OpenCall;
@@ -30,6 +31,8 @@ use crate::sinks::response_budget::{ResponseReservation, RunResponses};
 use crate::sinks::{Scope, Sinks};
 use crate::suspect_requests::{self, SuspectRequests};
 
+mod endpoints;
+mod exec;
 mod graph;
 mod preview;
 mod warnings;
@@ -58,6 +61,8 @@ pub(crate) struct SendContext<'a> {
     pub(crate) yields: bool,
     /// The call that may wait for the results. Yielding would end it.
     pub(crate) open_call: Option<&'a OpenCall>,
+    /// Whether this attempt has passed the rate limit of an endpoint. `None` for a preview, which sends nothing to endpoints.
+    pub(crate) admission: Option<&'a Admission>,
 }
 
 impl SendContext<'_> {
@@ -79,6 +84,7 @@ pub struct Executor {
     /// Publishes the warnings of servers.
     publisher: Option<crate::events::RunPublisher>,
     cache: ReadCache,
+    exec_slots: exec::ExecSlots,
 }
 
 /// The outcome of executing a plan.
@@ -129,6 +135,7 @@ impl Executor {
             metrics,
             publisher: None,
             cache: ReadCache::default(),
+            exec_slots: exec::ExecSlots::default(),
         }
     }
 
@@ -216,6 +223,7 @@ impl Executor {
             suspects,
             yields,
             open_call,
+            admission: _,
         } = sending;
         let request = &step.request;
         let created = self.clock.now();
@@ -290,6 +298,12 @@ impl Executor {
                     operation = %redactor.display(&request.operation),
                     fault = tracing::field::Empty,
                 );
+                if operation.endpoint().is_some()
+                    && let Err(fault) = Box::pin(self.admit(operation, sending)).await
+                {
+                    self.metrics.request(sink, Some(fault.kind));
+                    return settled(Err(fault));
+                }
                 let mut scope = scope();
                 let suspect_permit = match suspects {
                     Some(suspects) => suspects.acquire(index, sink, responses).await,
@@ -302,14 +316,32 @@ impl Executor {
                         && request.operation.is_mutating()
                     {
                         permit.admit(&mut scope).await;
+                        if let Operation::Exec(_) = request.operation {
+                            // A timeout does not stop a command, so a shorter one would not protect the shard's next holder.
+                            scope.timeout = request.timeout;
+                        }
                     }
                     let response = self.sinks.get(sink).execute(operation, &scope).await?;
+                    self.declarative.pacer().record(
+                        operation,
+                        &response,
+                        &*self.clock,
+                        &run.configurator().retry,
+                    );
                     let response = operation.redact(response);
                     scope.reservation.keep(&response).await?;
                     Ok::<SinkResponse, Fault>(response)
                 };
-                let (response, has_waited) =
-                    noting_waits(pin!(request_future.instrument(span.clone()))).await;
+                let (response, has_waited) = {
+                    let future = pin!(request_future.instrument(span.clone()));
+                    match &request.operation {
+                        Operation::Exec(exec) => {
+                            let mut command = Box::pin(self.exec_slots.run(exec, sending, future));
+                            noting_waits(command.as_mut()).await
+                        }
+                        _ => noting_waits(future).await,
+                    }
+                };
                 if let Err(fault) = &response {
                     span.record("fault", fault.kind.name());
                 }

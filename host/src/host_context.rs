@@ -38,6 +38,8 @@ pub(crate) struct HostContext {
     pub(crate) client: Client,
     pub(crate) arrivals: Arc<crate::identity::Arrivals>,
     pub(crate) cache_budgets: Arc<crate::cache::CacheBudgets>,
+    /// The sink without its guards, from which caches poll discovery.
+    pub(crate) kubernetes: Arc<crate::sinks::kubernetes::KubernetesSink>,
     pub(crate) clock: SharedClock,
     pub(crate) stores: HostStores,
     pub(crate) handlers: Handlers,

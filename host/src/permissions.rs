@@ -6,6 +6,7 @@
 //! against the cluster.
 
 pub(crate) mod cache;
+mod exec;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -162,6 +163,10 @@ impl Permissions {
         names: &[&str],
         verbs: &[&'static str],
     ) {
+        // Kubernetes lets every account use discovery.
+        if group == configurator_core::request::Inquiry::DISCOVERY_GROUP {
+            return;
+        }
         let target = RuleTarget {
             group: group.to_owned(),
             resource: resource.to_owned(),
@@ -269,6 +274,28 @@ impl Permissions {
         );
     }
 
+    /// Grants the host the permission to find the replicas of a custom kind, for a webhook that covers `scale`.
+    pub fn grant_scale_path(&mut self, configurator: &Configurator, watched: &WatchedResource) {
+        let group = &configurator.watch.group;
+        if group.contains('.') {
+            self.grant(
+                &Scope::Everywhere,
+                "apiextensions.k8s.io",
+                "customresourcedefinitions",
+                &[&format!("{}.{group}", watched.plural)],
+                &["get"],
+            );
+        }
+    }
+
+    /// Grants the permission to read the object behind a Scale, for a webhook that covers `scale`.
+    pub fn grant_scaled_objects(&mut self, configurator: &Configurator, watched: &WatchedResource) {
+        let group = &configurator.watch.group;
+        for scope in watched_scopes(configurator, watched) {
+            self.grant(&scope, group, &watched.plural, &[], &["list"]);
+        }
+    }
+
     fn grant_events(&mut self, scope: &Scope) {
         self.grant(scope, "events.k8s.io", "events", &[], &["create", "patch"]);
     }
@@ -310,6 +337,9 @@ impl Permissions {
                 &[&account.name],
                 &["impersonate"],
             );
+        }
+        if !configurator.has_runs() && namespace.is_empty() {
+            return;
         }
         for scope in watched_scopes(configurator, watched) {
             if configurator.machine.is_some() {
@@ -448,8 +478,14 @@ impl Permissions {
         }
     }
 
-    /// Grants read access to the Secrets of a Configurator's endpoints.
+    /// Grants read access to the Secrets of a Configurator's endpoints, and the tokens of their ServiceAccounts.
     pub fn grant_endpoints(&mut self, configurator: &Configurator) {
+        let endpoints = configurator.capabilities.endpoints.iter();
+        for account in endpoints.filter_map(|endpoint| endpoint.token_account()) {
+            let scope = Scope::Namespace(account.namespace.clone());
+            let resource = "serviceaccounts/token";
+            self.grant(&scope, "", resource, &[&account.name], &["create"]);
+        }
         for secret in configurator
             .capabilities
             .endpoints
@@ -458,6 +494,21 @@ impl Permissions {
         {
             let scope = Scope::Namespace(secret.namespace.clone());
             self.grant(&scope, "", "secrets", &[&secret.name], &["get"]);
+        }
+    }
+
+    /// Grants read access to the Secrets that watched objects may name for endpoints.
+    pub fn grant_object_secrets(&mut self, configurator: &Configurator, watched: &WatchedResource) {
+        if watched.is_namespaced
+            && configurator
+                .capabilities
+                .endpoints
+                .iter()
+                .any(|endpoint| endpoint.has_object_secrets())
+        {
+            for scope in watched_scopes(configurator, watched) {
+                self.grant(&scope, "", "secrets", &[], &["get"]);
+            }
         }
     }
 
@@ -480,6 +531,10 @@ impl Permissions {
 
     /// Grants the permissions for a Configurator's watch.
     pub fn grant_reads(&mut self, configurator: &Configurator, watched: &WatchedResource) {
+        // Webhooks open no watch. They see as much as one, so a tenant still needs the permission.
+        if !configurator.has_runs() && configurator.key.namespace.is_empty() {
+            return;
+        }
         let group = &configurator.watch.group;
         for scope in watched_scopes(configurator, watched) {
             self.grant(&scope, group, &watched.plural, &[], &["list", "watch"]);
@@ -498,6 +553,9 @@ impl Permissions {
         writes_status: bool,
     ) {
         self.grant_reads(configurator, watched);
+        if !configurator.has_runs() {
+            return;
+        }
         let watch = &configurator.watch;
         let scopes = watched_scopes(configurator, watched);
         let status = format!("{}/status", watched.plural);

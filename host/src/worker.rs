@@ -117,6 +117,7 @@ pub fn start(parts: WorkerParts) -> WorkerHandle {
     let stop = parts.tasks.drain_token().child_token();
     let configurator = parts.configurator.clone();
     let resource = parts.context.resource.clone();
+    let cache = parts.context.cache.clone();
     let tasks = parts.tasks.clone();
     let rate_limiter = NamespaceRateLimiter {
         rates: parts.run_rates.clone(),
@@ -156,6 +157,7 @@ pub fn start(parts: WorkerParts) -> WorkerHandle {
     WorkerHandle {
         configurator,
         resource,
+        cache,
         report,
         stop,
         retry,
@@ -264,6 +266,9 @@ impl Worker {
     }
 
     fn initialize(&mut self) {
+        if !self.parts.configurator.has_runs() {
+            self.on_bootstrapped(0);
+        }
         self.follow_schedule();
         self.on_availability();
         match self.parts.claim.clone() {

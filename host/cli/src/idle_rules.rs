@@ -6,7 +6,7 @@ use configurator_core::capability::{
     Capabilities, KubernetesRule, RESERVED_SECRETS, host_of, protected,
 };
 use configurator_core::glob;
-use configurator_core::request::KubernetesVerb;
+use configurator_core::request::{ExecRequest, KubernetesVerb};
 use configurator_host::declaration;
 use configurator_host::resource::{self, policy::ConfiguratorPolicy};
 use kube::Client;
@@ -25,6 +25,8 @@ const KEY_ROOTS: [&str; 7] = [
     "resources/namespace/",
     "resources/workload/",
 ];
+
+const FOR_EXEC: &str = "for commands in containers: add a rule under `exec`";
 
 /// Prints a warning for each such rule of the Configurators and policies. `client` serves the API's resources.
 pub async fn warn(client: &Client, manifests: &[Manifest]) {
@@ -128,14 +130,55 @@ fn findings(rules: &Capabilities, is_cluster: bool, known: &[Resource]) -> Vec<S
             ("targets", rule.targets.len()),
             ("verbs", rule.verbs.len()),
         ];
-        add("extension", index, &lists, Vec::new());
+        let exec = rule
+            .extensions
+            .iter()
+            .find(|name| *name == ExecRequest::EXTENSION);
+        add(
+            "extension",
+            index,
+            &lists,
+            Vec::from_iter(exec.map(|_| FOR_EXEC.to_owned())),
+        );
+    }
+    for (index, rule) in rules.exec.iter().enumerate() {
+        let lists = [
+            (
+                "namespaces",
+                rule.namespaces.len() + usize::from(!is_cluster),
+            ),
+            ("pods", rule.pods.len()),
+            ("containers", rule.containers.len()),
+            ("programs", rule.programs.len()),
+        ];
+        let pods = rule.pods.iter().filter_map(|pod| {
+            Some(format!(
+                "for the Pod {pod:?}: write {:?}",
+                pod.split_once('/')?.1
+            ))
+        });
+        let programs = rule.programs.iter().filter_map(|program| {
+            Some(format!(
+                "for a program with arguments: write {:?}",
+                program.split_once(' ')?.0
+            ))
+        });
+        add("exec", index, &lists, pods.chain(programs).collect());
     }
     all
 }
 
 fn rule_problems(rule: &KubernetesRule, is_cluster: bool) -> Vec<String> {
     let has_names = !rule.names.iter().all(String::is_empty);
+    let is_for_pods = |subresource: &str| {
+        rule.resources == ["pods"] && rule.subresources.iter().any(|name| name == subresource)
+    };
     let problems = [
+        (is_for_pods("exec"), FOR_EXEC),
+        (
+            is_for_pods("logs"),
+            r#"for the subresource "logs": write "log""#,
+        ),
         (
             is_cluster && rule.namespaces.iter().all(String::is_empty),
             r#"without namespaces: list them, or add `namespaces: ["*"]` for all namespaces and for cluster-scoped resources"#,
@@ -184,7 +227,9 @@ fn resource_problem(
     };
     let covered = || known.iter().filter(|resource| covers(&resource.group));
     let is_known = |group: &String| known.iter().any(|resource| resource.group == *group);
-    let fix = if let Some((plural, subresource)) = name.split_once('/') {
+    let fix = if name == "pods/exec" {
+        return Some(FOR_EXEC.to_owned());
+    } else if let Some((plural, subresource)) = name.split_once('/') {
         format!(
             "write `resources: [{plural:?}], subresources: [{subresource:?}]` in a rule of its own"
         )
@@ -280,6 +325,14 @@ secretstore: [{names: [configurator.dev/key], verbs: [get]}] => reserves
 http: [{hosts: ["*", "*.A.test:8443"], methods: [GET]}] =>
 http: [{hosts: ["https://a.test/x"], methods: [GET]}] => write "a.test"
 http: [{hosts: ["a.test:443"], methods: [GET]}] => write "a.test"
+exec: [{namespaces: [a], pods: ["db-*"], programs: [psql]}] =>
+exec: [{pods: [db], programs: [psql]}] => list of namespaces
+exec: [{namespaces: [a], pods: [a/db], programs: [psql]}] => write "db"
+exec: [{namespaces: [a], pods: [db], programs: ["psql *"]}] => write "psql"
+kubernetes: [{apiGroups: [""], resources: [pods], subresources: [exec], namespaces: [a], verbs: [create]}] => under `exec`
+kubernetes: [{apiGroups: [""], resources: [pods/exec], namespaces: [a], verbs: [create]}] => under `exec`
+kubernetes: [{apiGroups: [""], resources: [pods], subresources: [logs], namespaces: [a], verbs: [get]}] => write "log"
+extension: [{extensions: [configurator.dev/exec], targets: ["*"], verbs: [create]}] => under `exec`
 extension: [{extensions: [a], targets: [], verbs: [get]}] => list of targets"#;
 
     fn check(text: &str, is_cluster: bool, expected: &str) {

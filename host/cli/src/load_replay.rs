@@ -8,7 +8,7 @@ use anyhow::{Context as _, anyhow, bail};
 use clap::Args;
 use configurator_core::count::counted;
 use configurator_core::handler::{CallFault, CallLimits, HandlerOutput, Outcome};
-use configurator_core::request::{ExecuteStrategy, Operation, Request};
+use configurator_core::request::{ExecuteStrategy, Inquiry, Operation, Request};
 use configurator_guest::log::no_log;
 use configurator_guest::report::CallReport;
 use configurator_host::recording::{Recording, module_path, recorded_form, result_as_json};
@@ -287,6 +287,15 @@ const fn has_failed(result: &Result<HandlerOutput, CallFault>) -> bool {
 fn class_of(request: &Request) -> String {
     let operation = &request.operation;
     let details = match operation {
+        Operation::Exec(request) => format!("exec {}", request.program()),
+        Operation::Kubernetes(request) if request.inquiry() == Some(Inquiry::Log) => {
+            "get pods/log".to_owned()
+        }
+        Operation::Kubernetes(request)
+            if request.plural.is_empty() && request.inquiry().is_some() =>
+        {
+            operation.to_string()
+        }
         Operation::Kubernetes(request) => format!("{} {}", request.verb.name(), request.plural),
         Operation::Config(request) => (request.operations.first())
             .map_or("", |first| first.verb().name())

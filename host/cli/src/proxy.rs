@@ -9,9 +9,10 @@ use clap::Args;
 use configurator_apiserver::{ServeOptions, serve_proxy};
 use configurator_host::cluster;
 use configurator_host::testplane::with_faults;
-use http::{Request, Response, header};
+use http::{Request, Response, StatusCode, header};
 use http_body_util::{BodyExt as _, Limited};
 use hyper::body::Incoming;
+use hyper_util::rt::TokioIo;
 use kube::Client;
 use kube::client::Body;
 use tower::BoxError;
@@ -81,7 +82,8 @@ async fn serve(args: &ProxyArgs) -> anyhow::Result<()> {
 }
 
 /// Forwards a request, replacing the proxy's token with the cluster credentials.
-async fn forward(api: Client, request: Request<Incoming>) -> Result<Response<Body>, BoxError> {
+async fn forward(api: Client, mut request: Request<Incoming>) -> Result<Response<Body>, BoxError> {
+    let client = hyper::upgrade::on(&mut request);
     let (head, body) = request.into_parts();
     let body = Limited::new(body, MAX_BODY).collect().await?.to_bytes();
     // Keep only the path, so that a request cannot target another server.
@@ -99,5 +101,24 @@ async fn forward(api: Client, request: Request<Incoming>) -> Result<Response<Bod
     ] {
         request.headers_mut().remove(name);
     }
-    Ok(api.send(request).await?)
+    if request.headers().contains_key(header::UPGRADE) {
+        request
+            .headers_mut()
+            .insert(header::CONNECTION, header::UPGRADE.into());
+    }
+    let mut response = api.send(request).await?;
+    if response.status() == StatusCode::SWITCHING_PROTOCOLS {
+        let server = hyper::upgrade::on(&mut response);
+        tokio::spawn(async move {
+            if let Ok((client, server)) = tokio::try_join!(client, server) {
+                // Each side sees an error as a closed connection.
+                let _ = tokio::io::copy_bidirectional(
+                    &mut TokioIo::new(client),
+                    &mut TokioIo::new(server),
+                )
+                .await;
+            }
+        });
+    }
+    Ok(response)
 }

@@ -208,6 +208,12 @@ async fn permissions(
         {
             all.host.grant_conversion(&configurator, &watched);
         }
+        if read.spec.webhooks.iter().any(|spec| spec.covers("scale")) {
+            all.host.grant_scale_path(&configurator, &watched);
+            if configurator.service_account.is_none() {
+                all.host.grant_scaled_objects(&configurator, &watched);
+            }
+        }
         if !args.no_finalizers {
             all.finalizers.grant_finalizers(&configurator, &watched);
         }
@@ -219,8 +225,10 @@ async fn permissions(
         permissions.grant_source_code(&read.spec);
         permissions.grant_parameters(&read.spec.parameters_from);
         permissions.grant_endpoints(&configurator);
+        permissions.grant_object_secrets(&configurator, &watched);
         permissions.grant_marks(&configurator, &watched);
         permissions.grant_cache(&configurator);
+        permissions.grant_exec(&configurator, Some(&args.namespace));
         permissions.grant_watch(&configurator, &watched, !args.no_statuses);
         for (index, rule) in configurator.capabilities.kubernetes.iter().enumerate() {
             let path = format!("spec.capabilities.kubernetes[{index}]");

@@ -19,7 +19,7 @@ use configurator_host::declaration::{format_bytes, parse_bytes};
 use configurator_host::host::{DEFAULT_PARTITION_GRACE, DEFAULT_STATE_RETENTION};
 use configurator_host::machine::pending::CommandLimits;
 use configurator_host::network::{
-    DEFAULT_IDLE_CONNECTIONS, DEFAULT_IDLE_TIMEOUT, DEFAULT_SERVERS, InternalHost,
+    DEFAULT_IDLE_CONNECTIONS, DEFAULT_IDLE_TIMEOUT, DEFAULT_SERVERS, InternalHost, ProxiedHost,
 };
 use configurator_host::recording::{DEFAULT_RECORDING_AGE, DEFAULT_RECORDINGS_SIZE};
 use configurator_vault::VaultOptions;
@@ -115,6 +115,10 @@ pub struct Settings {
     #[serde(deserialize_with = "internal_hosts")]
     #[schemars(schema_with = "crate::schema::settings::list")]
     pub http_internal_hosts: Vec<InternalHost>,
+    /// The [proxies of named endpoints](program.md#proxies-for-endpoints), each as `HOST = URL`.
+    #[serde(deserialize_with = "proxied_hosts")]
+    #[schemars(schema_with = "crate::schema::settings::list")]
+    pub endpoint_proxies: Vec<ProxiedHost>,
     /// The maximum number of HTTP servers that a Configurator keeps connections to. An additional server replaces the least recently used
     /// one. 0 keeps no connections.
     pub http_servers: usize,
@@ -261,6 +265,7 @@ impl Default for Settings {
             allow_measurements: false,
             policy: None,
             http_internal_hosts: Vec::new(),
+            endpoint_proxies: Vec::new(),
             http_servers: DEFAULT_SERVERS,
             http_idle_connections: DEFAULT_IDLE_CONNECTIONS,
             http_idle_seconds: DEFAULT_IDLE_TIMEOUT.as_secs(),
@@ -442,6 +447,20 @@ pub fn internal_hosts<'de, D: serde::Deserializer<'de>>(
     let hosts = list(deserializer)?.into_iter();
     let hosts = hosts.map(InternalHost::try_from);
     hosts.collect::<Result<_, _>>().map_err(D::Error::custom)
+}
+
+/// An error names the position of an entry, because its text may contain a password.
+fn proxied_hosts<'de, D: serde::Deserializer<'de>>(
+    deserializer: D,
+) -> Result<Vec<ProxiedHost>, D::Error> {
+    let entries = list(deserializer)?.into_iter().zip(1..);
+    entries
+        .map(|(entry, number)| {
+            entry
+                .parse()
+                .map_err(|reason| D::Error::custom(format!("entry {number} {reason}")))
+        })
+        .collect()
 }
 
 /// Returns a per-user folder, following the XDG conventions.

@@ -60,9 +60,11 @@ pub fn check(settings: &Settings) -> anyhow::Result<()> {
 
 fn log_filter(settings: &Settings) -> anyhow::Result<EnvFilter> {
     let filter = settings.log_filter();
-    EnvFilter::try_new(moved_targets::extend(filter)).with_context(|| {
+    let parsed = EnvFilter::try_new(moved_targets::extend(filter)).with_context(|| {
         format!("{filter:?} is not a valid log filter; try info,configurator=debug")
-    })
+    })?;
+    // The WebSocket library logs its frames, which hold the input and the output of commands.
+    Ok(parsed.add_directive("tungstenite=off".parse()?))
 }
 
 /// Starts logging and tracing according to the settings. Do not call this function on an async runtime thread.

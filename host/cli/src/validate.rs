@@ -153,6 +153,7 @@ fn validate_manifests(
         print_result(&name, note, &errors);
     }
     runtime.block_on(crate::idle_rules::warn(&api.client, &manifests));
+    crate::webhooks::warn_about_scale(&manifests);
     crate::conversions::warn_about_missing_placeholders(&manifests);
     if !others.is_empty() {
         let kinds = BTreeSet::from_iter(others.iter().map(|manifest| manifest.kind()));

@@ -107,6 +107,9 @@ impl<'a> Watched<'a> {
 
     /// Lists the objects that the Configurator selects, in the namespaces that the console shows.
     pub(crate) async fn list(&self) -> Vec<Arc<Object<Summary>>> {
+        if self.configurator.spec.has_only_webhooks() {
+            return Vec::new();
+        }
         let watch = &self.configurator.spec.watch;
         let mut all = Vec::new();
         for namespace in self.namespaces() {

@@ -3,6 +3,7 @@
 //! [`authorize`] converts a handler's request into the operation to send, checks it against the rules, and returns an
 //! [`AuthorizedOperation`]. Sinks (the parts of the host that execute requests) accept only this type, and only this module can create it.
 
+mod login;
 mod response;
 
 use std::fmt;
@@ -138,10 +139,13 @@ fn authorize_as(
     let mut operation = operation.clone();
     let readable = match &mut operation {
         Operation::Kubernetes(request) => {
-            let call = KubernetesCall::prepare(request, caller.field_manager, caller.effect)
+            let mut call = KubernetesCall::prepare(request, caller.field_manager, caller.effect)
                 .map_err(AuthorizationError::Invalid)?;
+            if request.plural.is_empty() {
+                caller.partition.clone_into(&mut call.caller_namespace);
+            }
             let verb = verb.unwrap_or(call.request().verb);
-            // A request without a plural looks up a kind, which needs no rule for a namespace.
+            // A request without a plural asks for discovery, which reaches into no other namespace.
             let target = (!request.plural.is_empty()).then_some(call.request().namespace.as_str());
             check_rules(&|rules| rules.check_kubernetes(&call, verb))
                 .map_err(|fault| with_reach(fault, caller.partition, target))?;
@@ -181,6 +185,7 @@ fn authorize_as(
             all_or_identity(check_rules(&get).is_ok())
         }
         Operation::Http(request) => {
+            crate::endpoint::link::resolve(&mut request.url, &capabilities.endpoints)?;
             let call = EndpointCall::prepare(request, &capabilities.endpoints)
                 .map_err(AuthorizationError::Invalid)?;
             check_rules(&|rules| rules.check_http(request, call.as_ref()))?;
@@ -188,6 +193,13 @@ fn authorize_as(
                 ceiling.check(|rules| call.endpoint.check_secrets(rules))?;
                 endpoint = Some(Box::new(call));
             }
+            ReadAccess::All
+        }
+        Operation::Exec(request) => {
+            request.validate().map_err(AuthorizationError::Invalid)?;
+            check_rules(&|rules| rules.check_exec(request)).map_err(|fault| {
+                with_reach(fault, caller.partition, Some(&request.pod.namespace))
+            })?;
             ReadAccess::All
         }
         Operation::Extension(request) => {
@@ -212,14 +224,9 @@ fn shows_response(request: &KubernetesRequest) -> bool {
         &*request.plural,
         request.subresource.as_deref(),
     );
-    matches!(
-        (request.verb, resource),
-        (KubernetesVerb::Get | KubernetesVerb::List, _)
-            | (
-                KubernetesVerb::Create,
-                ("", "serviceaccounts", Some("token"))
-            )
-    )
+    !request.is_mutating()
+        || request.verb == KubernetesVerb::Create
+            && resource == ("", "serviceaccounts", Some("token"))
 }
 
 /// Extends a denial whose missing rule the Configurator cannot declare, because `target` lies outside its `own` namespace. `own` is empty
@@ -284,7 +291,7 @@ impl AuthorizedOperation {
         match self.endpoint() {
             Some(EndpointCall { endpoint, .. }) => Server {
                 sink: SinkName::Http,
-                host: format!("endpoint {} of {}", endpoint.name, endpoint.configurator),
+                host: endpoint.server_name(),
             },
             None => Server::of(&self.operation),
         }
@@ -357,6 +364,7 @@ impl AuthorizedOperation {
                     ceiling.check(|rules| call.endpoint.check_secrets(rules))?;
                 }
             }
+            Operation::Exec(request) => ceiling.check(|rules| rules.check_exec(request))?,
             Operation::Extension(request) => {
                 ceiling.check(|rules| rules.check_extension(request))?
             }

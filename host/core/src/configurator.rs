@@ -47,7 +47,7 @@ pub struct Configurator {
     pub parameters: Document,
     /// The secret parameters, in the format of secret store responses.
     pub secrets: Vec<Document>,
-    /// The chain of phases, starting with the root phase. Empty if and only if the Configurator has a machine.
+    /// The chain of phases, starting with the root phase. Empty if the Configurator has a machine, or only webhooks.
     pub phases: Vec<Phase>,
     /// The modules of `spec.modules`. Empty until the host has loaded them.
     pub modules: BTreeMap<String, RunModule>,
@@ -252,6 +252,12 @@ pub enum StateLocation {
 }
 
 impl Configurator {
+    /// Returns whether the Configurator has a chain or a machine. Otherwise it has only webhooks.
+    #[must_use]
+    pub const fn has_runs(&self) -> bool {
+        !self.phases.is_empty() || self.machine.is_some()
+    }
+
     /// Returns every handler that the Configurator names, each with its location for use in messages.
     pub fn handlers(&self) -> impl Iterator<Item = (String, HandlerName<'_>)> {
         let phases = self.phases.iter().chain(&self.deletion.phases);

@@ -34,7 +34,7 @@ pub enum FaultKind {
     HttpUnavailable,
     /// The server behind an extension is unreachable.
     ExtensionUnavailable,
-    /// The host sent a `once` request but received no response.
+    /// The host sent a `once` request or a command, but received no response.
     OutcomeUnknown,
     /// The host did not send the request, because an earlier request or a dependency failed.
     NotSent,

@@ -58,3 +58,5 @@ pub mod ring;
 pub mod rounds;
 pub mod run;
 pub mod service_account;
+#[doc(hidden)]
+pub mod webhook_reads;

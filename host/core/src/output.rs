@@ -10,7 +10,7 @@ use crate::layers;
 use crate::partition;
 use crate::plan::{self, InvalidRequest, Plan, namespace_of};
 use crate::request::{
-    ConfigOperation, ConfigVerb, ExecuteStrategy, ExtensionRequest, KubernetesRequest,
+    ConfigOperation, ConfigVerb, ExecRequest, ExecuteStrategy, ExtensionRequest, KubernetesRequest,
     KubernetesVerb, ObjectKey, ObjectRef, Operation, Request, SecretRequest, SecretVerb,
 };
 use crate::text::quoted;
@@ -377,6 +377,11 @@ pub(crate) fn check_operation(request: &Request, default_namespace: &str) -> Res
         partition::check_name(namespace).map_err(invalid)?;
     }
     match &request.operation {
+        Operation::Kubernetes(sent) if request.ready_when.is_some() && sent.inquiry().is_some() => {
+            Err(invalid(
+                "`ready-when` needs a stored object; check a log, a review or discovery in the handler".to_owned(),
+            ))
+        }
         // The host checks a Kubernetes request when it prepares to send the request.
         Operation::Kubernetes(_) => Ok(()),
         Operation::Config(config) => {
@@ -397,6 +402,7 @@ pub(crate) fn check_operation(request: &Request, default_namespace: &str) -> Res
             })
         }
         Operation::Secret(secret) => check_secret(secret),
+        Operation::Exec(_) => ExecRequest::check_options(request).map_err(invalid),
         Operation::Http(http) => {
             if http.method.is_empty() || !http.method.bytes().all(|byte| byte.is_ascii_uppercase())
             {

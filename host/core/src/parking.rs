@@ -53,7 +53,10 @@ impl Server {
             // An aggregated API can serve only groups with a dot in their names.
             Operation::Kubernetes(request) if request.group.contains('.') => request.group.clone(),
             Operation::Extension(request) => request.extension.clone(),
-            Operation::Kubernetes(_) | Operation::Config(_) | Operation::Secret(_) => String::new(),
+            Operation::Kubernetes(_)
+            | Operation::Config(_)
+            | Operation::Secret(_)
+            | Operation::Exec(_) => String::new(),
         };
         Self {
             sink: operation.sink(),

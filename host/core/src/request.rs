@@ -14,11 +14,15 @@ pub use config::{
     ConfigAppConf, ConfigBasic, ConfigOperation, ConfigRequest, ConfigResource, ConfigTwoLayers,
     ConfigType, ConfigVerb,
 };
+pub use exec::ExecRequest;
+pub use inquiry::Inquiry;
 pub use kubernetes::{
     KubernetesRequest, KubernetesVerb, PatchType, Precondition, PropagationPolicy,
 };
 
 mod config;
+mod exec;
+mod inquiry;
 mod kubernetes;
 
 /// The sink that executes a request.
@@ -268,6 +272,8 @@ pub enum Operation {
     Http(HttpRequest),
     /// A request to a sink that the embedding program adds.
     Extension(ExtensionRequest),
+    /// A command in a container, which the Kubernetes API starts.
+    Exec(ExecRequest),
 }
 
 impl Operation {
@@ -275,7 +281,7 @@ impl Operation {
     #[must_use]
     pub const fn sink(&self) -> SinkName {
         match self {
-            Self::Kubernetes(_) => SinkName::Kubernetes,
+            Self::Kubernetes(_) | Self::Exec(_) => SinkName::Kubernetes,
             Self::Config(_) => SinkName::Configstore,
             Self::Secret(_) => SinkName::Secretstore,
             Self::Http(_) => SinkName::Http,
@@ -290,7 +296,7 @@ impl Operation {
         match self {
             Self::Config(request) => request.partition.as_deref(),
             Self::Secret(request) => request.partition.as_deref(),
-            Self::Kubernetes(_) | Self::Http(_) | Self::Extension(_) => None,
+            Self::Kubernetes(_) | Self::Http(_) | Self::Extension(_) | Self::Exec(_) => None,
         }
     }
 
@@ -300,7 +306,11 @@ impl Operation {
     pub fn object_name(&self) -> Option<&str> {
         match self {
             Self::Kubernetes(request) => Some(&*request.name).filter(|name| !name.is_empty()),
-            Self::Config(_) | Self::Secret(_) | Self::Http(_) | Self::Extension(_) => None,
+            Self::Config(_)
+            | Self::Secret(_)
+            | Self::Http(_)
+            | Self::Extension(_)
+            | Self::Exec(_) => None,
         }
     }
 
@@ -317,18 +327,22 @@ impl Operation {
             Self::Kubernetes(request) => {
                 !matches!(request.verb, KubernetesVerb::List | KubernetesVerb::Delete)
             }
-            Self::Config(_) | Self::Secret(_) | Self::Http(_) | Self::Extension(_) => false,
+            Self::Config(_)
+            | Self::Secret(_)
+            | Self::Http(_)
+            | Self::Extension(_)
+            | Self::Exec(_) => false,
         }
     }
 
-    /// Returns whether the operation may change something on its server. All `http` and extension requests count as mutating.
+    /// Returns whether the operation may change something on its server. All `http`, exec and extension requests count as mutating.
     #[must_use]
     pub fn is_mutating(&self) -> bool {
         match self {
-            Self::Kubernetes(request) => request.verb.is_mutating(),
+            Self::Kubernetes(request) => request.is_mutating(),
             Self::Config(request) => request.operations.iter().any(ConfigOperation::is_mutating),
             Self::Secret(request) => request.verb != SecretVerb::Get,
-            Self::Http(_) | Self::Extension(_) => true,
+            Self::Http(_) | Self::Extension(_) | Self::Exec(_) => true,
         }
     }
 }
@@ -350,8 +364,11 @@ impl fmt::Display for Operation {
                 let host = authority
                     .rsplit_once('@')
                     .map_or(authority, |(_, host)| host);
+                let host =
+                    crate::endpoint::link::split(&request.url).map_or(host, |(name, _)| name);
                 write!(f, "{} {scheme}://{host}", request.method)
             }
+            Self::Exec(request) => write!(f, "{request}"),
             Self::Extension(request) => write!(
                 f,
                 "{} {} {}",

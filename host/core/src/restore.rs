@@ -133,7 +133,7 @@ impl Keeps {
         match (&configurator.machine, &configurator.sets) {
             (Some(_), _) => Some(Self::Machine),
             (None, Some(_)) if !deletion.is_handled() => Some(Self::Set),
-            _ => has_records.then_some(Self::Records),
+            _ => (has_records && configurator.has_runs()).then_some(Self::Records),
         }
     }
 }

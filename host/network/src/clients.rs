@@ -19,6 +19,7 @@ use super::address::AddressClass;
 use super::custom_tls::CustomTls;
 use super::loopback::{self, Confined};
 use super::names::{NameResolver, SystemResolver};
+use super::proxied_host::ProxiedHost;
 use super::trust::Trust;
 use super::{
     DEFAULT_IDLE_CONNECTIONS, DEFAULT_IDLE_TIMEOUT, DEFAULT_SERVERS, EgressPolicy, USER_AGENT,
@@ -43,6 +44,7 @@ pub struct Clients {
     pools: Mutex<Pools>,
     ca_files: Vec<PathBuf>,
     proxy_hosts: Option<ProxyHosts>,
+    proxies: Vec<ProxiedHost>,
 }
 
 /// The servers that guarded clients may reach through a proxy.
@@ -164,6 +166,7 @@ impl Clients {
             tls: Mutex::default(),
             ca_files: Vec::new(),
             proxy_hosts: None,
+            proxies: Vec::new(),
             pools: Mutex::new(Pools {
                 domains: HashMap::new(),
                 swept_at: Instant::now(),
@@ -187,6 +190,14 @@ impl Clients {
             setting,
             warning: Once::new(),
         });
+        self
+    }
+
+    /// Reaches each server through the first of these proxies that matches it. As with [`proxy_hosts`](Self::proxy_hosts), the clients
+    /// cannot check the addresses of its name.
+    #[must_use]
+    pub fn proxies(mut self, proxies: Vec<ProxiedHost>) -> Self {
+        self.proxies = proxies;
         self
     }
 
@@ -247,6 +258,9 @@ impl Clients {
 
     /// Returns the proxy through which a client reaches a server.
     fn proxy(&self, url: &Url) -> Option<String> {
+        if let Some(proxy) = self.proxies.iter().find_map(|host| host.proxy_for(url)) {
+            return Some(proxy);
+        }
         if self.options.egress == EgressPolicy::Anywhere {
             return proxy::for_url(url);
         }

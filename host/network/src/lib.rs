@@ -12,6 +12,7 @@ mod custom_tls;
 mod internal_host;
 mod loopback;
 mod names;
+mod proxied_host;
 pub mod proxy;
 mod trust;
 
@@ -24,6 +25,7 @@ pub use self::internal_host::{InternalHost, InternalHostError};
 #[doc(hidden)]
 pub use self::loopback::confine_to_loopback;
 pub use self::names::{NameResolver, SystemResolver};
+pub use self::proxied_host::ProxiedHost;
 pub use self::trust::Trust;
 
 /// The default `User-Agent` of requests. Some servers refuse a request without one.

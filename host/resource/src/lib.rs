@@ -15,12 +15,14 @@ pub mod duration;
 mod endpoint;
 pub mod flow;
 mod limits;
+mod login;
 pub mod machine;
 mod module;
 pub mod object_set;
 mod parameters;
 mod pipeline;
 pub mod policy;
+mod rate_limit;
 mod reading;
 mod scope;
 mod secure_random;
@@ -39,16 +41,22 @@ use serde::{Deserialize, Serialize};
 
 pub use self::cache::CacheSpec;
 pub use self::capabilities::{
-    CapabilitiesSpec, ConfigVerbSpec, ConfigstoreRuleSpec, ExtensionRuleSpec, HttpRuleSpec,
-    KubernetesRuleSpec, KubernetesVerbSpec, SecretVerbSpec, SecretstoreRuleSpec,
+    CapabilitiesSpec, ConfigVerbSpec, ConfigstoreRuleSpec, ExecRuleSpec, ExtensionRuleSpec,
+    HttpRuleSpec, KubernetesRuleSpec, KubernetesVerbSpec, SecretVerbSpec, SecretstoreRuleSpec,
 };
 pub use self::cause::Cause;
 pub use self::chain::{BatchSpec, ChainPhaseSpec, ChainSpec};
 pub use self::cluster::{ClusterConfigurator, ClusterConfiguratorSpec};
 pub use self::definitions::{definitions, each_definition};
 pub use self::deletion::{DeletionBySpec, DeletionSpec, SetsDeletionSpec};
-pub use self::endpoint::{EndpointCaSpec, EndpointHeaderSpec, EndpointSecretSpec, EndpointSpec};
+pub use self::endpoint::{
+    EndpointCaSpec, EndpointHeaderSpec, EndpointSecretSpec, EndpointSpec, FromObjectSpec,
+};
 pub use self::limits::{LimitsSpec, RetrySpec};
+pub use self::login::{
+    ClientAuthentication, OAuth2Spec, ServiceAccountReference, ServiceAccountTokenSpec, SigV4Spec,
+    WebIdentitySpec,
+};
 use self::machine::{MachineSpec, any_object};
 pub use self::module::{
     CanarySpec, ConfigMapSpec, DeclaredModule, InstancePolicySpec, ModuleSpec, OciSpec,
@@ -56,6 +64,7 @@ pub use self::module::{
 };
 pub use self::parameters::{ParametersReference, ParametersSourceSpec};
 pub use self::pipeline::PipelineStepSpec;
+pub use self::rate_limit::EndpointRateLimitSpec;
 pub use self::reading::parse;
 pub use self::scope::{get, is_configurator, key_of, kind_of, read, segment_of};
 pub use self::secure_random::{SecureRandomSpec, SecureRandomStatus};
@@ -92,8 +101,8 @@ pub use self::watch::{EventSpec, RelatedSpec, RelationSpec, ScheduleSpec, WatchS
 )]
 #[serde(rename_all = "camelCase")]
 #[x_kube(
-    validation = Rule::new("has(self.chain) != has(self.machine)")
-        .message("must have either a chain or a machine"),
+    validation = Rule::new("has(self.chain) ? !has(self.machine) : has(self.machine) || has(self.webhooks)")
+        .message("must have either a chain or a machine, or only webhooks"),
     validation = Rule::new("self.deletion.by != 'Finalizer' || !(self.watch.apiVersion == 'v1' && self.watch.kind in ['Pod', 'Node', 'Namespace'])")
         .message("the host never places a finalizer on Pods, Nodes or Namespaces: use deletion.by: Ledger")
         .field_path(".deletion.by"),
@@ -179,12 +188,19 @@ pub struct ConfiguratorSpec {
     /// the `status` subresource, and a schema that allows these fields.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub status_conditions: bool,
-    /// Handlers that validate, default or convert objects of the watched kind for the API server.
+    /// Handlers that validate, default or convert objects of the watched kind for the API server. With them, you can omit both `chain`
+    /// and `machine`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub webhooks: Option<Box<webhooks::WebhooksSpec>>,
 }
 
 impl ConfiguratorSpec {
+    /// Returns whether the Configurator has webhooks, and neither a chain nor a machine.
+    #[must_use]
+    pub const fn has_only_webhooks(&self) -> bool {
+        self.webhooks.is_some() && self.chain.is_none() && self.machine.is_none()
+    }
+
     /// Returns the sources of all modules, starting with the main module.
     pub fn all_modules(&self) -> impl Iterator<Item = DeclaredModule<'_>> {
         let additional = self.modules.iter().map(|(key, spec)| DeclaredModule {

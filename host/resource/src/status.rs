@@ -14,7 +14,7 @@ pub struct ConfiguratorStatus {
     /// The generation that the conditions describe.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub observed_generation: Option<i64>,
-    /// The mode of the Configurator: a chain or a machine.
+    /// The mode of the Configurator: a chain or a machine. Absent if it has only webhooks.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mode: Option<ModeStatus>,
     /// The first 12 digits of `moduleDigest`, for `kubectl get`.

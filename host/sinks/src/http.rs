@@ -15,8 +15,8 @@ use configurator_core::request::{HttpRequest, Operation, SinkName};
 use configurator_core::result::{HttpResponse, SinkResponse};
 use configurator_network::{
     ClientOptions, Clients, CustomTls, DEFAULT_IDLE_CONNECTIONS, DEFAULT_IDLE_TIMEOUT,
-    DEFAULT_SERVERS, EgressPolicy, InternalHost, NameResolver, NetworkError, SystemResolver,
-    authority, describe_client_error,
+    DEFAULT_SERVERS, EgressPolicy, InternalHost, NameResolver, NetworkError, ProxiedHost,
+    SystemResolver, authority, describe_client_error,
 };
 use reqwest::header::{
     ACCEPT_ENCODING, CONTENT_LENGTH, HOST, HeaderName, HeaderValue, TRANSFER_ENCODING,
@@ -35,6 +35,8 @@ const MAX_BODY: usize = 4 << 20;
 #[derive(Clone)]
 pub struct HttpSink {
     clients: Arc<Clients>,
+    /// Only these use proxies, because the host restricts the methods and headers of requests to endpoints.
+    endpoint_clients: Arc<Clients>,
 }
 
 /// The internal hosts that the operator allows, and the connection settings.
@@ -42,6 +44,8 @@ pub struct HttpSink {
 pub struct HttpOptions {
     /// The hosts that may resolve to non-public addresses, with their permitted addresses. Default: none.
     pub internal_hosts: Vec<InternalHost>,
+    /// The proxies of named endpoints and their logins. The first match applies. Default: none.
+    pub endpoint_proxies: Vec<ProxiedHost>,
     /// The maximum number of servers with pooled connections per Configurator. Beyond that, the sink evicts the least recently used server.
     /// 0 disables pooling. Default: [`DEFAULT_SERVERS`].
     pub servers: usize,
@@ -58,6 +62,7 @@ impl Default for HttpOptions {
     fn default() -> Self {
         Self {
             internal_hosts: Vec::new(),
+            endpoint_proxies: Vec::new(),
             servers: DEFAULT_SERVERS,
             idle_connections: DEFAULT_IDLE_CONNECTIONS,
             idle_timeout: DEFAULT_IDLE_TIMEOUT,
@@ -72,17 +77,20 @@ impl HttpSink {
     /// TLS uses the process's default cryptographic provider. If no provider is installed, this installs `ring`.
     #[must_use]
     pub fn new(options: HttpOptions) -> Self {
-        let clients = Clients::new(ClientOptions {
-            egress: EgressPolicy::Public(options.internal_hosts),
-            setting: "http_internal_hosts",
-            names: options.names,
-            servers: options.servers,
-            idle_connections: options.idle_connections,
-            idle_timeout: options.idle_timeout,
-            ..ClientOptions::default()
-        });
+        let clients = || {
+            Clients::new(ClientOptions {
+                egress: EgressPolicy::Public(options.internal_hosts.clone()),
+                setting: "http_internal_hosts",
+                names: options.names.clone(),
+                servers: options.servers,
+                idle_connections: options.idle_connections,
+                idle_timeout: options.idle_timeout,
+                ..ClientOptions::default()
+            })
+        };
         Self {
-            clients: Arc::new(clients),
+            clients: Arc::new(clients()),
+            endpoint_clients: Arc::new(clients().proxies(options.endpoint_proxies)),
         }
     }
 
@@ -94,8 +102,9 @@ impl HttpSink {
         call: Option<&EndpointCall>,
         scope: &Scope,
     ) -> Result<reqwest::RequestBuilder, Fault> {
+        let clients = call.map_or(&self.clients, |_| &self.endpoint_clients);
         let client = |domain: String, tls: CustomTls<'_>| {
-            self.clients
+            clients
                 .client_with(&domain, &url, tls)
                 .map_err(|error| unreachable(&authority(&url), &error))
         };
@@ -115,14 +124,15 @@ impl HttpSink {
                 .map(|(certificate, key)| (certificate.as_str(), key.as_str())),
         };
         // Other requests of the Configurator must not use a connection that has logged in.
-        let domain = format!("{} endpoint {}", scope.configurator, call.endpoint.name);
+        let mut domain = format!("{} endpoint {}", scope.configurator, call.endpoint.name);
+        if let Some(choice) = &call.endpoint.choice {
+            domain = format!("{domain} for {}", choice.namespace);
+        }
         let outgoing = client(domain, tls)?
             .request(method, url)
             .header(ACCEPT_ENCODING, "identity");
-        Ok(match &credentials.header {
-            Some((name, value)) => outgoing.header(name.clone(), value.clone()),
-            None => outgoing,
-        })
+        let headers = credentials.header.iter().chain(&credentials.login_headers);
+        Ok(outgoing.headers(headers.cloned().collect()))
     }
 
     async fn run(
@@ -172,6 +182,12 @@ impl HttpSink {
             }
         })?;
         let status = response.status().as_u16();
+        if status == 407 && call.is_some() {
+            let message = format!(
+                "{target_host}: the proxy wants another login; correct the setting endpoint_proxies"
+            );
+            return Err(Fault::new(FaultKind::HttpUnavailable, message));
+        }
         let headers = response
             .headers()
             .iter()

@@ -1,8 +1,11 @@
 //! The Kubernetes API as a sink.
 
+mod catalog;
 mod chunks;
 mod discovery;
+mod exec;
 mod list_items;
+mod logs;
 #[doc(hidden)]
 pub mod metadata;
 mod page;
@@ -11,7 +14,7 @@ mod verbs;
 mod versions;
 
 use std::fmt;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -23,13 +26,15 @@ use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::backoff::DEFAULT_MAX_RETRY_AFTER;
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
-use configurator_core::request::{KubernetesRequest, SinkName, api_version};
+use configurator_core::request::{KubernetesRequest, Operation, SinkName, api_version};
 use configurator_core::result::SinkResponse;
 use http::response::Parts;
 use http::{Request, header};
 use http_body_util::BodyExt;
+use http_body_util::combinators::UnsyncBoxBody;
 use kube::client::Body;
 
+use self::catalog::Catalog;
 use self::chunks::Chunks;
 use self::discovery::Subresources;
 #[doc(hidden)]
@@ -53,9 +58,12 @@ pub struct KubernetesSink {
     throttle: Throttle,
     versions: Versions,
     subresources: Subresources,
+    catalog: Catalog,
     /// Parses large responses.
     background: Background,
     identifies_requests: bool,
+    /// The host's user name, which the first command looks up.
+    user: OnceLock<String>,
 }
 
 impl KubernetesSink {
@@ -67,8 +75,10 @@ impl KubernetesSink {
             throttle: Throttle::new(DEFAULT_MAX_RETRY_AFTER),
             versions: Versions::default(),
             subresources: Subresources::default(),
+            catalog: Catalog::default(),
             background: Background::default(),
             identifies_requests: false,
+            user: OnceLock::new(),
         }
     }
 
@@ -92,8 +102,21 @@ impl KubernetesSink {
         self
     }
 
-    /// Sends a request and receives the response, unless the server's `Retry-After` is still in effect. `description` names the request in
-    /// messages. The sink reserves memory for the response, in addition to the `already_read` bytes that it read earlier.
+    /// Sends a request, unless the server's `Retry-After` is still in effect. `description` names the request in messages.
+    async fn open(
+        &self,
+        description: &str,
+        outgoing: Request<Body>,
+    ) -> Result<http::Response<UnsyncBoxBody<bytes::Bytes, kube::Error>>, Fault> {
+        self.check_throttle(description)?;
+        self.requests
+            .send(outgoing)
+            .await
+            .map_err(|error| classify_error(description, &error))
+    }
+
+    /// Sends a request and receives the response. The sink reserves memory for it, in addition to the `already_read` bytes that it read
+    /// earlier.
     async fn exchange(
         &self,
         description: &str,
@@ -101,20 +124,7 @@ impl KubernetesSink {
         reservation: &ResponseReservation,
         already_read: usize,
     ) -> Result<(Parts, Chunks), Fault> {
-        if let Some((remaining, reason)) = self.throttle.remaining() {
-            let fault = Fault::new(
-                FaultKind::ApiServerUnavailable,
-                format!(
-                    "{description}: not sent, because the server has asked the host to back off: {reason}"
-                ),
-            );
-            return Err(fault.with_retry_after(Some(remaining)));
-        }
-        let response = self
-            .requests
-            .send(outgoing)
-            .await
-            .map_err(|error| classify_error(description, &error))?;
+        let response = self.open(description, outgoing).await?;
         let (parts, mut body) = response.into_parts();
         let announced = parts.headers.get(header::CONTENT_LENGTH);
         let announced = announced.and_then(|length| length.to_str().ok()?.parse().ok());
@@ -144,6 +154,20 @@ impl KubernetesSink {
             }
         }
         Ok((parts, chunks))
+    }
+
+    /// Fails while the server's `Retry-After` is in effect.
+    fn check_throttle(&self, description: &str) -> Result<(), Fault> {
+        if let Some((remaining, reason)) = self.throttle.remaining() {
+            let fault = Fault::new(
+                FaultKind::ApiServerUnavailable,
+                format!(
+                    "{description}: not sent, because the server has asked the host to back off: {reason}"
+                ),
+            );
+            return Err(fault.with_retry_after(Some(remaining)));
+        }
+        Ok(())
     }
 
     /// Parses a body. Parses a large body in the background, and charges the CPU time to `owner`.
@@ -207,9 +231,13 @@ impl Sink for KubernetesSink {
         operation: &AuthorizedOperation,
         scope: &Scope,
     ) -> Result<SinkResponse, Fault> {
+        if let Operation::Exec(request) = operation.operation() {
+            return Box::pin(self.exec(request, scope)).await;
+        }
         let Some(call) = operation.kubernetes() else {
             return Err(misrouted(operation, SinkName::Kubernetes));
         };
+        exec::refuse_subresource(call.request())?;
         let timeout = scope.timeout.unwrap_or(DEFAULT_TIMEOUT);
         let sender = Sender {
             sink: self,
@@ -228,10 +256,13 @@ impl Sink for KubernetesSink {
         tokio::time::timeout(timeout, sender.send_all())
             .await
             .unwrap_or_else(|_| {
-                Err(Fault::new(
-                    FaultKind::ApiServerUnavailable,
-                    format!("{call}: no response within {timeout:?}"),
-                ))
+                let reason = format!("no response within {timeout:?}");
+                Err(match call.log() {
+                    Some(_) => logs::unreadable(call, &reason),
+                    None => {
+                        Fault::new(FaultKind::ApiServerUnavailable, format!("{call}: {reason}"))
+                    }
+                })
             })
     }
 

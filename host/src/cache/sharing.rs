@@ -172,6 +172,7 @@ impl Cache {
             && !scope.metadata_only
             && configurator.cache.is_enabled()
             // The worker already lists and watches all namespaces, so the roles allow it.
+            && configurator.has_runs()
             && watch.namespaces.is_empty()
             && watch.namespace_selector.is_empty()
             && watch.exclude_namespaces.is_empty()

@@ -60,6 +60,14 @@ impl Overrides {
         found
     }
 
+    /// Adds a warning about writes that bypass the validator.
+    pub(super) fn with_bypass(mut self, warning: Option<&str>) -> Self {
+        if let Some(warning) = warning {
+            self.overridden(true, "spec.webhooks.validate", warning);
+        }
+        self
+    }
+
     /// Adds the effects of commands on the newest version of the resource. `is_suspended` describes the running generation, if the host
     /// has refused the newest one.
     pub(super) fn with_commands(

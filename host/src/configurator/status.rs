@@ -40,6 +40,8 @@ pub struct ObservedState {
     pub generation: i64,
     /// The mode of the newest generation: chain or machine.
     pub mode: Option<ModeStatus>,
+    /// True if the newest generation has no chain or machine.
+    pub has_only_webhooks: bool,
     /// The generation that runs, with its module's digest.
     pub running: Option<(i64, String)>,
     /// True if the Configurator is suspended, so that no new runs start.
@@ -313,6 +315,12 @@ fn ready<'a>(state: &ObservedState, others: &'a [HostStatus]) -> (bool, &'a str,
                 refusal.reason
             ),
         ),
+        (Some(_), None) if state.is_suspended && state.has_only_webhooks => (
+            false,
+            "Suspended",
+            "spec.suspend is true, but webhooks continue; to end them, delete the Configurator"
+                .into(),
+        ),
         (Some(_), None) if state.is_suspended => (
             false,
             "Suspended",
@@ -320,6 +328,7 @@ fn ready<'a>(state: &ObservedState, others: &'a [HostStatus]) -> (bool, &'a str,
         ),
         (Some(_), None) => match module_loaded(state) {
             (false, reason, _) if state.has_source_code => running_earlier_text(reason),
+            _ if state.has_only_webhooks => (true, "Running", "the webhooks are served".into()),
             _ => (true, "Running", "runs start when objects change".into()),
         },
     }

@@ -89,6 +89,11 @@ pub(super) fn confine_rules(
         check(&path, &rule.namespaces, namespace)?;
         rule.namespaces = vec![namespace.to_owned()];
     }
+    for (index, rule) in rules.exec.iter_mut().enumerate() {
+        let path = format!("spec.capabilities.exec[{index}].namespaces");
+        check(&path, &rule.namespaces, namespace)?;
+        rule.namespaces = vec![namespace.to_owned()];
+    }
     for (path, namespaces) in partitions(rules) {
         check(&path, &*namespaces, namespace)?;
         // An empty list means the Configurator's own partition.

@@ -195,14 +195,17 @@ impl Policy {
                 .kubernetes
                 .iter()
                 .all(|rule| !rule.namespaces.is_empty())
+                && rules.exec.iter().all(|rule| !rule.namespaces.is_empty())
         };
         if every_rule_names_namespaces(&self.capabilities) {
             return self.capabilities.clone();
         }
         let mut rules = Capabilities::clone(&self.capabilities);
-        for rule in &mut rules.kubernetes {
-            if rule.namespaces.is_empty() {
-                rule.namespaces = vec![namespace.to_owned()];
+        let kubernetes = rules.kubernetes.iter_mut().map(|rule| &mut rule.namespaces);
+        let exec = rules.exec.iter_mut().map(|rule| &mut rule.namespaces);
+        for namespaces in kubernetes.chain(exec) {
+            if namespaces.is_empty() {
+                namespaces.push(namespace.to_owned());
             }
         }
         Arc::new(rules)

@@ -65,7 +65,7 @@ fn errors_name_the_path_of_the_invalid_field() {
     ] {
         check(
             |object| change(&mut object["spec"]),
-            expect!["spec: must have either a chain or a machine"],
+            expect!["spec: must have either a chain or a machine, or only webhooks"],
         );
     }
     for version in ["", "/v1", "apps/", "a/b/v1"] {

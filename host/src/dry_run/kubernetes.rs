@@ -12,7 +12,9 @@ use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::field_manager::is_set_manager;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::kubernetes_call::KubernetesCall;
-use configurator_core::request::{KubernetesRequest, KubernetesVerb, SinkName, api_version};
+use configurator_core::request::{
+    KubernetesRequest, KubernetesVerb, Operation, SinkName, api_version,
+};
 use configurator_core::result::SinkResponse;
 use configurator_schema::builtin_defaults;
 use kube::Client;
@@ -357,10 +359,18 @@ impl Sink for DryRunKubernetes {
         operation: &AuthorizedOperation,
         scope: &Scope,
     ) -> Result<SinkResponse, Fault> {
+        if let Operation::Exec(_) = operation.operation() {
+            return UnsentSink(self.journal.clone())
+                .execute(operation, scope)
+                .await;
+        }
         let call = operation
             .kubernetes()
             .ok_or_else(|| misrouted(operation, SinkName::Kubernetes))?;
         let request = call.request();
+        if request.inquiry().is_some() {
+            return self.sink.execute(operation, scope).await;
+        }
         let subresource = request.subresource.as_deref();
         if subresource.is_some_and(|name| !SUBRESOURCES.contains(&name)) {
             return UnsentSink(self.journal.clone())

@@ -503,6 +503,7 @@ impl HostBuilder {
             .max_retry_after(max_retry_after)
             .identify_requests(self.identifies_requests)
             .background(background.clone());
+        let kubernetes = Arc::new(kubernetes);
         let records = Records {
             client: cluster.client.clone(),
             config: config_store.clone(),
@@ -517,13 +518,15 @@ impl HostBuilder {
         let secretstore = SecretstoreSink::new(secret_store.clone(), generator.clone())
             .partitions(partitions.clone());
         let sinks = Sinks {
-            kubernetes: Arc::new(CachingSink(kubernetes)),
+            kubernetes: Arc::new(CachingSink(kubernetes.clone())),
             configstore: Arc::new(configstore),
             secretstore: Arc::new(secretstore),
             http: crate::endpoints::with_credentials(
                 self.http_sink.unwrap_or(default_http),
                 cluster.client.clone(),
+                self.webhooks.as_ref().and_then(Caller::secret),
                 background.clone(),
+                max_retry_after,
             ),
             extension: Arc::new(self.extensions),
         };
@@ -614,6 +617,7 @@ impl HostBuilder {
             flows: watch::Sender::new(None),
             client: retrying_client,
             cache_budgets,
+            kubernetes,
             clock,
             has_volatile_config_store: self.has_volatile_config_store,
             informers,

@@ -109,11 +109,13 @@ impl GrantedWatches {
         let watch = &configurator.watch;
         Self {
             of_rules,
-            watched: Some((
-                watch.group.clone(),
-                watch.kind.clone(),
-                watch.namespaces.clone(),
-            )),
+            watched: configurator.has_runs().then(|| {
+                (
+                    watch.group.clone(),
+                    watch.kind.clone(),
+                    watch.namespaces.clone(),
+                )
+            }),
         }
     }
 

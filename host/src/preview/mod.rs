@@ -115,6 +115,19 @@ async fn preview(
     if given > 0 && manifests.is_empty() {
         request.subject = Subject::All;
     }
+    if !loaded.configurator.has_runs() {
+        return match request.subject {
+            Subject::All | Subject::Applied(_) => Ok(Preview {
+                module: loaded.module.digest().to_owned(),
+                kind: loaded.resource.kind.clone(),
+                owners: Vec::new(),
+                is_truncated: false,
+            }),
+            _ => Err(PreviewError::Invalid(
+                "the Configurator has only webhooks, and so no runs; try a write with `kubectl apply --dry-run=server`".to_owned(),
+            )),
+        };
+    }
     let client = match request.user {
         Some(user) => acting_as_user(&host.client, user, request.groups),
         None => acting_as(&host.client, loaded.configurator.service_account.as_ref()),

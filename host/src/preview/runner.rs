@@ -335,7 +335,11 @@ impl<'a> Runner<'a> {
                 Step::Call(call) => {
                     let result = self.call(run, &call).await?;
                     let mut sources = Source::of_input(&call.input);
-                    sources.extend(result.iter().flat_map(Source::of_output));
+                    sources.extend(
+                        result
+                            .iter()
+                            .flat_map(|output| Source::of_output(&call.input, output)),
+                    );
                     self.journal
                         .learn(|redactor| drop(redactor.learn_from(&sources)));
                     run.on_call(result, clock.now())
@@ -355,6 +359,7 @@ impl<'a> Runner<'a> {
                         suspects: None,
                         yields,
                         open_call: None,
+                        admission: None,
                     };
                     let results = self.executor.preview(&plan, sending, &self.journal).await;
                     refusals = results

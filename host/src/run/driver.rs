@@ -30,6 +30,7 @@ pub use self::context::RunContext;
 use super::sending::{self, Sending};
 use super::slots::SlotUser;
 use crate::call_mode::CallMode;
+use crate::endpoints::pacing::Admission;
 use crate::executor::{GraphPlan, ReadyConditions, SendContext};
 use crate::idempotency::{KeyedPlan, RunEffects};
 use crate::machine::awaited::AwaitedObject;
@@ -104,6 +105,7 @@ pub(crate) async fn drive(
     let open_call = Arc::new(OpenCall::new(context.series.clone()));
     let driver = Driver {
         open_call: open_call.clone(),
+        admission: Admission::default(),
         started_at: context.clock.now(),
         responses: context.responses.resume(take_reservation(&mut run)),
         context,
@@ -155,6 +157,7 @@ struct Driver {
     /// True if the run waits for its set after a rejection that counts against a canary.
     has_faulty_entry: bool,
     open_call: Arc<OpenCall>,
+    admission: Admission,
     /// The lines that the latest call has logged.
     log_lines: held_log::Lines,
     /// The log of a suspended call. The host writes it only if no further call follows.
@@ -251,6 +254,13 @@ impl Driver {
             let reaction = fault.kind.reaction();
             return self.run.on_host_failure(host_failure(fault, reaction));
         }
+        if self.run.is_once(plan)
+            && let Err(fault) = context.executor.check_endpoints(plan, &self.admission)
+        {
+            return self
+                .run
+                .on_host_failure(host_failure(fault, Reaction::Park));
+        }
         self.needs_mark |= plan.steps.iter().any(PlannedStep::is_effect);
         let prepared = match self.track_for_deletion(plan).await {
             Ok(()) => self.assign_keys(plan).await,
@@ -284,6 +294,7 @@ impl Driver {
             suspects: self.slot.is_suspect().then_some(&context.suspects),
             yields: matches!(context.call_mode, CallMode::Parallel),
             open_call: Some(&self.open_call),
+            admission: Some(&self.admission),
         };
         let executing = async {
             match &plan.order {

@@ -397,10 +397,12 @@ fn needed_permissions(subject: &Subject) -> Vec<NeededPermission> {
     permissions.grant_watch(configurator, watched, *writes_statuses);
     let watch_permissions = permissions.to_list();
     permissions.grant_endpoints(configurator);
+    permissions.grant_object_secrets(configurator, watched);
     for (index, rule) in configurator.capabilities.kubernetes.iter().enumerate() {
         let path = format!("spec.capabilities.kubernetes[{index}]");
         permissions.grant_capability(&configurator.key.to_string(), &path, rule);
     }
+    permissions.grant_exec(configurator, None);
     permissions.simplify();
     let mut all = permissions.to_list();
     all.sort_by_key(|permission| !watch_permissions.contains(permission));

@@ -29,6 +29,7 @@ mod reload;
 mod restore;
 mod scenarios;
 mod schedules;
+mod scripted_cluster;
 mod secret_exits;
 mod testplane;
 mod unreadable;

@@ -1,5 +1,7 @@
 //! Recording runs and replaying their calls.
 
+mod commands;
+
 use std::fs;
 use std::path::Path;
 

@@ -9,7 +9,7 @@ use configurator_simulator::scenario::Scenario;
 use configurator_tests::guests;
 use expect_test::{Expect, expect};
 
-fn simulator() -> Result<Simulator> {
+pub fn simulator() -> Result<Simulator> {
     let cache = guests::folder()?
         .parent()
         .map(|cache| cache.join("modules"));
@@ -20,7 +20,7 @@ fn simulator() -> Result<Simulator> {
     })?)
 }
 
-fn read(file: &Path) -> Result<Scenario> {
+pub fn read(file: &Path) -> Result<Scenario> {
     let mut scenario = Scenario::read(file)?;
     scenario.modules.push(guests::folder()?);
     Ok(scenario)

@@ -29,8 +29,8 @@ use self::outputs::document;
 const MARK: &str = "s3cr3t";
 /// The secrets of a parameter and of the secret store.
 const DECLARED: &str = "s3cr3t0param.s3cr3t0store";
-/// Also those of a Secret that the run reads, a Secret that it writes, a login, and a header.
-const ALL: &str = "s3cr3t0param.s3cr3t0store.s3cr3t0read.s3cr3t0write.s3cr3t0login.s3cr3t0header";
+/// Also those of a Secret that the run reads, a Secret that it writes, a login, a header, a command, and a review.
+const ALL: &str = "s3cr3t0param.s3cr3t0store.s3cr3t0read.s3cr3t0write.s3cr3t0login.s3cr3t0header.s3cr3t0stdin.s3cr3t0arg.s3cr3t0review";
 
 /// Replaces the output of the phase `Plant`. The name of an object is the index of its output.
 struct Planter {
@@ -155,6 +155,10 @@ async fn exits(mut spec: Value, script: Value, outputs: Vec<HandlerOutput>) -> R
         {"name": "read", "kubernetes": {"version": "v1", "plural": "secrets", "kind": "Secret", "namespace": "default", "name": "read", "verb": "get"}},
         {"name": "write", "kubernetes": {"plural": "secrets", "kind": "Secret", "namespace": "default", "name": "written", "verb": "apply",
             "body": secret("written", json!({"password": "s3cr3t0write"}))}},
+        {"name": "exec", "onError": "drop", "extension": {"extension": "configurator.dev/exec", "verb": "create", "target": "default/db-0",
+            "body": {"command": ["psql", "--password=s3cr3t0arg"], "stdin": "ALTER ROLE a PASSWORD 's3cr3t0stdin'"}}},
+        {"name": "review", "onError": "drop", "kubernetes": {"group": "authentication.k8s.io", "plural": "tokenreviews", "kind": "TokenReview", "verb": "create",
+            "body": {"spec": {"token": "s3cr3t0review"}}}},
         {"name": "login", "http": {"method": "GET", "url": "https://api.example/", "headers": {"authorization": "Bearer s3cr3t0header"}}},
     ]});
     let sets = spec.pointer("/chain/batch").is_none().then(|| json!({}));
@@ -173,7 +177,9 @@ async fn exits(mut spec: Value, script: Value, outputs: Vec<HandlerOutput>) -> R
                     {"apiGroups": [""], "resources": ["configmaps"], "namespaces": ["default"], "verbs": ["get", "list", "watch", "apply", "delete"]},
                     {"apiGroups": [""], "resources": ["secrets"], "namespaces": ["default"], "names": ["read"], "verbs": ["get"]},
                     {"apiGroups": [""], "resources": ["secrets"], "namespaces": ["default"], "verbs": ["apply"]},
+                    {"apiGroups": ["authentication.k8s.io"], "resources": ["tokenreviews"], "namespaces": ["*"], "verbs": ["create"]},
                 ],
+                "exec": [{"namespaces": ["default"], "pods": ["db-0"], "programs": ["psql"]}],
                 "secretstore": [{"names": ["stored"], "verbs": ["get"]}],
                 "http": [{"hosts": ["api.example"], "methods": ["*"]}],
                 "extension": [{"extensions": ["echo"], "verbs": ["*"], "targets": ["*"]}],

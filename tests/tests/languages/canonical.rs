@@ -21,7 +21,7 @@ pub fn output(mut output: HandlerOutput) -> HandlerOutput {
             Operation::Kubernetes(request) => canonicalize(request.body.as_mut()),
             Operation::Secret(request) => canonicalize(request.value.as_mut()),
             Operation::Extension(request) => canonicalize(request.body.as_mut()),
-            Operation::Config(_) | Operation::Http(_) => {}
+            Operation::Config(_) | Operation::Http(_) | Operation::Exec(_) => {}
         }
     }
     canonicalize(output.pass_through_args.iter_mut().map(|(_, item)| item));

@@ -407,6 +407,7 @@ fn no_sink_decides_to_retry() {
         host/sinks/src/configstore/kubernetes.rs: stamp
         host/sinks/src/http.rs: run
         host/sinks/src/kubernetes.rs: exchange
+        host/sinks/src/kubernetes/logs.rs: log
         host/sinks/src/kubernetes/small_pages.rs: read
         host/sinks/src/kubernetes/verbs.rs: list
         host/sinks/src/response_budget.rs: wait_for_reserve

@@ -74,6 +74,7 @@ pub(super) fn builder(
         .guest_options(guest)
         .http(HttpOptions {
             internal_hosts: settings.http_internal_hosts.clone(),
+            endpoint_proxies: settings.endpoint_proxies.clone(),
             servers: settings.http_servers,
             idle_connections: settings.http_idle_connections,
             idle_timeout: Duration::from_secs(settings.http_idle_seconds),

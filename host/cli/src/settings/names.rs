@@ -240,6 +240,7 @@ mod tests {
             allow_measurements
             policy
             http_internal_hosts
+            endpoint_proxies
             http_servers
             http_idle_connections
             http_idle_seconds

@@ -161,8 +161,10 @@ _ => failures.push(format!("{} does not exist yet", scenario.golden_file().displ
 fn webhook_exception(logged: &[LoggedError], scenario: &Scenario, mode: Mode) -> Option<String> {
     logged.iter().find_map(|error| {
         let failure = error.webhook_failure.as_ref()?;
-        let expects =
-            |step: &Step| matches!(step, Step::Denied { message, .. } if failure.contains(message));
+        let expects = |step: &Step| match step {
+            Step::Refused(denial) => denial.message.iter().any(|part| failure.contains(part)),
+            _ => false,
+        };
         let text = format!(
             "in a webhook, {}{}",
             stack_trace::summary(failure),

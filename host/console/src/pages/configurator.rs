@@ -65,19 +65,21 @@ pub(super) async fn page(reader: &Reader, key: &ObjectRef) -> Result<Page, Error
         ("Retrying", status.retrying.len() as u64, Tone::Waiting),
         ("Delayed", counts.delayed, Tone::Waiting),
     ];
+    let has_runs = !configurator.spec.has_only_webhooks();
     let body = html! {
-        (figures(&numbers))
+        @if has_runs { (figures(&numbers)) }
         (causes(reader, &problems))
         (missing_permissions(key, &status, &problems))
         (conditions(reader, configurator, &status))
         (module(configurator, &status))
-        (object_list::objects(reader, configurator, &objects, &sets, &problems))
+        @if has_runs { (object_list::objects(reader, configurator, &objects, &sets, &problems)) }
         (events)
     };
     let ((tone, state), watch) = (health(reader, configurator), &configurator.spec.watch);
     let subtitle = format!(
-        "{} · watches {} in {}",
+        "{} · {} {} in {}",
         kind_of(key).kind,
+        if has_runs { "watches" } else { "webhooks for" },
         watch.kind,
         watch.api_version
     );

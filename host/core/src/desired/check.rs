@@ -21,7 +21,7 @@ use crate::layers;
 use crate::output::{MAX_NAME, check_operation};
 use crate::partition;
 use crate::projection::Projection;
-use crate::request::Operation;
+use crate::request::{Inquiry, Operation, group_of};
 use crate::text::quoted;
 
 /// The object that a set belongs to.
@@ -166,6 +166,12 @@ impl DesiredSet {
             })?;
             let target = match &request.operation {
                 Operation::Kubernetes(request) => Some(&*request.namespace),
+                Operation::Exec(_) => {
+                    return Err(invalid(format!(
+                        "the request {:?} of `pre-terminate` is an exec, which the host does not store; send it from spec.deletion.phases",
+                        request.name
+                    )));
+                }
                 operation => operation.partition(),
             };
             if owner.is_namespace() && target == Some(owner.name) {
@@ -341,6 +347,11 @@ pub(super) fn secret_key(
 }
 
 fn parse_object(object: &Value) -> Result<ParsedEntry, Fault> {
+    if Inquiry::REVIEW_GROUPS.contains(&group_of(field::text(object, "/apiVersion"))) {
+        return Err(invalid(
+            "the server stores no review, so a set cannot contain one; send it as a request",
+        ));
+    }
     let described = object::describe(object).map_err(|error| invalid(error.to_string()))?;
     if let Some(name) = reserved_in(object) {
         return Err(invalid(format!(

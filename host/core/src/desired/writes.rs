@@ -101,7 +101,7 @@ fn written_by(operation: &Operation, defaults: Defaults<'_>) -> Vec<MemberKey> {
             partition: partition(),
             name: request.name.clone(),
         }],
-        Operation::Http(_) | Operation::Extension(_) => Vec::new(),
+        Operation::Http(_) | Operation::Extension(_) | Operation::Exec(_) => Vec::new(),
     }
 }
 

@@ -11,5 +11,6 @@
 mod addresses;
 mod fixture;
 mod pool;
+mod proxies;
 mod requests;
 mod responses;

@@ -39,6 +39,7 @@ const TABLE: &str = r#"
 {capabilities: {kubernetes: [{apiGroups: [""], resources: [pods], verbs: [get]}]}} => capabilities.kubernetes[0]
 {capabilities: {http: [{hosts: [a.example], methods: [GET]}]}, endpoints: [{name: a, url: "https://a.example"}]} => capabilities.http[0]
 {endpoints: [{name: a, url: "https://a.example"}]} => endpoints[0]
+{capabilities: {http: [{hosts: [a.example], methods: [GET]}]}, endpoints: [{name: a, fromObject: {url: .url}}]} => capabilities.http[0]
 "#;
 
 #[test]

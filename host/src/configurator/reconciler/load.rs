@@ -286,6 +286,16 @@ pub(super) fn check_watch(
         );
         return Err(Refusal::new("WatchNotAllowed", message));
     }
+    let mut endpoints = configurator.capabilities.endpoints.iter();
+    if !watched.is_namespaced
+        && let Some(index) = endpoints.position(|endpoint| endpoint.has_object_secrets())
+    {
+        let message = format!(
+            "spec.endpoints[{index}].fromObject: objects of the kind {} have no namespace for a Secret; name a fixed Secret in the endpoint",
+            watch.kind
+        );
+        return Err(Refusal::new("Invalid", message));
+    }
     let namespaces = match watched.is_namespaced {
         true => &watch.namespaces[..],
         false => &[],

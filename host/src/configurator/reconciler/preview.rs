@@ -70,6 +70,7 @@ pub(crate) async fn load(
         .as_ref()
         .filter(|_| module.is_none() && !is_edited && stored.module == declared.spec.module);
     let mut modules = loader.load_all(&declared.spec, module).await?;
+    super::check_webhook_handlers(declared, &modules.main)?;
     // During a canary and after a rollback, the source does not have the stable module.
     if let Some(status) = status
         && (status.canary.is_some() || status.rolled_back.is_some())

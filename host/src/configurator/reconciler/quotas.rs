@@ -45,6 +45,9 @@ pub(super) async fn check_objects(
     configurator: &Configurator,
     kind: &ApiResource,
 ) -> Result<(), Refusal> {
+    if !configurator.has_runs() {
+        return Ok(());
+    }
     let Some(remaining) = policy.remaining_objects(&host.tenancy.quota_usage, resource) else {
         return Ok(());
     };

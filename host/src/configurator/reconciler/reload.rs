@@ -152,10 +152,13 @@ impl Reconciler {
             loaded,
         } = result;
         self.observed.generation = resource.metadata.generation.unwrap_or_default();
-        self.observed.mode = Some(match resource.spec.machine {
-            None => ModeStatus::Chain,
-            Some(_) => ModeStatus::Machine,
-        });
+        self.observed.has_only_webhooks = resource.spec.has_only_webhooks();
+        self.observed.mode = match resource.spec.machine {
+            // An earlier release could not read a third mode.
+            None if self.observed.has_only_webhooks => None,
+            None => Some(ModeStatus::Chain),
+            Some(_) => Some(ModeStatus::Machine),
+        };
         self.observed.has_volatile_keys = self.host.has_volatile_config_store
             && !resource.spec.capabilities.configstore.is_empty();
         self.observed.has_source_code = resource
@@ -179,6 +182,7 @@ impl Reconciler {
                 self.follow_grants(&resource, &loaded);
                 self.serve_webhooks(&resource, &loaded);
                 self.roll_out(&resource, loaded).await;
+                self.share_cache_with_webhooks();
             }
             Err(refusal) => {
                 if refusal.reason == PARTITION_HELD {

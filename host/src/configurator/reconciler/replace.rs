@@ -100,6 +100,7 @@ impl Reconciler {
             configurator: configurator.clone(),
             client: client.clone(),
             informers: informers.clone(),
+            kubernetes: host.kubernetes.clone(),
             budgets: host.cache_budgets.clone(),
             series: self.series.clone(),
             clock: host.clock.clone(),

@@ -17,7 +17,7 @@ use crate::cluster::faults::classify_error;
 use crate::sinks::{Scope, Sink};
 
 pub(super) struct FaultExtension {
-    /// The faults for requests to the stores and to HTTP endpoints.
+    /// The faults for commands, and for requests to the stores and to HTTP endpoints.
     pub(super) table: FaultTable,
     /// The API, which keeps its own faults.
     pub(super) api: Client,
@@ -74,7 +74,9 @@ impl Sink for FaultExtension {
             },
         };
         let hits = match fault_request.rule.target {
-            SinkName::Kubernetes => self.forward(&fault_request).await?,
+            SinkName::Kubernetes if !fault_request.rule.is_for_exec() => {
+                self.forward(&fault_request).await?
+            }
             _ => self.table.execute(fault_request).map_err(refusal)?,
         };
         to_response(&json!({"hits": hits}))

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
 
-use super::request::RequestInfo;
+use super::request::{EXEC, RequestInfo};
 use super::trigger::Trigger;
 
 /// The time for which a fault outlives its last renewal.
@@ -90,6 +90,15 @@ struct InjectedFault {
     expires_at: Instant,
 }
 
+impl Rule {
+    /// Returns whether the fault is for commands. No other fault hits them.
+    pub(super) fn is_for_exec(&self) -> bool {
+        self.filter
+            .as_ref()
+            .is_some_and(|filter| filter.resource.as_deref() == Some(EXEC))
+    }
+}
+
 impl Filter {
     fn matches(&self, request: &RequestInfo) -> bool {
         let matches_pattern = |pattern: &Option<String>, text| {
@@ -112,6 +121,7 @@ impl InjectedFault {
         let Rule { target, filter, .. } = &self.rule;
         now < self.expires_at
             && *target == request.target
+            && (request.resource != EXEC || self.rule.is_for_exec())
             && filter.as_ref().is_none_or(|filter| filter.matches(request))
     }
 }

@@ -1,4 +1,4 @@
-//! Counts the requests to the stores and to HTTP endpoints, and injects faults into them.
+//! Counts commands and the requests to the stores and to HTTP endpoints, and injects faults into them.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use configurator_core::result::{HttpResponse, SinkResponse};
 
 use super::counters::Counters;
 use super::fault_table::{Effect, FaultTable, RETRY_AFTER, TIMEOUT};
-use super::request::RequestInfo;
+use super::request::{EXEC, RequestInfo};
 use crate::sinks::{Scope, Sink, Sinks};
 
 struct FaultySink {
@@ -48,6 +48,11 @@ impl FaultySink {
             Some(Effect::Timeout) => {
                 tokio::time::sleep(TIMEOUT).await;
                 Err(unavailable(info.target))
+            }
+            Some(Effect::LostAnswer) if info.resource == EXEC => {
+                let message = format!("{operation}: a test has dropped the response");
+                send.await
+                    .and(Err(Fault::new(FaultKind::OutcomeUnknown, message)))
             }
             Some(Effect::LostAnswer) => send.await.and(Err(unavailable(info.target))),
             Some(Effect::RestartHost) => {

@@ -15,6 +15,9 @@ use super::refusal;
 use crate::cluster::identification;
 use crate::sinks::{Scope, misrouted};
 
+/// The resource of commands. The host counts and disturbs them at their sink, because the API's response only opens a stream.
+pub(super) const EXEC: &str = "pods/exec";
+
 /// A request of a Configurator.
 #[derive(Debug, Clone)]
 pub(super) struct RequestInfo {
@@ -29,7 +32,7 @@ pub(super) struct RequestInfo {
 }
 
 impl RequestInfo {
-    /// Describes a request to Kubernetes. Returns `None` for discovery, and for the host's own requests.
+    /// Describes a request to Kubernetes. Returns `None` for discovery, for commands, and for the host's own requests.
     pub(super) fn of_http<B>(request: &Request<B>) -> Option<Self> {
         let configurator = request
             .headers()
@@ -38,6 +41,9 @@ impl RequestInfo {
             .ok()?;
         let path =
             ResourcePath::parse(request.uri().path()).filter(|path| !path.resource.is_empty())?;
+        if path.resource == "pods" && path.subresource.as_deref() == Some("exec") {
+            return None;
+        }
         let mut query = request.uri().query().unwrap_or_default().split('&');
         let media_type = request.headers().get(header::CONTENT_TYPE);
         let verb = match *request.method() {
@@ -67,9 +73,9 @@ impl RequestInfo {
         })
     }
 
-    /// Describes a request to a store or an HTTP endpoint. A transaction counts as its first operation.
+    /// Describes a command, or a request to a store or an HTTP endpoint. A transaction counts as its first operation.
     pub(super) fn of_operation(operation: &AuthorizedOperation, scope: &Scope) -> Option<Self> {
-        let namespace = operation.namespace();
+        let (mut resource, mut namespace) = ("", operation.namespace());
         let (verb, name) = match operation.operation() {
             Operation::Config(request) => {
                 let first = request.operations.first()?;
@@ -77,13 +83,17 @@ impl RequestInfo {
             }
             Operation::Secret(request) => (request.verb.name(), request.name.clone()),
             Operation::Http(request) => (&*request.method, request.url.clone()),
+            Operation::Exec(request) => {
+                (resource, namespace) = (EXEC, &request.pod.namespace);
+                ("create", request.pod.name.clone())
+            }
             Operation::Kubernetes(_) | Operation::Extension(_) => return None,
         };
         Some(Self {
             configurator: scope.configurator.to_string(),
             target: operation.sink(),
             verb: verb.to_owned(),
-            resource: String::new(),
+            resource: resource.to_owned(),
             namespace: namespace.to_owned(),
             name,
         })

@@ -8,6 +8,7 @@ use configurator_sdk::{
 
 use crate::site::Site;
 
+mod reach;
 mod site;
 
 configurator_sdk::module! {
@@ -24,12 +25,17 @@ fn reconcile(site: Site, cluster: &Cluster) -> Result<Output, HandlerError> {
     for read in site.reads() {
         results.push(cluster.read(read.operation)?);
     }
+    for request in reach::requests(&site)? {
+        reach::check(&cluster.send_request(request)?)?;
+    }
     site.write(cluster.input(), cluster.trigger(), &results, Output::new())
 }
 
 fn read(input: &Input) -> Result<Output, HandlerError> {
     for_each(input, |site, _, output| {
-        Ok(output.with_requests(site.reads()))
+        Ok(output
+            .with_requests(site.reads())
+            .with_requests(reach::requests(&site)?))
     })
 }
 
@@ -38,6 +44,11 @@ fn write(input: &Input) -> Result<Output, HandlerError> {
         let mut results = Vec::new();
         for read in site.reads() {
             results.push(input.result(&read.request_name)?.clone());
+        }
+        if site.spec.reach.is_some() {
+            for purpose in reach::PURPOSES {
+                reach::check(input.result(&format!("{}/{purpose}", site.metadata.name))?)?;
+            }
         }
         site.write(input, trigger, &results, output)
     })

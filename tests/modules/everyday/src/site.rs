@@ -13,26 +13,29 @@ use configurator_sdk::{
 use serde::Deserialize;
 use serde_json::{Value, json};
 
+use crate::reach::Reach;
+
 const SITE: Resource = Resource::new("everyday.example", "v1", "sites", "Site");
 
 #[derive(Deserialize)]
 pub struct Site {
-    metadata: Metadata,
+    pub metadata: Metadata,
     #[serde(default)]
-    spec: Spec,
+    pub spec: Spec,
     #[serde(default)]
     status: Value,
 }
 
 #[derive(Deserialize)]
-struct Metadata {
-    namespace: String,
-    name: String,
+pub struct Metadata {
+    pub namespace: String,
+    pub name: String,
 }
 
 #[derive(Default, Deserialize)]
-struct Spec {
-    revision: String,
+pub struct Spec {
+    pub revision: String,
+    pub reach: Option<Reach>,
     pool: usize,
     /// The place to which each run writes the time. This mistake makes a loop.
     stamp: Option<Place>,

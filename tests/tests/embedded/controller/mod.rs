@@ -8,6 +8,7 @@ mod fixture;
 mod lost_status;
 mod misbehavior;
 mod open_calls;
+mod paced_endpoints;
 mod parameters;
 mod readiness;
 mod response_memory;

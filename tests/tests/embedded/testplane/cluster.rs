@@ -12,12 +12,14 @@ use configurator_host::testplane::{API_VERSION, INTEGRATION_TEST, LOAD_TEST};
 use configurator_store::Store;
 use configurator_tests::controlplane::ControlPlane;
 use configurator_tests::program::{Program, Running, SECRET_KEY};
-use configurator_tests::{cloud, guests, workloads};
+use configurator_tests::{cloud, container, guests, workloads};
 use expect_test::expect;
 use kube::Client;
 use kube::config::Kubeconfig;
 
-use crate::testplane::faults::{HttpFaults, requests_with_status, spec, stale_read};
+use crate::testplane::faults::{
+    HttpFaults, command_with_fault, requests_with_status, spec, stale_read,
+};
 use crate::testplane::program::{Folder, SUBJECT, check};
 use crate::testplane::scene::parse;
 
@@ -105,6 +107,16 @@ impl Cluster {
             .status()
             .as_u16())
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_command_runs_and_loses_its_answer_on_a_cluster() -> Result<()> {
+    let cluster = Cluster::start(&[]).await?;
+    let [main] = container::start_pod(cluster.plane.info(), "default", "db-0", ["main"]).await?;
+    let folder = command_with_fault("lost-answer", &requests_with_status(0, 1));
+    cluster.target(folder.test(". --allow-faults")).succeeds()?;
+    assert!(main.folder().join("ran").exists());
+    Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -30,6 +30,33 @@ pub fn requests_with_status(status: u16, count: u32) -> String {
     )
 }
 
+/// Returns a test in which the subject first runs a command in the Pod `default/db-0`, and the command meets this fault.
+pub fn command_with_fault(effect: &str, expectation: &str) -> Folder {
+    let mut subject = parse(SUBJECT);
+    subject["spec"]["parameters"]["root"]["requests"][0] = json!({"name": "exec", "onError": "drop", "extension": {
+        "extension": "configurator.dev/exec", "verb": "create", "target": "default/db-0", "body": {"command": ["sh"], "stdin": "echo ran > ran"},
+    }});
+    subject["spec"]["capabilities"]["exec"] =
+        json!([{"namespaces": ["default"], "pods": ["db-0"], "programs": ["sh"]}]);
+    let fault = format!("match: {{verb: create, resource: pods/exec}}, do: {effect}");
+    Folder::with_subject(&subject).with_tests(
+        "IntegrationTest",
+        &format!("exec: {}", spec(&fault, expectation)),
+    )
+}
+
+#[test]
+fn a_command_meets_its_fault_and_then_the_refusal_of_the_embedded_api() {
+    let expectations = [500, 405]
+        .map(|status| requests_with_status(status, 1))
+        .join(", ");
+    let folder = command_with_fault("error", &expectations);
+    folder
+        .test(". --no-workloads --allow-faults")
+        .succeeds()
+        .unwrap();
+}
+
 #[track_caller]
 fn check_all(specs: &[(String, String)], arguments: &str, expected: Expect) -> Value {
     let specs = String::from_iter(specs.iter().map(|(name, spec)| format!("{name}: {spec}\n")));

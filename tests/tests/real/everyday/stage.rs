@@ -158,6 +158,7 @@ impl Stage {
         capabilities["kubernetes"].as_array_mut().unwrap().extend([
             json!({"apiGroups": [definition["spec"]["group"]], "resources": ["*"], "verbs": ["watch"]}),
             json!({"apiGroups": [""], "resources": ["secrets"], "verbs": ["get"]}),
+            json!({"apiGroups": [""], "resources": ["serviceaccounts"], "subresources": ["token"], "verbs": ["create"]}),
         ]);
         let policy = json!({"spec": {"namespaceSelector": {"matchLabels": {"team": namespace}}, "capabilities": capabilities}});
         let objects = [

@@ -2,7 +2,10 @@
 
 mod accounts;
 mod attempts;
+mod exec;
 mod how_to;
+mod inquiries;
+mod logins;
 mod partitions;
 mod policies;
 mod restores;

@@ -4,6 +4,7 @@ use serde_json::{Value, json};
 
 use super::admission::Policy;
 use super::dice::Dice;
+use super::reach::Reach;
 use super::restore::Restore;
 use crate::everyday::stage::object;
 
@@ -32,6 +33,7 @@ pub struct Combination {
     pub stable_numbers: bool,
     pub admission: Option<Policy>,
     pub restore: Option<Restore>,
+    pub reach: Option<Reach>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -50,7 +52,7 @@ pub enum Schedule {
 
 impl Combination {
     /// Draws admission and restores only for the embedded API, because the seeds share a real server.
-    pub fn draw(dice: &Dice, is_embedded: bool) -> Self {
+    pub fn draw(dice: &Dice, is_embedded: bool, reach: Option<Reach>) -> Self {
         let form = dice.pick(&[Form::StraightLine, Form::Phases, Form::Batch]);
         let mut combination = Self {
             form,
@@ -75,6 +77,7 @@ impl Combination {
             stable_numbers: dice.one_in(6),
             admission: (is_embedded && !dice.one_in(4)).then(|| Policy::draw(dice)),
             restore: None,
+            reach,
         };
         if is_embedded && dice.one_in(if combination.set { 2 } else { 6 }) {
             combination.restore = Some(Restore::draw(dice));
@@ -160,6 +163,9 @@ impl Combination {
         ];
         for (_, patch) in patches.iter().filter(|(applies, _)| *applies) {
             json_patch::merge(&mut spec, patch);
+        }
+        if let Some(reach) = self.reach {
+            reach.extend(&mut spec, namespace);
         }
         let metadata = match self.tenant {
             true => json!({"namespace": namespace}),

@@ -1,6 +1,6 @@
 //! The record of what the hosts did.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use async_trait::async_trait;
@@ -19,6 +19,7 @@ use serde_json::Value;
 use tokio::time::Instant;
 
 use super::oracles::Promise;
+use super::reach::{PodState, StoreState};
 
 /// The records of one seed. Clones share them.
 #[derive(Clone)]
@@ -41,6 +42,14 @@ pub struct Records {
     pub workload_writes: Vec<(String, u16)>,
     /// The number of calls of the deletion phase.
     pub cleanups: usize,
+    /// The number of runs of each Site that have succeeded or failed permanently.
+    pub finished_runs: BTreeMap<String, usize>,
+    pub pod: PodState,
+    pub store: StoreState,
+    /// The passwords and tokens that the Pod and the store have received.
+    pub secrets: BTreeSet<String>,
+    /// The bodies of all writes of Events and statuses.
+    pub published: String,
 }
 
 /// An attempt whose handler has returned its writes.
@@ -180,6 +189,17 @@ impl RunObserver for Witness {
             self.journal
                 .note(format!("host {} ends {name}: {end:?}", self.host));
             self.journal.lock().running.remove(name);
+            if matches!(
+                end,
+                RunEnd::Finished(Finish::Succeeded | Finish::Failed { .. })
+            ) {
+                *self
+                    .journal
+                    .lock()
+                    .finished_runs
+                    .entry(name.into())
+                    .or_default() += 1;
+            }
             if run.chain() == Chain::Phases && *end == RunEnd::Finished(Finish::Succeeded) {
                 self.update_attempt(name, |attempt| attempt.has_succeeded = true);
             }

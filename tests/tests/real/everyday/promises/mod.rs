@@ -11,6 +11,7 @@ mod disturbances;
 mod interventions;
 mod journal;
 mod oracles;
+mod reach;
 mod restore;
 mod roles;
 mod scene;
@@ -32,13 +33,9 @@ use crate::deploy::cluster::Cluster;
 fn promises_hold() -> Result<()> {
     let mut reports = String::new();
     for seed in configurator_tiers::seeds(12, 300) {
-        // Each seed has its own runtime, so that it leaves no task to the next.
-        let runtime = tokio::runtime::Builder::new_current_thread()
-            .enable_all()
-            .start_paused(true)
-            .build()?;
-        let scene = runtime.block_on(Scene::open(None, seed))?;
-        reports.extend(runtime.block_on(report(scene)));
+        let runtime = virtual_time()?;
+        let scene = runtime.block_on(Scene::open(None, seed, None))?;
+        reports.extend(runtime.block_on(report(scene, play)));
     }
     ensure!(reports.is_empty(), "{reports}");
     Ok(())
@@ -49,15 +46,26 @@ async fn promises_hold_under_the_printed_roles() -> Result<()> {
     let cluster = Cluster::private(&ControlPlaneOptions::CLUSTER).await;
     let mut scenes = Vec::new();
     for seed in configurator_tiers::seeds(1, 5) {
-        scenes.push(report(Scene::open(Some(&cluster), seed).await?));
+        scenes.push(report(Scene::open(Some(&cluster), seed, None).await?, play));
     }
     let reports = String::from_iter(join_all(scenes).await.into_iter().flatten());
     ensure!(reports.is_empty(), "{reports}");
     Ok(())
 }
 
+/// Returns a runtime for one seed, so that it leaves no task to the next.
+fn virtual_time() -> std::io::Result<tokio::runtime::Runtime> {
+    tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .start_paused(true)
+        .build()
+}
+
 /// Plays a scene. If it breaks promises, prints its history and returns them.
-async fn report(mut scene: Scene) -> Option<String> {
+async fn report(
+    mut scene: Scene,
+    play: impl AsyncFnOnce(&mut Scene) -> Result<()>,
+) -> Option<String> {
     let error = play(&mut scene).await.err();
     let journal = scene.journal.lock();
     let broken = journal

@@ -59,6 +59,18 @@ pub enum Promise {
     RestoreLosesNothing,
     /// The server forbids no request that the host needs.
     PrintedRolesSuffice,
+    /// No command runs without a rule, or after the rule's removal.
+    CommandNeedsGrant,
+    /// A preview runs no command, and uploads nothing.
+    PreviewHasNoEffect,
+    /// A run does not resend a command whose response is lost.
+    LostCommandIsNotResent,
+    /// A credential goes only to the URLs that its Secret allows, and only for its own Site. A token has only its audience.
+    CredentialNeedsConsent,
+    /// After `Retry-After`, a host sends nothing with the same credential.
+    RetryAfterPauses,
+    /// No log, Event, status or recording shows a credential, or the password in a command.
+    SecretsStayHidden,
 }
 
 /// Checks what must hold at every moment.

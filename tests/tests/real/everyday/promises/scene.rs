@@ -5,6 +5,7 @@ use std::sync::atomic::Ordering::Relaxed;
 
 use anyhow::Result;
 use configurator_core::time::Timestamp;
+use configurator_host::preview::Previewer;
 use configurator_host::scope::HostScope;
 use configurator_host::shards::Sharding;
 use configurator_tests::world::World;
@@ -21,6 +22,7 @@ use super::admission::Webhook;
 use super::combination::{Combination, SITE, TICK, definition};
 use super::dice::Dice;
 use super::journal::{Journal, Witness};
+use super::reach::{self, Reach, Recordings};
 use super::roles::Roles;
 use super::wire::Wire;
 use super::workloads::Workloads;
@@ -49,6 +51,9 @@ pub struct Scene {
     /// The value in the ConfigMap `settings`, which every Site copies.
     pub level: u32,
     pub workloads: Workloads,
+    /// A field of the first Site's `spec.reach`, and a wrong value for it.
+    pub mistake: Option<(&'static str, &'static str)>,
+    pub recordings: Recordings,
     pub sites: Api<DynamicObject>,
     pub maps: Api<DynamicObject>,
     client: Client,
@@ -74,9 +79,9 @@ impl Place {
 }
 
 impl Scene {
-    pub async fn open(cluster: Option<&Cluster>, seed: u64) -> Result<Self> {
+    pub async fn open(cluster: Option<&Cluster>, seed: u64, reach: Option<Reach>) -> Result<Self> {
         let (dice, journal, tap) = (Dice::new(seed), Journal::start(), Tap::default());
-        let combination = Combination::draw(&dice, cluster.is_none());
+        let combination = Combination::draw(&dice, cluster.is_none(), reach);
         let name = format!("seed-{seed}");
         let stage = Stage::open(cluster, &name).await?;
         let manifests = [definition(), combination.configurator(&name)];
@@ -100,6 +105,8 @@ impl Scene {
             revisions: ["a", "b", "c", "d"].map(|name| (name, 0))[..combination.sites].into(),
             level: 0,
             workloads: Workloads::draw(&dice),
+            mistake: None,
+            recordings: Recordings::new()?,
             lags: JoinSet::new(),
             hosts: Vec::new(),
             started_hosts: 0,
@@ -168,7 +175,8 @@ impl Scene {
                 let builder = builder
                     .client(self.client.clone())
                     .observer(witness.clone())
-                    .http_sink(witness);
+                    .http_sink(witness.clone());
+                let builder = reach::equip(self, witness, builder);
                 // The seeds share a real server, so there even a single host needs a scope.
                 let shards = match self.combination.hosts {
                     1 if self.wire.roles.is_some() => return builder,
@@ -220,6 +228,12 @@ impl Scene {
         let mut spec = json!({"revision": revision.to_string(), "pool": POOL, "stamp": stamp});
         if index == 0 && self.combination.set {
             spec["workloads"] = self.workloads.entries();
+        }
+        if let Some(reach) = self.combination.reach {
+            spec["reach"] = reach.of_site(name);
+        }
+        if let (0, Some((field, value))) = (index, self.mistake) {
+            spec["reach"][field] = json!(value);
         }
         self.stage
             .apply(object(SITE, name, json!({"spec": spec})))
@@ -332,6 +346,10 @@ impl Scene {
             .iter()
             .map(|(_, world)| world.metric_sum(name, part))
             .sum()
+    }
+
+    pub fn previewer(&self) -> &Previewer {
+        &self.hosts[0].1.previewer
     }
 
     pub async fn configurator(&self) -> Result<Value> {

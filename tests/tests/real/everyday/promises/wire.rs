@@ -16,6 +16,7 @@ use super::combination::Combination;
 use super::dice::Dice;
 use super::journal::Journal;
 use super::oracles::Promise;
+use super::reach::token_response;
 use super::roles::{Access, Roles};
 
 /// The delays, in milliseconds. None is zero, because a loop that writes the time would end if a run took no time.
@@ -60,7 +61,7 @@ impl Wire {
     }
 
     async fn send(&self, request: Request<Body>) -> Result<Response<Body>> {
-        let (parts, body) = request.into_parts();
+        let (parts, mut body) = request.into_parts();
         let Some(access) = Access::of(&parts) else {
             return Ok(self.server().send(Request::from_parts(parts, body)).await?);
         };
@@ -79,6 +80,14 @@ impl Wire {
             .is_some_and(|query| query.contains("dryRun"));
         if is_write && resource == "configmaps" && self.refuses.load(Relaxed) {
             return failure(403, "Forbidden", "exceeded quota: full");
+        }
+        if is_write && (resource == "events" || subresource == "status") {
+            let bytes = body.collect_bytes().await?;
+            self.journal
+                .lock()
+                .published
+                .extend([str::from_utf8(&bytes)?, "\n"]);
+            body = bytes.into();
         }
         let response = match &self.roles {
             Some(roles) => self.send_under(roles, &access, parts, body).await?,
@@ -147,6 +156,10 @@ impl Wire {
                 review(json!({"allowed": roles.allow(user, &asked)}))
             }
             _ if !roles.allow(user, access) => forbidden(),
+            "serviceaccounts" if access.subresource == "token" => {
+                let request = serde_json::from_slice(&body.collect_bytes().await?)?;
+                respond(201, &token_response(&request))
+            }
             _ => {
                 let response = self.server().send(Request::from_parts(parts, body)).await?;
                 // An apply that creates its object needs both verbs.

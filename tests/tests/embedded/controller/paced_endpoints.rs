@@ -1,0 +1,193 @@
+//! `Retry-After`, rate limits and links of endpoints, in virtual time.
+
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use anyhow::Result;
+use configurator_core::authorization::AuthorizedOperation;
+use configurator_core::fault::Fault;
+use configurator_core::result::{HttpResponse, SinkResponse};
+use configurator_host::call_mode::CallMode;
+use configurator_host::clock::VirtualClock;
+use configurator_host::sinks::{Scope, Sink};
+use configurator_tests::world::{StoreLocation, World};
+use serde_json::{Value, json};
+use tokio::time::{Instant, sleep};
+
+use crate::controller::fixture::{object, scripted};
+
+const BASE: &str = "https://api.example/v1/";
+
+/// Replaces the HTTP sink. A path such as `429-60` gets that status and `Retry-After`.
+#[derive(Clone, Default)]
+struct Server(Arc<Mutex<Vec<(Instant, String)>>>);
+
+#[async_trait::async_trait]
+impl Sink for Server {
+    async fn execute(
+        &self,
+        operation: &AuthorizedOperation,
+        _: &Scope,
+    ) -> Result<SinkResponse, Fault> {
+        let path = operation.endpoint().unwrap().url.replace(BASE, "");
+        self.0.lock().unwrap().push((Instant::now(), path.clone()));
+        let (status, wait) = path.split_once('-').unwrap_or(("200", ""));
+        let response = HttpResponse {
+            status: status.parse().unwrap(),
+            headers: vec![("retry-after".into(), wait.into())],
+            body: Vec::new(),
+        };
+        Ok(SinkResponse {
+            http_response: Some(response),
+            ..SinkResponse::default()
+        })
+    }
+
+    async fn probe(&self) -> Result<(), Fault> {
+        Ok(())
+    }
+}
+
+impl Server {
+    async fn start(configurator: &Value) -> Result<(Self, World)> {
+        let server = Self::default();
+        let clock = VirtualClock::starting_at("2026-01-01T00:00:00Z".parse()?);
+        let world = World::start_at(&StoreLocation::default(), |builder| {
+            builder
+                .clock(clock)
+                .call_mode(CallMode::Inline)
+                .max_retry_after(Duration::from_secs(100))
+                .http_sink(server.clone())
+        })
+        .await?;
+        world.apply(configurator).await?;
+        sleep(Duration::from_secs(1)).await;
+        Ok((server, world))
+    }
+
+    /// Lets ten minutes pass, and returns each request with its second.
+    async fn requests(&self) -> String {
+        sleep(Duration::from_mins(10)).await;
+        let all = self.0.lock().unwrap();
+        let lines = all
+            .iter()
+            .map(|(at, path)| format!("{:.0} {path}", (*at - all[0].0).as_secs_f64()));
+        Vec::from_iter(lines).join(", ")
+    }
+}
+
+fn get(target: &str) -> Value {
+    json!({"name": target, "http": {"method": "GET", "url": format!("endpoint://{target}")}})
+}
+
+/// Returns a Configurator with one slot. Objects whose names start with `other` use another endpoint.
+fn caller(requests: &[Value], rate_limit: Option<Value>) -> Value {
+    let other = json!({"other": {"requests": [get("other/{name}")]}});
+    let mut caller = scripted(
+        "caller",
+        json!({"serial": true, "requests": requests, "ifNamed": other}),
+    );
+    let spec = &mut caller["spec"];
+    spec["concurrency"] = json!(1);
+    spec["watch"]["resyncPeriod"] = json!("0s");
+    spec["capabilities"]["http"] = json!([{"hosts": ["api.example"], "methods": ["GET"]}]);
+    spec["endpoints"] = json!([{"name": "api", "url": BASE}, {"name": "other", "url": BASE}]);
+    if let Some(limit) = rate_limit {
+        spec["endpoints"][0]["rateLimit"] = limit;
+    }
+    caller
+}
+
+async fn create(world: &World, names: &[&str]) -> Result<()> {
+    for name in names {
+        world.apply(&object(name)).await?;
+        sleep(Duration::from_millis(50)).await;
+    }
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn retry_after_pauses_all_objects_but_no_other_endpoint() -> Result<()> {
+    for (first, is_declarative, expected) in [
+        ("429-60", false, "0 other, 60 a"),
+        ("429-60", true, "0 other, 60 a"),
+        ("503-99999", false, "0 other, 100 a"),
+        ("403-2", false, "2 a, 2 other"),
+        ("202-60", false, "0 a, 0 other"),
+    ] {
+        let mut request = get("api/{name}");
+        request["declarative"] = json!(is_declarative);
+        let (server, world) = Server::start(&caller(&[request], None)).await?;
+        create(&world, &[first, "a", "other"]).await?;
+        assert_eq!(server.requests().await, format!("0 {first}, {expected}"));
+        world.stop().await?;
+    }
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_rate_limit_spaces_the_requests_after_a_burst_and_after_a_pause() -> Result<()> {
+    for (burst, names, expected) in [
+        (2, ["a", "b", "c", "d"], "0 a, 0 b, 1 c, 2 d"),
+        (1, ["a", "429-4", "c", "d"], "0 a, 1 429-4, 5 c, 6 d"),
+    ] {
+        let mut caller = caller(
+            &[get("api/{name}")],
+            Some(json!({"requests": 1, "burst": burst})),
+        );
+        caller["spec"]["concurrency"] = json!(8);
+        let (server, world) = Server::start(&caller).await?;
+        create(&world, &names).await?;
+        // The two requests that wait for the pause may go in either order.
+        assert_eq!(
+            server.requests().await.replace('d', "c"),
+            expected.replace('d', "c")
+        );
+        world.stop().await?;
+    }
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn under_a_slow_limit_a_run_gets_all_its_pages_and_the_next_frees_its_slot() -> Result<()> {
+    let mut outside = get("api@/v2/a");
+    outside["onError"] = json!("catch");
+    let pages = [get("api/{name}"), outside, get("api@/v1/{name}?2")];
+    let (server, world) =
+        Server::start(&caller(&pages, Some(json!({"requests": 1, "per": "1m"})))).await?;
+    create(&world, &["a", "b"]).await?;
+    sleep(Duration::from_secs(70)).await;
+    create(&world, &["other"]).await?;
+    let status = world
+        .objects("configurator.dev/v1alpha1", "ClusterConfigurator", "")
+        .await?
+        .get("caller")
+        .await?
+        .data["status"]
+        .take();
+    assert!(
+        status["delayed"].to_string().contains("rateLimit"),
+        "{status}"
+    );
+    assert_eq!(
+        server.requests().await,
+        "0 a, 60 a?2, 70 other, 120 b, 180 b?2"
+    );
+    world.stop().await
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_leaf_with_once_waits_instead_of_ending_as_unknown() -> Result<()> {
+    let mut caller = caller(&[], Some(json!({"requests": 1, "per": "90s"})));
+    let script = json!({"script": {"requests": [get("api/{name}")]}});
+    let leaf = json!({"name": "call", "handler": "root", "once": true, "parameters": script});
+    caller["spec"].as_object_mut().unwrap().remove("chain");
+    caller["spec"]["machine"] = json!({"phases": [
+        {"name": "Work", "onDone": "Done", "serial": [leaf]},
+        {"name": "Done", "terminal": true},
+    ]});
+    let (server, world) = Server::start(&caller).await?;
+    create(&world, &["429-60", "a"]).await?;
+    assert_eq!(server.requests().await, "0 429-60, 90 a");
+    world.stop().await
+}
