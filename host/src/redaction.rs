@@ -37,8 +37,8 @@ const SHORT_TEXT: usize = 1 << 10;
 const MAX_MESSAGE: usize = 32 << 10;
 
 /// The places from which the host removes a secret. Each includes the earlier ones. A secret that does not reach names is an
-/// ordinary word, and matches only as a whole word.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+/// ordinary word or a suspect in a command, and matches only as a whole word.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) enum Reach {
     /// Text for people: logs, spans, errors, and the messages of Events.
     Messages,

@@ -15,7 +15,7 @@ use futures::FutureExt as _;
 use super::parts::{self, Part};
 use super::placeholder::{Placeholders, ReplaceError, Replacer};
 use super::recorder::Recorder;
-use super::{RecordedCall, Recording, random_values, recorded_form, result_as_json};
+use super::{RecordedCall, Recording, random_values, recorded_form, result_as_json, stored_result};
 use crate::call_mode::CallMode;
 use crate::tasks::mutex::lock;
 
@@ -262,12 +262,15 @@ fn repeated_plan_source<'a>(
         .filter(|call| has_edits && call.has_placeholders)
 }
 
-/// Returns whether a handler's result contains a secret.
+/// Returns whether a handler's result contains a secret. The input of a command counts as one.
 fn is_in_result(replacer: &Replacer, result: &mut Result<HandlerOutput, CallFault>) -> bool {
     if let Ok(output) = result {
         let mut parts = parts::of_output(output).into_iter();
         // Check bodies directly, because JSON encodes binary bodies as numbers.
-        if parts.any(|part| matches!(part, Part::Body(body) if replacer.has_secret(&body))) {
+        if parts.any(|part| match part {
+            Part::Body(body) => replacer.has_secret(body),
+            other => matches!(other, Part::Stdin(_)),
+        }) {
             return true;
         }
     }
@@ -311,7 +314,7 @@ impl<M: Send + 'static> EndedRecording<M> {
     /// Records the result of a repeated call.
     pub(crate) fn set_result(&mut self, index: usize, result: Result<HandlerOutput, CallFault>) {
         if let Some(call) = self.recording.calls.get_mut(index) {
-            call.result = recorded_form(result);
+            call.result = stored_result(&call.input, result);
         }
         super::read_names::follow_repeated_call(
             self.recording.calls.get_mut(index..).unwrap_or_default(),
@@ -372,6 +375,7 @@ const fn name_of(part: Part<'_>) -> Option<&str> {
         | Part::Secret(_)
         | Part::KubernetesSecret(_)
         | Part::Output(_)
+        | Part::Stdin(_)
         | Part::Text(_)
         | Part::Body(_) => None,
     }

@@ -102,6 +102,22 @@ impl RecordedCall {
     }
 }
 
+/// Works like [`recorded_form`], and also replaces the standard input of each command with its size and a digest, salted with the seed.
+fn stored_result(
+    input: &HandlerInput,
+    result: Result<HandlerOutput, CallFault>,
+) -> Result<HandlerOutput, CallFault> {
+    let mut output = recorded_form(result)?;
+    for part in parts::of_output(&mut output) {
+        if let parts::Part::Stdin(stdin) = part {
+            let digest =
+                Digest::of(&[&input.context.seed.to_be_bytes(), stdin.as_slice()].concat());
+            *stdin = format!("{} bytes, {digest}", stdin.len()).into_bytes();
+        }
+    }
+    Ok(output)
+}
+
 /// Converts a handler's result to its recorded form, in which digests replace the secret values that the handler wrote.
 pub fn recorded_form(result: Result<HandlerOutput, CallFault>) -> Result<HandlerOutput, CallFault> {
     let mut output = result?;

@@ -30,7 +30,9 @@ pub enum Part<'p> {
     Output(&'p mut Document),
     /// A plain string.
     Text(&'p mut String),
-    /// An HTTP body, or the input of a command.
+    /// The standard input of a command.
+    Stdin(&'p mut Vec<u8>),
+    /// An HTTP body.
     Body(&'p mut Vec<u8>),
     /// A name that a module chose, and later uses for lookups.
     Name(&'p str),
@@ -293,7 +295,7 @@ fn of_operation<'p>(operation: &'p mut Operation, parts: &mut Vec<Part<'p>>) {
                     .chain(&mut request.container)
                     .map(Part::Text),
             );
-            parts.extend(request.stdin.as_mut().map(Part::Body));
+            parts.extend(request.stdin.as_mut().map(Part::Stdin));
         }
         Operation::Extension(request) => {
             parts.push(Part::Text(&mut request.target));

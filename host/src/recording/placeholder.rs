@@ -21,7 +21,7 @@ const LAST_APPLIED: &str =
 
 /// The size of the largest standard output that a recording keeps. A larger or binary one is probably a copy of a workload's data.
 const MAX_STDOUT: usize = 64 << 10;
-/// The text that replaces such an output.
+/// The text that replaces such an output, and a standard input in the plan that a handler receives.
 const OMITTED: &str = "[not recorded]";
 
 /// The error for a secret that the recorder could not replace.
@@ -75,8 +75,12 @@ impl Placeholders {
             Part::Document(document) if may_be_secret(document) => {
                 self.collect_kubernetes_secrets(&document.to_value());
             }
-            Part::Document(_) | Part::Output(_) | Part::Text(_) | Part::Body(_) | Part::Name(_) => {
-            }
+            Part::Document(_)
+            | Part::Output(_)
+            | Part::Stdin(_)
+            | Part::Text(_)
+            | Part::Body(_)
+            | Part::Name(_) => {}
         }
     }
 
@@ -329,6 +333,10 @@ impl Replacer {
                     OMITTED.clone_into(text);
                 }
             }),
+            Part::Stdin(input) => {
+                *input = OMITTED.into();
+                Ok(())
+            }
             Part::Text(text) => {
                 *text = self.replace_text(text);
                 Ok(())

@@ -11,7 +11,7 @@ use configurator_guest::module::Module;
 use configurator_guest::runtime::GuestRuntime;
 use serde_json::Value;
 
-use super::{MODULES, RecordedCall, Recording, VERSION, recorded_form};
+use super::{MODULES, RecordedCall, Recording, VERSION, stored_result};
 use crate::compat;
 
 /// The maximum size of a recording that the program reads.
@@ -171,7 +171,7 @@ impl Recording {
                 ..
             } = recorded;
             let report = guest.call_blocking(module, handler, input, &limits, no_log());
-            let found = recorded_form(report.result);
+            let found = stored_result(input, report.result);
             let (is_compared, is_same) = match match_mode {
                 MatchMode::Bytes => (
                     !is_hardware_dependent(result) && !is_hardware_dependent(&found),

@@ -7,8 +7,8 @@ use base64::engine::general_purpose::{STANDARD, STANDARD_NO_PAD};
 use configurator_core::document::Document;
 use configurator_core::request::ExecRequest;
 
-use super::Finder;
-use super::presumption::{is_word, odd_parts};
+use super::presumption::{is_word, odd_parts, reach_of};
+use super::{Finder, Reach};
 
 /// The endings of the words that precede a credential. A bare `key` is too common in SQL.
 const KEYS: [&str; 14] = [
@@ -38,8 +38,12 @@ const MAX_WHOLE: usize = 4 << 10;
 const QUOTES: [char; 2] = ['\'', '"'];
 
 /// Returns the credentials in the arguments and the standard input of commands. A text that only looks random is public if one of the
-/// `received` documents shows it, as with a uid or the name of a Pod.
-pub(super) fn credentials(commands: &[ExecRequest], received: &[Document]) -> BTreeSet<String> {
+/// `received` documents shows it, as with a uid or the name of a Pod. Otherwise it is a *suspect*, which reaches only messages and
+/// recordings, because it may be an id that the handler keeps in its status.
+pub(super) fn credentials(
+    commands: &[ExecRequest],
+    received: &[Document],
+) -> BTreeSet<(Reach, String)> {
     let (mut found, mut texts, mut lone_words) = (BTreeSet::new(), Vec::new(), Vec::new());
     for command in commands {
         let stdin = command.stdin.as_deref().unwrap_or_default();
@@ -47,7 +51,7 @@ pub(super) fn credentials(commands: &[ExecRequest], received: &[Document]) -> BT
             _ if stdin.len() > MAX_WHOLE => {}
             Ok(text) if is_word(text) || text.contains([' ', '\n', ';', '(', '{', '\\']) => {}
             Ok(text) => lone_words.push((text, vec![text])),
-            Err(_) => drop(found.insert(STANDARD.encode(stdin))),
+            Err(_) => drop(found.insert((Reach::Names, STANDARD.encode(stdin)))),
         }
         texts.extend([
             command.command.get(1..).unwrap_or_default().join(" "),
@@ -61,7 +65,8 @@ pub(super) fn credentials(commands: &[ExecRequest], received: &[Document]) -> BT
             .filter_map(decode),
     );
     let texts = || texts.iter().chain(&decoded);
-    found.extend(texts().flat_map(|text| labeled_values(text)));
+    let labeled = texts().flat_map(|text| labeled_values(text));
+    found.extend(labeled.filter_map(|value| Some((reach_of("", &value)?, value))));
 
     let suspects = Vec::from_iter(texts().flat_map(|text| suspects(text)).chain(lone_words));
     let evidence = suspects
@@ -78,7 +83,8 @@ pub(super) fn credentials(commands: &[ExecRequest], received: &[Document]) -> BT
         let new = parts.into_iter().filter(|part| !shown.contains(part));
         if new.map(str::len).sum::<usize>() >= MIN_RANDOM {
             // MySQL takes `-pPASSWORD`.
-            found.insert(text.strip_prefix("-p").unwrap_or(text).to_owned());
+            let forms = text.strip_prefix("-p").into_iter().chain([text]);
+            found.extend(forms.map(|text| (Reach::Messages, text.to_owned())));
         }
     }
     found
@@ -189,7 +195,7 @@ mod tests {
     use super::*;
     use crate::redaction::MIN_LENGTH;
 
-    /// Each line has an input, and its credentials.
+    /// Each line has an input, and its credentials. `?` marks a suspect.
     const CASES: &str = r#"
 ALTER ROLE "orders" WITH LOGIN PASSWORD 'swordfish' VALID UNTIL 'infinity'; => swordfish
 alter role a password E'it''s mine'; => it''s mine, it's mine
@@ -199,10 +205,10 @@ env PGPASSWORD=swordfish psql --no-password orders => swordfish
 login --token swordfish --password-file /run/secrets/db => swordfish
 CONFIG SET requirepass swordfish => swordfish
 psql postgres://orders:swordfish@db/orders?a=b&c=d => swordfish
-mysql -px7Kq92mZpL orders => x7Kq92mZpL
-ACL SETUSER orders >9f86d081884c7d65 => 9f86d081884c7d65
-add_user orders xKqPzLmWabQQ-_aB3 a!b3#Cd$ef qzjxkwvbnmplrtyu => a!b3#Cd$ef, qzjxkwvbnmplrtyu, xKqPzLmWabQQ-_aB3
-echo UEFTU1dPUkQgJ3N3b3JkZmlzaCc= => UEFTU1dPUkQgJ3N3b3JkZmlzaCc, swordfish
+mysql -px7Kq92mZpL orders => ?-px7Kq92mZpL, ?x7Kq92mZpL
+ACL SETUSER orders >9f86d081884c7d65 => ?9f86d081884c7d65
+add_user orders xKqPzLmWabQQ-_aB3 a!b3#Cd$ef qzjxkwvbnmplrtyu => ?a!b3#Cd$ef, ?qzjxkwvbnmplrtyu, ?xKqPzLmWabQQ-_aB3
+echo UEFTU1dPUkQgJ3N3b3JkZmlzaCc= => ?UEFTU1dPUkQgJ3N3b3JkZmlzaCc, swordfish
 CREATE TABLE a (password character varying, PRIMARY KEY (customer_id)) CHARSET utf8mb4; =>
 SET password_encryption = 'scram-sha-256'; ALTER ROLE a NOCREATEDB PASSWORD :'generated'; =>
 cp s3://k8s-backups/orders-20270101T030000Z.dump --size=1024MB lastAppliedOpTime postgresql16 =>
@@ -211,7 +217,14 @@ promote web-7d9c6b5f4-4xk2p /backups/b4d71bd5-8e98-42b8-917b-570bf5fa0fb9 =>"#;
     fn found(command: ExecRequest) -> String {
         let pod = r#"{"name":"web-7d9c6b5f4-4xk2p","uid":"b4d71bd5-8e98-42b8-917b-570bf5fa0fb9"}"#;
         let found = credentials(&[command], &[Document::parse(pod).unwrap()]).into_iter();
-        Vec::from_iter(found.filter(|text| text.len() >= MIN_LENGTH)).join(", ")
+        let mark = |(reach, text)| {
+            if reach == Reach::Messages {
+                format!("?{text}")
+            } else {
+                text
+            }
+        };
+        Vec::from_iter(found.filter(|(_, text)| text.len() >= MIN_LENGTH).map(mark)).join(", ")
     }
 
     fn in_stdin(stdin: &[u8]) -> String {
@@ -239,7 +252,7 @@ promote web-7d9c6b5f4-4xk2p /backups/b4d71bd5-8e98-42b8-917b-570bf5fa0fb9 =>"#;
 
     #[test]
     fn a_lone_word_or_a_binary_key_is_a_credential() {
-        assert_eq!(in_stdin(b"correct-horse\n"), "correct-horse");
+        assert_eq!(in_stdin(b"correct-horse\n"), "?correct-horse");
         assert_eq!(in_stdin(&[255; 6]), "////////");
         assert_eq!(in_stdin(b"CHECKPOINT;"), "");
     }

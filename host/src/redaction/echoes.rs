@@ -5,14 +5,28 @@ use std::collections::HashSet;
 use super::commands::{labeled_values, words};
 use super::matcher::{CUT, HEAD};
 use super::presumption::{is_word, odd_parts};
-use super::{REDACTED, Reach, Redactor};
+use super::{Finder, REDACTED, Reach, Redactor};
+
+/// Returns the lines of an input that an output repeats. No rule could recognize every secret in them.
+pub(super) fn repeated_lines(input: &str, output: &str) -> Vec<String> {
+    let lines = input
+        .lines()
+        .map(str::trim)
+        .filter(|line| (HEAD..=output.len()).contains(&line.len()) && !is_word(line));
+    let finder = Finder::new(lines.map(str::to_owned).collect());
+    let found = finder.occurring(output).into_iter();
+    found
+        .filter_map(|index| finder.needles().get(index).cloned())
+        .collect()
+}
 
 impl Redactor {
     /// Returns the words of an output that seem to be the rest of a secret, and the values that it labels as credentials.
     pub(super) fn secrets_in_output(&self, output: &str) -> Vec<String> {
-        let blocks = self.blocks();
+        let [all, certain] = [Reach::Messages, Reach::Statuses].map(|place| self.blocks(place));
         let is_fragment = |word: &&str| {
             let is_cut = word.contains("...") || word.contains(CUT);
+            let blocks = if is_cut { &all } else { &certain };
             let has_block = word
                 .as_bytes()
                 .windows(HEAD)
@@ -26,7 +40,7 @@ impl Redactor {
                     .into_iter()
                     .filter(|value| !is_word(value)),
             );
-            if !blocks.is_empty() {
+            if !all.is_empty() {
                 found.extend(words(rest).filter(is_fragment).map(str::to_owned));
             }
         }
@@ -36,12 +50,54 @@ impl Redactor {
             .collect()
     }
 
-    /// Returns the pieces that identify a secret. With a piece at every offset, whoever controls an output could guess a secret byte by
-    /// byte. Files and URLs have none, because most of their text is public.
-    fn blocks(&self) -> HashSet<&[u8]> {
+    /// Returns each suspect in an error together with a neighboring word. A status then keeps the suspect itself, but not its echo.
+    pub(super) fn suspects_in_error(&self, error: &str) -> Vec<String> {
+        let suspects = self
+            .secrets
+            .iter()
+            .take(1)
+            .flatten()
+            .filter(|text| !is_word(text));
+        let finder = Finder::new(suspects.map(ToString::to_string).collect());
+        let mut found = Vec::new();
+        for line in error
+            .lines()
+            .filter(|line| finder.is_match(line.as_bytes()))
+        {
+            let words = Vec::from_iter(line.trim().split_inclusive(char::is_whitespace));
+            for (index, pair) in words.windows(2).enumerate() {
+                let has_suspect = pair
+                    .iter()
+                    .skip(index.min(1))
+                    .any(|word| finder.is_match(word.as_bytes()));
+                let pair = pair.concat().trim().to_owned();
+                found.extend((has_suspect && pair.contains(char::is_whitespace)).then_some(pair));
+            }
+        }
+        found
+    }
+
+    /// Returns the forms that secrets with an apostrophe have in SQL and in a shell.
+    pub(super) fn quoted_forms(&self) -> Vec<String> {
+        let is_unquoted = |secret: &str| secret.contains('\'') && !secret.contains("''");
         let secrets = self
             .secrets
             .iter()
+            .skip(Reach::Names as usize)
+            .flatten()
+            .filter(|secret| is_unquoted(secret));
+        secrets
+            .flat_map(|secret| ["''", r"'\''"].map(|quote| secret.replace('\'', quote)))
+            .collect()
+    }
+
+    /// Returns the pieces that identify a secret. With a piece at every offset, whoever controls an output could guess a secret byte by
+    /// byte. Files and URLs have none, because most of their text is public.
+    fn blocks(&self, place: Reach) -> HashSet<&[u8]> {
+        let secrets = self
+            .secrets
+            .iter()
+            .skip(place as usize)
             .flatten()
             .filter(|secret| !secret.contains('\n') && !secret.contains("://"));
         let words = secrets.flat_map(|secret| words(secret)).map(str::as_bytes);
@@ -55,6 +111,7 @@ impl Redactor {
 #[cfg(test)]
 mod tests {
     use configurator_core::document::Document;
+    use configurator_core::request::ExecRequest;
     use serde_json::json;
 
     use super::*;
@@ -91,6 +148,35 @@ mod tests {
                 assert_eq!(shown(secret, &format!("a {head}"), true), "a [redacted]");
             }
         }
+    }
+
+    #[test]
+    fn a_status_keeps_a_suspect_but_not_the_echo_of_an_input() {
+        let command = ExecRequest {
+            command: ["backup", "9f86d081884c7d65", "it''s-known"]
+                .map(String::from)
+                .into(),
+            stdin: Some("ann:plain words\nbob:other words\n".into()),
+            ..ExecRequest::default()
+        };
+        let stderr = "bad line ann:plain words\nno key 9f86d081884c7d65 for it''s-known";
+        let stdout = "9f86d081884c7d65 db-9f86d081884c7d65.tar";
+        let output = Document::of(&json!({"stdout": stdout, "stderr": stderr})).unwrap();
+        let mut redactor = Redactor::default();
+        redactor.learn_from(&[
+            Source::Stored(Document::of(&"it's-known").unwrap()),
+            Source::Commands(vec![command.clone()], Vec::new()),
+        ]);
+        redactor.learn_from(&[
+            Source::Echo(command.stdin.unwrap(), output.clone()),
+            Source::Output(output),
+        ]);
+        assert_eq!(redactor.redact("9f86d081884c7d65"), REDACTED);
+        assert_eq!(redactor.text(Reach::Statuses, stdout, ""), stdout);
+        assert_eq!(
+            redactor.text(Reach::Statuses, stderr, ""),
+            "bad line [redacted]\nno [redacted] for [redacted]"
+        );
     }
 
     #[test]

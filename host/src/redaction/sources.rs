@@ -14,8 +14,9 @@ use configurator_core::run::Run;
 use memchr::memmem::Finder;
 use serde_json::{Value, json};
 
+use super::echoes::repeated_lines;
 use super::matcher::CUT;
-use super::presumption::{is_credential, reach_of};
+use super::presumption::{is_credential, is_word, reach_of};
 use super::{Reach, Redactor, commands, for_each_text, trimmed};
 use crate::objects::text;
 
@@ -45,6 +46,8 @@ pub(crate) enum Source {
     Commands(Vec<ExecRequest>, Vec<Document>),
     /// The result of a command, or a log.
     Output(Document),
+    /// The standard input of a command, and its result.
+    Echo(Vec<u8>, Document),
     /// The message of a command that failed.
     Failure(String),
 }
@@ -128,11 +131,14 @@ impl Source {
     ) -> Vec<Self> {
         let mut sources = Vec::from_iter(requests.filter_map(|request| match &request.operation {
             Operation::Secret(secret) => secret.value.clone().map(Self::Stored),
-            Operation::Exec(_) => {
+            Operation::Exec(exec) => {
                 let result = results
                     .iter()
                     .find(|result| result.request_name == request.name)?;
-                Some(Self::Failure(result.error.as_ref()?.message.clone()))
+                Some(match &result.error {
+                    Some(fault) => Self::Failure(fault.message.clone()),
+                    None => Self::Echo(exec.stdin.clone()?, result.query_objects.first()?.clone()),
+                })
             }
             _ => None,
         }));
@@ -191,6 +197,7 @@ impl Source {
                     .chain(received.iter().map(Document::size))
                     .sum()
             }
+            Self::Echo(input, output) => input.len() + output.size(),
             Self::Login(body) => body.len(),
         }
     }
@@ -266,13 +273,25 @@ impl Redactor {
                     collect("", text(&review.to_value(), "/spec/token"), &mut found)
                 }
                 Source::Commands(all, received) => {
-                    collect_all(commands::credentials(all, received), &mut found)
+                    found.extend(commands::credentials(all, received));
+                    collect_all(self.quoted_forms(), &mut found);
                 }
                 Source::Failure(message) => {
-                    collect_all(self.secrets_in_output(message), &mut found)
+                    collect_all(self.secrets_in_output(message), &mut found);
+                    collect_all(self.suspects_in_error(message), &mut found);
+                }
+                Source::Echo(input, output) => {
+                    let (input, output) = (String::from_utf8_lossy(input), output.to_value());
+                    // The standard output is data, which a status may need.
+                    for (stream, reach) in [("/stdout", Reach::Messages), ("/stderr", Reach::Names)]
+                    {
+                        let lines = repeated_lines(&input, text(&output, stream));
+                        found.extend(lines.into_iter().map(|line| (reach, line)));
+                    }
                 }
                 Source::Output(output) => {
                     let output = output.to_value();
+                    collect_all(self.suspects_in_error(text(&output, "/stderr")), &mut found);
                     let cut = (output.get("truncated") == Some(&true.into())).then_some(CUT);
                     for stream in ["/stdout", "/stderr", "/log"] {
                         let mut stream = text(&output, stream).to_owned();
@@ -308,7 +327,9 @@ fn is_note(known: &Document) -> bool {
 /// Returns the secrets in a note, except the words that only messages hide.
 pub(crate) fn noted_secrets(known: &Document) -> impl Iterator<Item = String> {
     let found = known.read::<Found>().unwrap_or_default().into_iter();
-    found.filter_map(|(reach, secret)| (reach != Reach::Messages).then_some(secret))
+    found.filter_map(|(reach, secret)| {
+        (reach != Reach::Messages || !is_word(&secret)).then_some(secret)
+    })
 }
 
 /// Drops the oldest notes above the limit.

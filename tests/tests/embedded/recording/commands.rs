@@ -116,6 +116,11 @@ async fn a_later_entry_shows_no_new_password_and_a_recording_has_no_dump() -> Re
 
     recordings.sort_by_key(|recording| recording.calls[0].input.context.entry);
     let first = &mut recordings[0];
+    let returned = json!(first.calls[0].result).to_string();
+    assert!(
+        returned.contains(" bytes, sha256:") && !returned.contains("ALTER"),
+        "{returned}"
+    );
     let file = folder.path().join("seen.yaml");
     fs::write(
         folder.path().join("all.yaml"),
@@ -138,7 +143,7 @@ async fn a_later_entry_shows_no_new_password_and_a_recording_has_no_dump() -> Re
     );
 
     let parameters = &mut first.calls[0].input.context.parameters;
-    *parameters = Document::parse(parameters.as_str().replace("ALTER", "CREATE"))?;
+    *parameters = Document::parse(parameters.as_str().replace("ALTER", "alter"))?;
     let module = guest.load_blocking(
         fs::read(module_path(folder.path(), &first.module))?,
         "scripted",
