@@ -113,6 +113,44 @@ spec:
                       - verbs
                       type: object
                     type: array
+                  exec:
+                    description: Rules for commands in containers. No other rule allows a command.
+                    items:
+                      description: |-
+                        Grants programs in containers. In each list, `*` matches any number of characters. No rule reaches a Pod that runs as the host's
+                        ServiceAccount.
+                      properties:
+                        containers:
+                          description: >-
+                            Names of containers. Defaults to all. If you limit them, each request must name
+                            its container.
+                          items:
+                            type: string
+                          type: array
+                        namespaces:
+                          description: >-
+                            Namespaces of Pods. A namespaced Configurator and a ConfiguratorPolicy default
+                            to the Configurator's namespace.
+                          items:
+                            type: string
+                          type: array
+                        pods:
+                          description: Names of Pods.
+                          items:
+                            type: string
+                          type: array
+                        programs:
+                          description: >-
+                            Programs, as the first element of a command spells them. The rule does not
+                            limit the arguments.
+                          items:
+                            type: string
+                          type: array
+                      required:
+                      - pods
+                      - programs
+                      type: object
+                    type: array
                   extension:
                     description: Rules for requests to extensions of the host.
                     items:
@@ -442,7 +480,7 @@ spec:
                       nullable: true
                       properties:
                         secret:
-                          description: The Secret.
+                          description: The Secret. Required without `fromObject.secret`.
                           properties:
                             name:
                               description: The name.
@@ -456,8 +494,6 @@ spec:
                           required:
                           - name
                           type: object
-                      required:
-                      - secret
                       type: object
                     ca:
                       description: The only certificate authorities to trust. Defaults to those of the system.
@@ -493,7 +529,7 @@ spec:
                       nullable: true
                       properties:
                         secret:
-                          description: The Secret.
+                          description: The Secret. Required without `fromObject.secret`.
                           properties:
                             name:
                               description: The name.
@@ -507,11 +543,40 @@ spec:
                           required:
                           - name
                           type: object
-                      required:
-                      - secret
+                      type: object
+                    fromObject:
+                      description: The fields of the watched object that complete the endpoint.
+                      nullable: true
+                      properties:
+                        ca:
+                          description: The path of certificate authorities in PEM. An object may omit them.
+                          nullable: true
+                          type: string
+                        caSecret:
+                          description: >-
+                            The path of the name of a Secret in the object's namespace, with authorities in
+                            `ca.crt`. An object may omit it.
+                          nullable: true
+                          type: string
+                        region:
+                          description: The path of the region for `sigv4`.
+                          nullable: true
+                          type: string
+                        secret:
+                          description: >-
+                            The path of the name of a Secret in the object's namespace. It serves each
+                            credential that names no Secret.
+                          nullable: true
+                          type: string
+                        url:
+                          description: The path of the base URL, such as `.spec.url`.
+                          nullable: true
+                          type: string
                       type: object
                     header:
-                      description: A header with a value from a Secret. Not valid with `basicAuth`.
+                      description: >-
+                        A header with a value from a Secret. Set at most one of `header`, `basicAuth`,
+                        `oauth2`, `serviceAccountToken` and `sigv4`.
                       nullable: true
                       properties:
                         key:
@@ -528,7 +593,7 @@ spec:
                           nullable: true
                           type: string
                         secret:
-                          description: The Secret with the value.
+                          description: The Secret with the value. Required without `fromObject.secret`.
                           properties:
                             name:
                               description: The name.
@@ -542,20 +607,242 @@ spec:
                           required:
                           - name
                           type: object
-                      required:
-                      - secret
                       type: object
                     name:
                       description: "The name in the URLs of handlers: `endpoint://NAME/PATH`."
                       type: string
+                    oauth2:
+                      description: A bearer token that the host obtains with the client credentials of OAuth 2.
+                      nullable: true
+                      properties:
+                        ca:
+                          description: >-
+                            The only authorities to trust for `tokenUrl`. Defaults to the endpoint's for
+                            the same host and port, and else to the system's.
+                          nullable: true
+                          properties:
+                            key:
+                              description: The key in the Secret. Defaults to `ca.crt`.
+                              nullable: true
+                              type: string
+                            pem:
+                              description: The certificates in PEM. Set either this or `secret`.
+                              nullable: true
+                              type: string
+                            secret:
+                              description: The Secret with the certificates in PEM.
+                              nullable: true
+                              properties:
+                                name:
+                                  description: The name.
+                                  minLength: 1
+                                  type: string
+                                namespace:
+                                  description: >-
+                                    The namespace. Defaults to the Configurator's namespace. Required in a
+                                    ClusterConfigurator.
+                                  type: string
+                              required:
+                              - name
+                              type: object
+                          type: object
+                        clientAuthentication:
+                          description: The part of a token request that carries the client's ID and secret.
+                          enum:
+                          - Header
+                          - Body
+                          nullable: true
+                          type: string
+                        parameters:
+                          additionalProperties:
+                            type: string
+                          description: Further parameters of the token request, such as `audience` or `resource`.
+                          type: object
+                        scopes:
+                          description: The scopes to request.
+                          items:
+                            type: string
+                          type: array
+                        secret:
+                          description: >-
+                            The Secret with the keys `client_id` and `client_secret`. Defaults to that of
+                            `fromObject.secret`.
+                          properties:
+                            name:
+                              description: The name.
+                              minLength: 1
+                              type: string
+                            namespace:
+                              description: >-
+                                The namespace. Defaults to the Configurator's namespace. Required in a
+                                ClusterConfigurator.
+                              type: string
+                          required:
+                          - name
+                          type: object
+                        tokenUrl:
+                          description: The URL that issues tokens. `capabilities.http` must allow `POST` to its host.
+                          type: string
+                      required:
+                      - tokenUrl
+                      type: object
+                    rateLimit:
+                      description: The rate at which each host may send requests. Further requests wait.
+                      nullable: true
+                      properties:
+                        burst:
+                          description: >-
+                            The number of requests that may start together after a quiet time. Defaults to
+                            1.
+                          format: int64
+                          maximum: 4294967295.0
+                          minimum: 1.0
+                          nullable: true
+                          type: integer
+                        per:
+                          description: The period, from `1ms` to `24h`. Defaults to `1s`.
+                          nullable: true
+                          pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
+                          type: string
+                        requests:
+                          description: The number of requests in each period. The host spaces them evenly.
+                          format: int64
+                          maximum: 4294967295.0
+                          minimum: 1.0
+                          type: integer
+                      required:
+                      - requests
+                      type: object
+                    serviceAccountToken:
+                      description: A bearer token of a ServiceAccount.
+                      nullable: true
+                      properties:
+                        audience:
+                          description: The audience of the token. It cannot be one that the API server accepts.
+                          type: string
+                        serviceAccount:
+                          description: The ServiceAccount. It cannot be the host's own.
+                          properties:
+                            name:
+                              description: The name.
+                              type: string
+                            namespace:
+                              description: >-
+                                The namespace. Defaults to the Configurator's namespace. Required in a
+                                ClusterConfigurator.
+                              type: string
+                          required:
+                          - name
+                          type: object
+                      required:
+                      - audience
+                      - serviceAccount
+                      type: object
+                    sigv4:
+                      description: A signature of each request, with AWS Signature Version 4.
+                      nullable: true
+                      properties:
+                        region:
+                          description: The region, such as `eu-west-1`. Required without `fromObject.region`.
+                          type: string
+                        secret:
+                          description: |-
+                            The Secret with the keys `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and optionally `AWS_SESSION_TOKEN`. Defaults to that of
+                            `fromObject.secret`.
+                          properties:
+                            name:
+                              description: The name.
+                              minLength: 1
+                              type: string
+                            namespace:
+                              description: >-
+                                The namespace. Defaults to the Configurator's namespace. Required in a
+                                ClusterConfigurator.
+                              type: string
+                          required:
+                          - name
+                          type: object
+                        service:
+                          description: The signing name of the service, such as `s3` or `route53`.
+                          type: string
+                        webIdentity:
+                          description: A role whose temporary keys the host obtains. Not valid with `secret`.
+                          nullable: true
+                          properties:
+                            audience:
+                              description: >-
+                                The audience of the token. It cannot be one that the API server accepts.
+                                Defaults to `sts.amazonaws.com`.
+                              nullable: true
+                              type: string
+                            ca:
+                              description: >-
+                                The only authorities to trust for `stsUrl`. Defaults to the endpoint's for the
+                                same host and port, and else to the system's.
+                              nullable: true
+                              properties:
+                                key:
+                                  description: The key in the Secret. Defaults to `ca.crt`.
+                                  nullable: true
+                                  type: string
+                                pem:
+                                  description: The certificates in PEM. Set either this or `secret`.
+                                  nullable: true
+                                  type: string
+                                secret:
+                                  description: The Secret with the certificates in PEM.
+                                  nullable: true
+                                  properties:
+                                    name:
+                                      description: The name.
+                                      minLength: 1
+                                      type: string
+                                    namespace:
+                                      description: >-
+                                        The namespace. Defaults to the Configurator's namespace. Required in a
+                                        ClusterConfigurator.
+                                      type: string
+                                  required:
+                                  - name
+                                  type: object
+                              type: object
+                            roleArn:
+                              description: The ARN of the role.
+                              type: string
+                            serviceAccount:
+                              description: The ServiceAccount. It cannot be the host's own.
+                              properties:
+                                name:
+                                  description: The name.
+                                  type: string
+                                namespace:
+                                  description: >-
+                                    The namespace. Defaults to the Configurator's namespace. Required in a
+                                    ClusterConfigurator.
+                                  type: string
+                              required:
+                              - name
+                              type: object
+                            stsUrl:
+                              description: >-
+                                The URL of the Security Token Service. `capabilities.http` must allow `POST` to
+                                its host. Defaults to that of AWS in `region`.
+                              nullable: true
+                              type: string
+                          required:
+                          - roleArn
+                          - serviceAccount
+                          type: object
+                      required:
+                      - service
+                      type: object
                     url:
                       description: >-
                         The base URL. A handler cannot leave its path. `capabilities.http` must allow
-                        its host.
+                        its host. Set either this or `fromObject.url`.
                       type: string
                   required:
                   - name
-                  - url
                   type: object
                 maxItems: 64
                 type: array
@@ -2286,9 +2573,9 @@ spec:
                 - kind
                 type: object
               webhooks:
-                description: >-
-                  Handlers that validate, default or convert objects of the watched kind for the
-                  API server.
+                description: |-
+                  Handlers that validate, default or convert objects of the watched kind for the API server. With them, you can omit both `chain`
+                  and `machine`.
                 nullable: true
                 properties:
                   convert:
@@ -2315,6 +2602,23 @@ spec:
                       handler:
                         description: The name of a handler of the main module.
                         type: string
+                      matchConditions:
+                        description: Conditions that must all hold for a write to reach the handler.
+                        items:
+                          description: A condition on the writes that reach a webhook.
+                          properties:
+                            expression:
+                              description: A boolean CEL expression over `object`, `oldObject` and `request`.
+                              type: string
+                            name:
+                              description: A unique name, in the form of a label's key.
+                              type: string
+                          required:
+                          - expression
+                          - name
+                          type: object
+                        maxItems: 16
+                        type: array
                       operations:
                         default:
                         - Create
@@ -2327,6 +2631,22 @@ spec:
                           - Update
                           - Delete
                           type: string
+                        type: array
+                      reinvocationPolicy:
+                        description: The rule for calling a defaulting webhook a second time.
+                        enum:
+                        - Never
+                        - IfNeeded
+                        nullable: true
+                        type: string
+                      subresources:
+                        description: |-
+                          The subresources whose updates also call the handler, with the whole object: `scale`, `status`, and for Pods, `ephemeralcontainers`
+                          and `resize`. An empty list ends the warning that `scale` bypasses a validator.
+                        items:
+                          type: string
+                        maxItems: 4
+                        nullable: true
                         type: array
                       timeoutSeconds:
                         default: 10
@@ -2352,6 +2672,23 @@ spec:
                       handler:
                         description: The name of a handler of the main module.
                         type: string
+                      matchConditions:
+                        description: Conditions that must all hold for a write to reach the handler.
+                        items:
+                          description: A condition on the writes that reach a webhook.
+                          properties:
+                            expression:
+                              description: A boolean CEL expression over `object`, `oldObject` and `request`.
+                              type: string
+                            name:
+                              description: A unique name, in the form of a label's key.
+                              type: string
+                          required:
+                          - expression
+                          - name
+                          type: object
+                        maxItems: 16
+                        type: array
                       operations:
                         default:
                         - Create
@@ -2364,6 +2701,22 @@ spec:
                           - Update
                           - Delete
                           type: string
+                        type: array
+                      reinvocationPolicy:
+                        description: The rule for calling a defaulting webhook a second time.
+                        enum:
+                        - Never
+                        - IfNeeded
+                        nullable: true
+                        type: string
+                      subresources:
+                        description: |-
+                          The subresources whose updates also call the handler, with the whole object: `scale`, `status`, and for Pods, `ephemeralcontainers`
+                          and `resize`. An empty list ends the warning that `scale` bypasses a validator.
+                        items:
+                          type: string
+                        maxItems: 4
+                        nullable: true
                         type: array
                       timeoutSeconds:
                         default: 10
@@ -2381,8 +2734,8 @@ spec:
             - watch
             type: object
             x-kubernetes-validations:
-            - message: must have either a chain or a machine
-              rule: has(self.chain) != has(self.machine)
+            - message: must have either a chain or a machine, or only webhooks
+              rule: "has(self.chain) ? !has(self.machine) : has(self.machine) || has(self.webhooks)"
             - fieldPath: .deletion.by
               message: "the host never places a finalizer on Pods, Nodes or Namespaces: use deletion.by: Ledger"
               rule: >-
@@ -3198,6 +3551,44 @@ spec:
                       - verbs
                       type: object
                     type: array
+                  exec:
+                    description: Rules for commands in containers. No other rule allows a command.
+                    items:
+                      description: |-
+                        Grants programs in containers. In each list, `*` matches any number of characters. No rule reaches a Pod that runs as the host's
+                        ServiceAccount.
+                      properties:
+                        containers:
+                          description: >-
+                            Names of containers. Defaults to all. If you limit them, each request must name
+                            its container.
+                          items:
+                            type: string
+                          type: array
+                        namespaces:
+                          description: >-
+                            Namespaces of Pods. A namespaced Configurator and a ConfiguratorPolicy default
+                            to the Configurator's namespace.
+                          items:
+                            type: string
+                          type: array
+                        pods:
+                          description: Names of Pods.
+                          items:
+                            type: string
+                          type: array
+                        programs:
+                          description: >-
+                            Programs, as the first element of a command spells them. The rule does not
+                            limit the arguments.
+                          items:
+                            type: string
+                          type: array
+                      required:
+                      - pods
+                      - programs
+                      type: object
+                    type: array
                   extension:
                     description: Rules for requests to extensions of the host.
                     items:
@@ -3527,7 +3918,7 @@ spec:
                       nullable: true
                       properties:
                         secret:
-                          description: The Secret.
+                          description: The Secret. Required without `fromObject.secret`.
                           properties:
                             name:
                               description: The name.
@@ -3541,8 +3932,6 @@ spec:
                           required:
                           - name
                           type: object
-                      required:
-                      - secret
                       type: object
                     ca:
                       description: The only certificate authorities to trust. Defaults to those of the system.
@@ -3578,7 +3967,7 @@ spec:
                       nullable: true
                       properties:
                         secret:
-                          description: The Secret.
+                          description: The Secret. Required without `fromObject.secret`.
                           properties:
                             name:
                               description: The name.
@@ -3592,11 +3981,40 @@ spec:
                           required:
                           - name
                           type: object
-                      required:
-                      - secret
+                      type: object
+                    fromObject:
+                      description: The fields of the watched object that complete the endpoint.
+                      nullable: true
+                      properties:
+                        ca:
+                          description: The path of certificate authorities in PEM. An object may omit them.
+                          nullable: true
+                          type: string
+                        caSecret:
+                          description: >-
+                            The path of the name of a Secret in the object's namespace, with authorities in
+                            `ca.crt`. An object may omit it.
+                          nullable: true
+                          type: string
+                        region:
+                          description: The path of the region for `sigv4`.
+                          nullable: true
+                          type: string
+                        secret:
+                          description: >-
+                            The path of the name of a Secret in the object's namespace. It serves each
+                            credential that names no Secret.
+                          nullable: true
+                          type: string
+                        url:
+                          description: The path of the base URL, such as `.spec.url`.
+                          nullable: true
+                          type: string
                       type: object
                     header:
-                      description: A header with a value from a Secret. Not valid with `basicAuth`.
+                      description: >-
+                        A header with a value from a Secret. Set at most one of `header`, `basicAuth`,
+                        `oauth2`, `serviceAccountToken` and `sigv4`.
                       nullable: true
                       properties:
                         key:
@@ -3613,7 +4031,7 @@ spec:
                           nullable: true
                           type: string
                         secret:
-                          description: The Secret with the value.
+                          description: The Secret with the value. Required without `fromObject.secret`.
                           properties:
                             name:
                               description: The name.
@@ -3627,20 +4045,242 @@ spec:
                           required:
                           - name
                           type: object
-                      required:
-                      - secret
                       type: object
                     name:
                       description: "The name in the URLs of handlers: `endpoint://NAME/PATH`."
                       type: string
+                    oauth2:
+                      description: A bearer token that the host obtains with the client credentials of OAuth 2.
+                      nullable: true
+                      properties:
+                        ca:
+                          description: >-
+                            The only authorities to trust for `tokenUrl`. Defaults to the endpoint's for
+                            the same host and port, and else to the system's.
+                          nullable: true
+                          properties:
+                            key:
+                              description: The key in the Secret. Defaults to `ca.crt`.
+                              nullable: true
+                              type: string
+                            pem:
+                              description: The certificates in PEM. Set either this or `secret`.
+                              nullable: true
+                              type: string
+                            secret:
+                              description: The Secret with the certificates in PEM.
+                              nullable: true
+                              properties:
+                                name:
+                                  description: The name.
+                                  minLength: 1
+                                  type: string
+                                namespace:
+                                  description: >-
+                                    The namespace. Defaults to the Configurator's namespace. Required in a
+                                    ClusterConfigurator.
+                                  type: string
+                              required:
+                              - name
+                              type: object
+                          type: object
+                        clientAuthentication:
+                          description: The part of a token request that carries the client's ID and secret.
+                          enum:
+                          - Header
+                          - Body
+                          nullable: true
+                          type: string
+                        parameters:
+                          additionalProperties:
+                            type: string
+                          description: Further parameters of the token request, such as `audience` or `resource`.
+                          type: object
+                        scopes:
+                          description: The scopes to request.
+                          items:
+                            type: string
+                          type: array
+                        secret:
+                          description: >-
+                            The Secret with the keys `client_id` and `client_secret`. Defaults to that of
+                            `fromObject.secret`.
+                          properties:
+                            name:
+                              description: The name.
+                              minLength: 1
+                              type: string
+                            namespace:
+                              description: >-
+                                The namespace. Defaults to the Configurator's namespace. Required in a
+                                ClusterConfigurator.
+                              type: string
+                          required:
+                          - name
+                          type: object
+                        tokenUrl:
+                          description: The URL that issues tokens. `capabilities.http` must allow `POST` to its host.
+                          type: string
+                      required:
+                      - tokenUrl
+                      type: object
+                    rateLimit:
+                      description: The rate at which each host may send requests. Further requests wait.
+                      nullable: true
+                      properties:
+                        burst:
+                          description: >-
+                            The number of requests that may start together after a quiet time. Defaults to
+                            1.
+                          format: int64
+                          maximum: 4294967295.0
+                          minimum: 1.0
+                          nullable: true
+                          type: integer
+                        per:
+                          description: The period, from `1ms` to `24h`. Defaults to `1s`.
+                          nullable: true
+                          pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
+                          type: string
+                        requests:
+                          description: The number of requests in each period. The host spaces them evenly.
+                          format: int64
+                          maximum: 4294967295.0
+                          minimum: 1.0
+                          type: integer
+                      required:
+                      - requests
+                      type: object
+                    serviceAccountToken:
+                      description: A bearer token of a ServiceAccount.
+                      nullable: true
+                      properties:
+                        audience:
+                          description: The audience of the token. It cannot be one that the API server accepts.
+                          type: string
+                        serviceAccount:
+                          description: The ServiceAccount. It cannot be the host's own.
+                          properties:
+                            name:
+                              description: The name.
+                              type: string
+                            namespace:
+                              description: >-
+                                The namespace. Defaults to the Configurator's namespace. Required in a
+                                ClusterConfigurator.
+                              type: string
+                          required:
+                          - name
+                          type: object
+                      required:
+                      - audience
+                      - serviceAccount
+                      type: object
+                    sigv4:
+                      description: A signature of each request, with AWS Signature Version 4.
+                      nullable: true
+                      properties:
+                        region:
+                          description: The region, such as `eu-west-1`. Required without `fromObject.region`.
+                          type: string
+                        secret:
+                          description: |-
+                            The Secret with the keys `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and optionally `AWS_SESSION_TOKEN`. Defaults to that of
+                            `fromObject.secret`.
+                          properties:
+                            name:
+                              description: The name.
+                              minLength: 1
+                              type: string
+                            namespace:
+                              description: >-
+                                The namespace. Defaults to the Configurator's namespace. Required in a
+                                ClusterConfigurator.
+                              type: string
+                          required:
+                          - name
+                          type: object
+                        service:
+                          description: The signing name of the service, such as `s3` or `route53`.
+                          type: string
+                        webIdentity:
+                          description: A role whose temporary keys the host obtains. Not valid with `secret`.
+                          nullable: true
+                          properties:
+                            audience:
+                              description: >-
+                                The audience of the token. It cannot be one that the API server accepts.
+                                Defaults to `sts.amazonaws.com`.
+                              nullable: true
+                              type: string
+                            ca:
+                              description: >-
+                                The only authorities to trust for `stsUrl`. Defaults to the endpoint's for the
+                                same host and port, and else to the system's.
+                              nullable: true
+                              properties:
+                                key:
+                                  description: The key in the Secret. Defaults to `ca.crt`.
+                                  nullable: true
+                                  type: string
+                                pem:
+                                  description: The certificates in PEM. Set either this or `secret`.
+                                  nullable: true
+                                  type: string
+                                secret:
+                                  description: The Secret with the certificates in PEM.
+                                  nullable: true
+                                  properties:
+                                    name:
+                                      description: The name.
+                                      minLength: 1
+                                      type: string
+                                    namespace:
+                                      description: >-
+                                        The namespace. Defaults to the Configurator's namespace. Required in a
+                                        ClusterConfigurator.
+                                      type: string
+                                  required:
+                                  - name
+                                  type: object
+                              type: object
+                            roleArn:
+                              description: The ARN of the role.
+                              type: string
+                            serviceAccount:
+                              description: The ServiceAccount. It cannot be the host's own.
+                              properties:
+                                name:
+                                  description: The name.
+                                  type: string
+                                namespace:
+                                  description: >-
+                                    The namespace. Defaults to the Configurator's namespace. Required in a
+                                    ClusterConfigurator.
+                                  type: string
+                              required:
+                              - name
+                              type: object
+                            stsUrl:
+                              description: >-
+                                The URL of the Security Token Service. `capabilities.http` must allow `POST` to
+                                its host. Defaults to that of AWS in `region`.
+                              nullable: true
+                              type: string
+                          required:
+                          - roleArn
+                          - serviceAccount
+                          type: object
+                      required:
+                      - service
+                      type: object
                     url:
                       description: >-
                         The base URL. A handler cannot leave its path. `capabilities.http` must allow
-                        its host.
+                        its host. Set either this or `fromObject.url`.
                       type: string
                   required:
                   - name
-                  - url
                   type: object
                 maxItems: 64
                 type: array
@@ -5371,9 +6011,9 @@ spec:
                 - kind
                 type: object
               webhooks:
-                description: >-
-                  Handlers that validate, default or convert objects of the watched kind for the
-                  API server.
+                description: |-
+                  Handlers that validate, default or convert objects of the watched kind for the API server. With them, you can omit both `chain`
+                  and `machine`.
                 nullable: true
                 properties:
                   convert:
@@ -5400,6 +6040,23 @@ spec:
                       handler:
                         description: The name of a handler of the main module.
                         type: string
+                      matchConditions:
+                        description: Conditions that must all hold for a write to reach the handler.
+                        items:
+                          description: A condition on the writes that reach a webhook.
+                          properties:
+                            expression:
+                              description: A boolean CEL expression over `object`, `oldObject` and `request`.
+                              type: string
+                            name:
+                              description: A unique name, in the form of a label's key.
+                              type: string
+                          required:
+                          - expression
+                          - name
+                          type: object
+                        maxItems: 16
+                        type: array
                       operations:
                         default:
                         - Create
@@ -5412,6 +6069,22 @@ spec:
                           - Update
                           - Delete
                           type: string
+                        type: array
+                      reinvocationPolicy:
+                        description: The rule for calling a defaulting webhook a second time.
+                        enum:
+                        - Never
+                        - IfNeeded
+                        nullable: true
+                        type: string
+                      subresources:
+                        description: |-
+                          The subresources whose updates also call the handler, with the whole object: `scale`, `status`, and for Pods, `ephemeralcontainers`
+                          and `resize`. An empty list ends the warning that `scale` bypasses a validator.
+                        items:
+                          type: string
+                        maxItems: 4
+                        nullable: true
                         type: array
                       timeoutSeconds:
                         default: 10
@@ -5437,6 +6110,23 @@ spec:
                       handler:
                         description: The name of a handler of the main module.
                         type: string
+                      matchConditions:
+                        description: Conditions that must all hold for a write to reach the handler.
+                        items:
+                          description: A condition on the writes that reach a webhook.
+                          properties:
+                            expression:
+                              description: A boolean CEL expression over `object`, `oldObject` and `request`.
+                              type: string
+                            name:
+                              description: A unique name, in the form of a label's key.
+                              type: string
+                          required:
+                          - expression
+                          - name
+                          type: object
+                        maxItems: 16
+                        type: array
                       operations:
                         default:
                         - Create
@@ -5449,6 +6139,22 @@ spec:
                           - Update
                           - Delete
                           type: string
+                        type: array
+                      reinvocationPolicy:
+                        description: The rule for calling a defaulting webhook a second time.
+                        enum:
+                        - Never
+                        - IfNeeded
+                        nullable: true
+                        type: string
+                      subresources:
+                        description: |-
+                          The subresources whose updates also call the handler, with the whole object: `scale`, `status`, and for Pods, `ephemeralcontainers`
+                          and `resize`. An empty list ends the warning that `scale` bypasses a validator.
+                        items:
+                          type: string
+                        maxItems: 4
+                        nullable: true
                         type: array
                       timeoutSeconds:
                         default: 10
@@ -5466,8 +6172,8 @@ spec:
             - watch
             type: object
             x-kubernetes-validations:
-            - message: must have either a chain or a machine
-              rule: has(self.chain) != has(self.machine)
+            - message: must have either a chain or a machine, or only webhooks
+              rule: "has(self.chain) ? !has(self.machine) : has(self.machine) || has(self.webhooks)"
             - fieldPath: .deletion.by
               message: "the host never places a finalizer on Pods, Nodes or Namespaces: use deletion.by: Ledger"
               rule: >-
@@ -7117,6 +7823,44 @@ spec:
                       required:
                       - prefixes
                       - verbs
+                      type: object
+                    type: array
+                  exec:
+                    description: Rules for commands in containers. No other rule allows a command.
+                    items:
+                      description: |-
+                        Grants programs in containers. In each list, `*` matches any number of characters. No rule reaches a Pod that runs as the host's
+                        ServiceAccount.
+                      properties:
+                        containers:
+                          description: >-
+                            Names of containers. Defaults to all. If you limit them, each request must name
+                            its container.
+                          items:
+                            type: string
+                          type: array
+                        namespaces:
+                          description: >-
+                            Namespaces of Pods. A namespaced Configurator and a ConfiguratorPolicy default
+                            to the Configurator's namespace.
+                          items:
+                            type: string
+                          type: array
+                        pods:
+                          description: Names of Pods.
+                          items:
+                            type: string
+                          type: array
+                        programs:
+                          description: >-
+                            Programs, as the first element of a command spells them. The rule does not
+                            limit the arguments.
+                          items:
+                            type: string
+                          type: array
+                      required:
+                      - pods
+                      - programs
                       type: object
                     type: array
                   extension:
