@@ -10,6 +10,7 @@ use configurator_core::result::{HttpResponse, SinkResponse};
 use configurator_host::call_mode::CallMode;
 use configurator_host::clock::VirtualClock;
 use configurator_host::sinks::{Scope, Sink};
+use configurator_tests::machine::{definition, step};
 use configurator_tests::world::{StoreLocation, World};
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
@@ -60,6 +61,7 @@ impl Server {
                 .http_sink(server.clone())
         })
         .await?;
+        world.apply(&definition("Thing")).await?;
         world.apply(configurator).await?;
         sleep(Duration::from_secs(1)).await;
         Ok((server, world))
@@ -179,15 +181,23 @@ async fn under_a_slow_limit_a_run_gets_all_its_pages_and_the_next_frees_its_slot
 #[tokio::test(start_paused = true)]
 async fn a_leaf_with_once_waits_instead_of_ending_as_unknown() -> Result<()> {
     let mut caller = caller(&[], Some(json!({"requests": 1, "per": "90s"})));
-    let script = json!({"script": {"requests": [get("api/{name}")]}});
-    let leaf = json!({"name": "call", "handler": "root", "once": true, "parameters": script});
+    let mut leaf = step("call", json!({"requests": [get("api/{name}")]}));
+    leaf["once"] = json!(true);
+    caller["spec"]["watch"] = json!({"apiVersion": "example.org/v1", "kind": "Thing"});
+    caller["spec"]["parameters"] = json!({});
     caller["spec"].as_object_mut().unwrap().remove("chain");
     caller["spec"]["machine"] = json!({"phases": [
         {"name": "Work", "onDone": "Done", "serial": [leaf]},
         {"name": "Done", "terminal": true},
     ]});
     let (server, world) = Server::start(&caller).await?;
-    create(&world, &["429-60", "a"]).await?;
+    for name in ["429-60", "a"] {
+        let metadata = json!({"namespace": "default", "name": name});
+        world
+            .apply(&json!({"apiVersion": "example.org/v1", "kind": "Thing", "metadata": metadata}))
+            .await?;
+        sleep(Duration::from_secs(1)).await;
+    }
     assert_eq!(server.requests().await, "0 429-60, 90 a");
     world.stop().await
 }
