@@ -48,7 +48,14 @@ async fn a_faulty_kubelet_is_not_an_outage_of_the_api() {
     });
     let pods = ["endless", "broken", "silent", "504", "401", "429"];
     let requests = pods.map(|pod| log(pod).body(json!({"limitBytes": 7})));
-    api.cluster.check(requests, expect![""]).await;
+    api.cluster.check(requests, expect![[r#"
+        {"log":"line\nli","truncated":true}
+        ResourceMutation: get pods/log default/broken: the log was interrupted: ServiceError: reset; check the container and the Pod's Node
+        ResourceMutation: get pods/log default/silent: no response within 30s; check the container and the Pod's Node
+        ResourceMutation: get pods/log default/504: 504 Gateway Timeout; check the container and the Pod's Node [504]
+        ApiServerUnavailable: get pods/log default/401: 401 Unauthorized [401]
+        ApiServerUnavailable: get pods/log default/429: 429 Too Many Requests [429]
+    "#]]).await;
 }
 
 #[tokio::test]
@@ -59,7 +66,10 @@ async fn the_embedded_api_invents_no_log_and_no_approval() {
         .send_ok(request(Create, "v1", "Pod", "web").body(spec))
         .await;
     cluster
-        .check([log("absent"), log("web")], expect![""])
+        .check([log("absent"), log("web")], expect![[r#"
+            ResourceNotFound: get pods/log default/absent: pods "absent" not found (NotFound) [404]
+            ResourceMutation: get pods/log default/web: container "main" in pod "web" is waiting to start (BadRequest); check the container and the Pod's Node [400]
+        "#]])
         .await;
     let start = request(Patch, "v1", "Pod", "web").subresource("status");
     cluster
@@ -76,7 +86,13 @@ async fn the_embedded_api_invents_no_log_and_no_approval() {
         without_namespace(review("SubjectAccessReview")),
         review("LocalSubjectAccessReview"),
     ];
-    cluster.check(requests, expect![""]).await;
+    cluster.check(requests, expect![[r#"
+        {"log":"","truncated":false}
+        ResourceMutation: get pods/log default/web: container other is not valid for pod web (BadRequest); check the container and the Pod's Node [400]
+        ResourceMutation: get pods/log default/web: previous terminated container "main" in pod "web" not found (BadRequest); check the container and the Pod's Node [400]
+        {"apiVersion":"authorization.k8s.io/v1","kind":"SubjectAccessReview","metadata":{},"spec":{"resourceAttributes":{"verb":"get"},"user":"ann"},"status":{"allowed":false,"evaluationError":"the embedded API evaluates no roles","reason":"the embedded API evaluates no roles"}}
+        ResourceGeneric: create localsubjectaccessreviews.authorization.k8s.io default/: LocalSubjectAccessReview.authorization.k8s.io "" is invalid: spec.resourceAttributes.namespace: Invalid value: null: must match metadata.namespace (Invalid) [422]
+    "#]]).await;
 }
 
 #[tokio::test]
@@ -93,7 +109,11 @@ async fn a_review_of_another_group_is_sent_only_if_the_server_stores_nothing() {
     });
     let review = |kind| request(Create, "example.org/v1", kind, "").body(json!({}));
     let requests = ["PolicyReview", "CodeReview", "OtherReview"].map(review);
-    api.cluster.check(requests, expect![""]).await;
+    api.cluster.check(requests, expect![[r#"
+        {"allowed":true}
+        ResourceGeneric: create codereviews.example.org default/: `create` needs `name`, because the server stores this kind
+        ResourceNotFound: create otherreviews.example.org default/: the server does not serve this kind
+    "#]]).await;
     assert_eq!(api.requests().matches("POST").count(), 1);
 }
 
@@ -134,7 +154,13 @@ async fn discovery_is_shared_and_keeps_the_kinds_of_an_unavailable_api() {
         all.dedup();
         results.extend(all);
     }
-    expect![""].assert_eq(&results);
+    expect![[r#"
+        {"group":"metrics.k8s.io","kind":"","namespaced":false,"plural":"","preferred":false,"unavailable":true,"verbs":[],"version":"v1"}
+        {"group":"metrics.k8s.io","kind":"PodMetrics","namespaced":true,"plural":"pods","preferred":true,"verbs":["get","list"],"version":"v1"}
+        {"group":"metrics.k8s.io","kind":"PodMetrics","namespaced":true,"plural":"pods","preferred":true,"verbs":["get","list"],"version":"v1"}
+        {"group":"metrics.k8s.io","kind":"PodMetrics","namespaced":true,"plural":"pods","preferred":true,"verbs":["get","list"],"version":"v1"}
+        nothing
+    "#]].assert_eq(&results);
     assert_eq!(api.requests().lines().count(), 2 * 5);
     let live = KubernetesRequest {
         live: true,
@@ -168,7 +194,14 @@ async fn a_server_without_aggregated_discovery_is_asked_for_each_version() {
         };
         respond(200, &body)
     });
-    api.cluster.check([kinds()], expect![""]).await;
+    api.cluster.check([kinds()], expect![[r#"
+        {"group":"","kind":"Pod","namespaced":true,"plural":"pods","preferred":true,"verbs":["get"],"version":"v1"}
+        {"group":"down.org","kind":"","namespaced":false,"plural":"","preferred":false,"unavailable":true,"verbs":[],"version":"v1"}
+        {"group":"down.org","kind":"","namespaced":false,"plural":"","preferred":false,"unavailable":true,"verbs":[],"version":"v2"}
+        {"group":"z.org","kind":"App","namespaced":true,"plural":"apps","preferred":false,"verbs":["get"],"version":"v1"}
+        {"group":"z.org","kind":"App","namespaced":true,"plural":"apps","preferred":true,"verbs":["get"],"version":"v2"}
+        {"group":"z.org","kind":"Old","namespaced":true,"plural":"olds","preferred":true,"verbs":["get"],"version":"v1"}
+    "#]]).await;
 }
 
 #[tokio::test]
@@ -178,5 +211,10 @@ async fn an_unusable_discovery_is_not_an_empty_result() {
         let api = MockApi::new(move |_| respond(status, &json!({})));
         results += &render(api.cluster.send(kinds()).await);
     }
-    expect![""].assert_eq(&results);
+    expect![[r#"
+        ResourceGeneric: discovery: get /api: the response cannot be read: missing field `kind` at line 1 column 2
+        ResourceGeneric: discovery: get /api: 304 Not Modified [304]
+        UnsupportedResourceOperation: discovery: get /api: 404 Not Found [404]
+        ApiServerUnavailable: discovery: get /api: 503 Service Unavailable [503]
+    "#]].assert_eq(&results);
 }

@@ -247,7 +247,34 @@ async fn a_real_server_answers_what_the_rules_allow() -> Result<()> {
     let lines = seen()
         .into_iter()
         .map(|(name, result)| format!("{name}: {result}\n"));
-    expect![""].assert_eq(&lines.collect::<String>());
+    expect![[r#"
+        cluster-SelfSubjectAccessReview: /status/allowed=true
+        cluster-SelfSubjectReview: /status/userInfo/groups=["system:masters","system:authenticated"]
+        cluster-SelfSubjectRulesReview: /status/incomplete=false
+        cluster-SubjectAccessReview: /status/allowed=false
+        cluster-TokenReview: /status/error="invalid bearer token"
+        kinds: {"group":"apps","kind":"Deployment","namespaced":true,"plural":"deployments","preferred":true,"verbs":["create","delete","deletecollection","get","list","patch","update","watch"],"version":"v1"}
+        local: /status/allowed=true
+        local-about-other: ResourceGeneric Some(422)
+        local-in-other: ResourcePermission None
+        local-misspelled: ResourceGeneric Some(400)
+        log-200: /log="hello"
+        log-400: ResourceMutation Some(400)
+        log-401: ResourceMutation Some(401)
+        log-403: ResourceMutation Some(403)
+        log-404: ResourceMutation Some(404)
+        log-429: ResourceMutation Some(429)
+        log-absent: ResourceNotFound Some(404)
+        log-dead: ResourceMutation Some(500)
+        log-orphan: ResourceMutation Some(404)
+        log-unscheduled: ResourceMutation Some(204)
+        tenant-SelfSubjectAccessReview: ResourcePermission None
+        tenant-SelfSubjectReview: ResourcePermission None
+        tenant-SelfSubjectRulesReview: ResourcePermission None
+        tenant-SubjectAccessReview: ResourcePermission None
+        tenant-TokenReview: ResourcePermission None
+        version: /major="1"
+    "#]].assert_eq(&lines.collect::<String>());
 
     // A plan sends them too, and lists no change. Only the server can know that the Pod is absent.
     let uncaught = harmless
@@ -262,6 +289,9 @@ async fn a_real_server_answers_what_the_rules_allow() -> Result<()> {
     };
     let preview = world.previewer.plan(request).await?;
     assert_eq!(preview.writes().count(), 0);
-    expect![""].assert_eq(&preview.owners[0].errors.join("\n"));
+    expect![[
+        r#"ResourceNotFound: get pods/log team-a/absent: pods "absent" not found (NotFound)"#
+    ]]
+    .assert_eq(&preview.owners[0].errors.join("\n"));
     world.stop().await
 }

@@ -41,7 +41,20 @@ fn the_options_of_a_log_become_its_query() {
         r#"{"limitBytes":4194305}"#,
         r#"["db"]"#,
     ];
-    check_table(cases.map(|options| (options, log(options))), expect![""]);
+    check_table(
+        cases.map(|options| (options, log(options))),
+        expect![[r#"
+        {}: GET /api/v1/namespaces/ns/pods/x/log?limitBytes=262145
+        {"container":"db","tailLines":0,"sinceSeconds":5,"previous":true,"limitBytes":9}: GET /api/v1/namespaces/ns/pods/x/log?container=db&tailLines=0&sinceSeconds=5&previous=true&limitBytes=10
+        {"container":"db&follow=true"}: refused: `container` must be a DNS label, but is "db&follow=true"
+        {"follow":true}: refused: invalid options of a log: unknown field `follow`, expected one of `container`, `tailLines`, `previous`, `sinceSeconds`, `limitBytes` at line 1 column 9
+        {"tailLines":-1}: refused: invalid options of a log: invalid value: integer `-1`, expected u32 at line 1 column 15
+        {"sinceSeconds":0}: refused: invalid options of a log: invalid value: integer `0`, expected a nonzero u32 at line 1 column 17
+        {"limitBytes":0}: refused: `limitBytes` must be between 1 and 4194304
+        {"limitBytes":4194305}: refused: `limitBytes` must be between 1 and 4194304
+        ["db"]: refused: the options of a log must be a JSON object
+    "#]],
+    );
 }
 
 #[test]
@@ -97,7 +110,17 @@ fn only_reviews_and_discovery_need_no_name() {
             ("kinds", kinds()),
             ("filtered kinds", filtered),
         ],
-        expect![""],
+        expect![[r#"
+            cluster: POST /apis/authorization.k8s.io/v1/subjectaccessreviews?fieldValidation=Strict {"apiVersion":"authorization.k8s.io/v1","metadata":{}}
+            local: POST /apis/authorization.k8s.io/v1/namespaces/ns/localsubjectaccessreviews?fieldValidation=Strict {"apiVersion":"authorization.k8s.io/v1","metadata":{"namespace":"ns"}}
+            no namespace: refused: localsubjectaccessreviews need `namespace`
+            a namespace: refused: selfsubjectrulesreviews are cluster-scoped: leave `namespace` empty, or use a LocalSubjectAccessReview
+            two namespaces: refused: the body has "other" as `namespace`, but the request has "ns"
+            a name in the body: refused: the body has "x" as `name`, but the request has ""
+            another kind: refused: `create` needs `name`
+            kinds: GET /apis
+            filtered kinds: refused: discovery takes no selector, no paths in `follow` and no `metadata-only`; filter its result in the handler
+        "#]],
     );
     assert!(review("codereviews", "", r#"{"metadata":{"generateName":"x-"}}"#).is_mutating());
 }
