@@ -160,11 +160,11 @@ impl RunObserver for Terminal {
                 (WAITING, "…", format!(" waits for {}", Escaped(reason)))
             }
             RunEnd::Paused(Pause::Park { failure, .. }) => {
-                let sink = failure
-                    .server
-                    .as_ref()
-                    .map_or("", |server| server.sink.name());
-                let detail = format!(" {}; waits for the {sink} sink", summary(&failure.fault));
+                let fault = summary(&failure.fault);
+                let detail = match &failure.server {
+                    Some(server) => format!(" {fault}; waits for the {} sink", server.sink.name()),
+                    None => format!(" {fault}; the host retries"),
+                };
                 (WAITING, "‖", detail)
             }
         };

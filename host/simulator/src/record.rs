@@ -288,14 +288,11 @@ impl RunObserver for Recorder {
             }
             RunEnd::Paused(Pause::Unready { reason, .. }) => (format!("waits for {reason}"), false),
             RunEnd::Paused(Pause::Park { failure, .. }) => {
-                let sink = failure
-                    .server
-                    .as_ref()
-                    .map_or("", |server| server.sink.name());
-                (
-                    format!("parked for the {sink} sink: {}", failure.fault),
-                    false,
-                )
+                let sink = match &failure.server {
+                    Some(server) => format!(" for the {} sink", server.sink.name()),
+                    None => String::new(),
+                };
+                (format!("parked{sink}: {}", failure.fault), false)
             }
         };
         let first = text.lines().next().unwrap_or_default().to_owned();

@@ -137,6 +137,8 @@ fn only_the_listed_files_read_without_the_shared_limits_and_decoder() {
             host/build/src/tool.rs
             host/cli/src/registry.rs
             host/cluster/src/login/exec.rs
+            host/core/src/endpoint/consent.rs
+            host/core/src/endpoint/from_object.rs
             host/files/src/reading.rs
             host/guest/src/compiler.rs
             host/modules/src/directory.rs
