@@ -2,7 +2,7 @@
 
 use std::fmt::Display;
 
-use crate::objects::describe_error;
+use crate::messages::describe_error;
 
 /// The reason why the client cannot use a kubeconfig, a credential or a proxy. The message contains no secret.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

@@ -409,6 +409,9 @@ fn no_sink_decides_to_retry() {
         host/sinks/src/configstore/kubernetes.rs: stamp
         host/sinks/src/http.rs: run
         host/sinks/src/kubernetes.rs: exchange
+        host/sinks/src/kubernetes/exec/stream.rs: write
+        host/sinks/src/kubernetes/exec/stream.rs: read
+        host/sinks/src/kubernetes/exec/stream.rs: blocks_other_runs
         host/sinks/src/kubernetes/logs.rs: log
         host/sinks/src/kubernetes/small_pages.rs: read
         host/sinks/src/kubernetes/verbs.rs: list

@@ -291,9 +291,10 @@ async fn a_silent_command_ends_at_its_timeout_or_when_others_wait_for_its_memory
 #[tokio::test]
 async fn no_command_reaches_a_pod_that_may_have_the_identity_of_the_host() {
     for (code, account, refusal) in [
-        (200, "host", Some("no rule can allow")),
-        (403, "", Some("cannot check")),
-        (200, "other", None),
+        (200, Some("host"), Some("no rule can allow")),
+        (403, None, Some("cannot check")),
+        (200, Some("other"), None),
+        (200, None, None),
     ] {
         let server = Server::start(psql("hosts"), Scope::default()).await;
         let pod = json!({"spec": {"serviceAccountName": account}});

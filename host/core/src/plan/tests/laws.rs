@@ -104,7 +104,8 @@ proptest! {
                     OnError::DropError => false,
                 })
         };
-        let severity = |reaction| match reaction {
+        let severity = |kind, reaction| match reaction {
+            _ if kind == FaultKind::OutcomeUnknown => 4,
             Reaction::Resend => 0,
             Reaction::Restart => 1,
             Reaction::Park => 2,
@@ -116,17 +117,21 @@ proptest! {
             let Some(fault) = fault.filter(|fault| uncaught(request, *fault)) else { continue };
             match &request.of {
                 Some(of) if is_batch => {
-                    object_failures.entry(of.clone()).or_default().push(severity(fault.reaction()));
+                    object_failures.entry(of.clone()).or_default().push(severity(fault, fault.reaction()));
                 }
-                _ => common.push(severity(fault.reaction())),
+                _ => common.push(severity(fault, fault.reaction())),
             }
         }
-        let found = conclusion.failure.as_ref().map(|failure| severity(failure.reaction));
+        if common.contains(&4) {
+            // No object leaves a batch whose shared request has an unknown outcome.
+            object_failures.clear();
+        }
+        let found = conclusion.failure.as_ref().map(|failure| severity(failure.fault.kind, failure.reaction));
         prop_assert_eq!(found, common.into_iter().max());
         let found: BTreeMap<ObjectRef, u8> = conclusion
             .object_failures
             .iter()
-            .map(|(of, failure)| (of.clone(), severity(failure.reaction)))
+            .map(|(of, failure)| (of.clone(), severity(failure.fault.kind, failure.reaction)))
             .collect();
         let most_severe = object_failures.into_iter().map(|(of, all)| (of, all.into_iter().max().unwrap()));
         prop_assert_eq!(found, most_severe.collect::<BTreeMap<_, _>>());

@@ -31,6 +31,8 @@ impl KubernetesSink {
                 let user = self
                     .read_field(&description, review, "/status/userInfo/username", scope)
                     .await?;
+                let user = user
+                    .ok_or_else(|| generic(format!("{description}: the server names no user")))?;
                 self.user.get_or_init(|| user)
             }
         };
@@ -40,11 +42,8 @@ impl KubernetesSink {
             return Ok(());
         };
         let pod = self.pod_request(request, "", scope)?;
-        if self
-            .read_field(&description, pod, "/spec/serviceAccountName", scope)
-            .await?
-            != account
-        {
+        let name = self.read_field(&description, pod, "/spec/serviceAccountName", scope);
+        if name.await?.as_deref().unwrap_or("default") != account {
             return Ok(());
         }
         Err(Fault::new(
@@ -61,7 +60,7 @@ impl KubernetesSink {
         outgoing: Request<Vec<u8>>,
         pointer: &str,
         scope: &Scope,
-    ) -> Result<String, Fault> {
+    ) -> Result<Option<String>, Fault> {
         let exchange = self.exchange(description, outgoing.map(Into::into), &scope.reservation, 0);
         let (head, body) = tokio::time::timeout(DEFAULT_TIMEOUT, exchange)
             .await
@@ -81,11 +80,10 @@ impl KubernetesSink {
                 &status,
             ));
         }
-        match document(body)?.to_value().pointer(pointer) {
-            Some(Value::String(field)) => Ok(field.clone()),
-            _ => Err(generic(format!(
-                "{description}: the response lacks {pointer}"
-            ))),
-        }
+        let object = document(body)?.to_value();
+        Ok(object
+            .pointer(pointer)
+            .and_then(Value::as_str)
+            .map(str::to_owned))
     }
 }
