@@ -10,7 +10,7 @@ use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::glob;
 use configurator_core::kubernetes_call::LogOptions;
-use configurator_core::request::{ExecRequest, Inquiry, KubernetesRequest, Operation};
+use configurator_core::request::{ExecRequest, Inquiry, KubernetesRequest, Operation, api_version};
 use configurator_core::result::SinkResponse;
 use configurator_host::sinks::{Scope, Sink, Sinks};
 use parking_lot::Mutex;
@@ -160,7 +160,17 @@ impl ClusterScript {
                 "reviews",
             )
         })?;
-        respond_with(request.body.as_ref(), [("status", response.status.into())])
+        respond_with(
+            request.body.as_ref(),
+            [
+                (
+                    "apiVersion",
+                    api_version(&request.group, &request.version).into(),
+                ),
+                ("kind", response.kind.into()),
+                ("status", response.status.into()),
+            ],
+        )
     }
 }
 

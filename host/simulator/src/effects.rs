@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeMap, HashMap};
 
+use configurator_core::fault::FaultKind;
 use configurator_core::handler::{CallFault, HandlerOutput, Outcome};
 use configurator_core::plan::{Plan, PlannedAction};
 use configurator_core::request::{KubernetesVerb, ObjectRef, Operation};
@@ -112,6 +113,22 @@ impl Effects {
             }
             let (label, value) = view::effect(run, request);
             if let Some(fault) = &result.error {
+                // A command that fails may still have had its effect.
+                if let (
+                    Operation::Exec(_),
+                    FaultKind::OutcomeUnknown | FaultKind::ResourceMutation,
+                ) = (&request.operation, fault.kind)
+                {
+                    let label = format!("{label} ({})", fault.kind.name());
+                    self.add(
+                        run,
+                        request.of.as_ref(),
+                        label.clone(),
+                        (label, value),
+                        Repeat::OncePerStep,
+                    );
+                    continue;
+                }
                 self.note(
                     run,
                     request.of.as_ref(),

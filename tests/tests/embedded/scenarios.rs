@@ -173,7 +173,7 @@ fn an_unplayable_scenario_reports_the_reason() {
     check(
         |text| text + "surprise: 1\n",
         expect![
-            "FOLDER/small.yaml: line 18, column 1: unknown field `surprise`, expected one of `description`, `configurator`, `modules`, `workloads`, `recovery`, `maxCallsPerInstant`, `seed`, `start`, `limit`, `manifests`, `objects`, `config`, `secrets`, `http`, `extensions`, `faults`, `steps`, `expect`"
+            "FOLDER/small.yaml: line 18, column 1: unknown field `surprise`, expected one of `description`, `configurator`, `modules`, `workloads`, `recovery`, `maxCallsPerInstant`, `seed`, `start`, `limit`, `manifests`, `objects`, `config`, `secrets`, `http`, `extensions`, `exec`, `logs`, `reviews`, `serverVersion`, `faults`, `steps`, `expect`"
         ],
     );
     check(

@@ -155,7 +155,7 @@ fn an_unreadable_or_unplayable_scenario_does_not_block_others() -> Result<()> {
     expect![[r#"
         ✓ a-pod-appears TIME A Pod takes its configuration from Node, Namespace, workload and itself
         ✗ b-is-no-scenario TIME
-          scenarios/b-is-no-scenario.yaml: line 1, column 1: unknown field `surprise`, expected one of `description`, `configurator`, `modules`, `workloads`, `recovery`, `maxCallsPerInstant`, `seed`, `start`, `limit`, `manifests`, `objects`, `config`, `secrets`, `http`, `extensions`, `faults`, `steps`, `expect`
+          scenarios/b-is-no-scenario.yaml: line 1, column 1: unknown field `surprise`, expected one of `description`, `configurator`, `modules`, `workloads`, `recovery`, `maxCallsPerInstant`, `seed`, `start`, `limit`, `manifests`, `objects`, `config`, `secrets`, `http`, `extensions`, `exec`, `logs`, `reviews`, `serverVersion`, `faults`, `steps`, `expect`
         ✗ c-has-no-world TIME A Pod takes its configuration from Node, Namespace, workload and itself
           scenarios/c-has-no-world.yaml: cannot apply Nomespace "shop": the API has no kind Nomespace in v1
         ✓ runs-restart-after-a-conflict TIME A conflict restarts the run from the root phase

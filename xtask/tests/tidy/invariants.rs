@@ -213,6 +213,7 @@ fn only_the_listed_files_branch_on_the_kind_of_a_fault() {
             host/core/src/run/rounds.rs
             host/etcd/src/lib.rs
             host/guest/src/v0_1/to_guest.rs
+            host/simulator/src/effects.rs
             host/simulator/src/explore/injection.rs
             host/sinks/src/kubernetes/discovery.rs
             host/sinks/src/kubernetes/verbs.rs
