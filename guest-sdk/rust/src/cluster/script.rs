@@ -287,12 +287,12 @@ mod tests {
             |token| cluster.review(token, TOKEN_REVIEW.review("", json!({"token": token})));
         let good = review("good")?;
         assert!(good.authenticated && !good.allowed);
-        assert!(cluster.list::<Value>(TOKEN_REVIEW.list(""))?.is_empty());
         let read = cluster.read(TOKEN_REVIEW.review("", json!({"token": "good"})))?;
         assert_eq!(
             read.request_name,
             "read#tokenreviews.authentication.k8s.io /"
         );
+        assert!(cluster.list::<Value>(TOKEN_REVIEW.list(""))?.is_empty());
         assert!(review("bad").unwrap_err().fatal);
         Ok(())
     }

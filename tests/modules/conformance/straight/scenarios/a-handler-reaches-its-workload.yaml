@@ -1,4 +1,5 @@
 description: A handler runs commands, reads logs, asks for a review, follows a link and discovers the API
+recovery: true
 configurator: ../workload.yaml
 manifests: [../objects.yaml]
 exec:

@@ -42,8 +42,10 @@ pub struct Records {
     pub workload_writes: Vec<(String, u16)>,
     /// The number of calls of the deletion phase.
     pub cleanups: usize,
-    /// The number of runs of each Site that have succeeded or failed permanently.
-    pub finished_runs: BTreeMap<String, usize>,
+    /// A number for each Site that grows between two runs, and stays for a retry.
+    pub run_numbers: BTreeMap<String, usize>,
+    /// The id of each Site's latest batch.
+    batches: BTreeMap<String, String>,
     pub pod: PodState,
     pub store: StoreState,
     /// The passwords and tokens that the Pod and the store have received.
@@ -125,6 +127,19 @@ pub struct Witness {
 }
 
 impl Witness {
+    /// Makes up for the hooks that a Site lacks when a failed or refused command takes it out of its batch.
+    fn note_batch(&self, run: &Run, call: &Call, site: &str) {
+        if call.handler != "read" || self.journal.lock().pod.commands.is_empty() {
+            return;
+        }
+        let mut records = self.journal.lock();
+        records.running.remove(site);
+        let previous = records.batches.insert(site.into(), run.id().into());
+        if *run.cause() != RunCause::Retry && previous.as_deref() != Some(run.id()) {
+            *records.run_numbers.entry(site.into()).or_default() += 1;
+        }
+    }
+
     fn update_attempt(&self, site: &str, update: impl FnOnce(&mut Attempt)) {
         let mut records = self.journal.lock();
         let mut attempts = records.attempts.get_mut(site).into_iter().flatten();
@@ -146,6 +161,9 @@ impl RunObserver for Witness {
             journal.check(Promise::OneRunAtOnce, is_alone, || {
                 format!("{name} runs on the hosts {host} and {other:?}")
             });
+            if run.configurator().batch.is_some() {
+                self.note_batch(run, call, &name);
+            }
             let mut args = result.iter().flat_map(|output| &output.pass_through_args);
             if let Some((_, report)) = args.find(|(key, _)| *key == name) {
                 journal.note(format!(
@@ -196,7 +214,7 @@ impl RunObserver for Witness {
                 *self
                     .journal
                     .lock()
-                    .finished_runs
+                    .run_numbers
                     .entry(name.into())
                     .or_default() += 1;
             }

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use super::features::exec_rules;
 use super::store;
 use crate::everyday::pass;
-use crate::everyday::promises::combination::SITE;
+use crate::everyday::promises::combination::{Form, SITE};
 use crate::everyday::promises::oracles::{self, Promise, eventually};
 use crate::everyday::promises::scene::Scene;
 use crate::everyday::stage::object;
@@ -54,7 +54,7 @@ impl Challenge {
             Self::LoseResponse => lose_response(scene).await,
             Self::OtherProgram => {
                 scene.mistake = Some(("program", "echo"));
-                expect_refusal(scene, "exec echo").await
+                expect_refusal(scene, "no rule that allows exec").await
             }
             Self::RevokeGrant => revoke_grant(scene).await,
             Self::Throttle => {
@@ -128,7 +128,10 @@ async fn preview(scene: &Scene) -> Result<()> {
 async fn lose_response(scene: &mut Scene) -> Result<()> {
     let subject = next_subject(scene);
     scene.journal.lock().pod.loses = Some(subject.clone());
-    scene.journal.lock().store.fails = Some(subject.clone());
+    // An object that leaves its batch for a failed upload starts a new run.
+    if scene.combination.form != Form::Batch || !scene.combination.reach.unwrap().catches {
+        scene.journal.lock().store.fails = Some(subject.clone());
+    }
     start_command(scene).await?;
     pass(15).await;
     let runs = scene
@@ -155,7 +158,7 @@ async fn revoke_grant(scene: &mut Scene) -> Result<()> {
     pass(3).await;
     scene.journal.lock().pod.is_revoked = true;
     pass(15).await;
-    expect_refusal(scene, "allow").await?;
+    expect_refusal(scene, "no rule that allows exec").await?;
     scene.journal.lock().pod.is_revoked = false;
     scene.journal.lock().pod.heal();
     set_rules(scene, exec_rules(&scene.stage.namespace)).await?;

@@ -10,7 +10,7 @@ use crate::everyday::promises::dice::Dice;
 pub struct Reach {
     pub login: Login,
     /// True if the handler catches the faults of its command.
-    catches: bool,
+    pub catches: bool,
     has_rate_limit: bool,
 }
 

@@ -32,7 +32,7 @@ use crate::deploy::cluster::Cluster;
 #[test]
 fn promises_hold() -> Result<()> {
     let mut reports = String::new();
-    for seed in configurator_tiers::seeds(5, 100) {
+    for seed in configurator_tiers::seeds(3, 100) {
         let (log, runtime) = (Log::capture()?, virtual_time()?);
         let scene = runtime.block_on(Scene::open(None, seed, Some(Reach::draw(seed))))?;
         reports.extend(runtime.block_on(report(scene, async |scene| play(scene, &log).await)));

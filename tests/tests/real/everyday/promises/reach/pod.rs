@@ -19,7 +19,7 @@ pub const PROGRAM: &str = "psql";
 
 #[derive(Default)]
 pub struct PodState {
-    /// For each command of a subject, the number of runs that its Site had finished.
+    /// For each command of a subject, the number of its run.
     pub commands: BTreeMap<String, Vec<usize>>,
     /// The next command whose subject has this prefix loses its response.
     pub loses: Option<String>,
@@ -53,7 +53,7 @@ impl Pod {
             .secrets
             .insert(stdin.split('\'').nth(1).unwrap().into());
         let (site, _) = subject.split_once('/').unwrap();
-        let runs = records.finished_runs.get(site).copied().unwrap_or(0);
+        let runs = records.run_numbers.get(site).copied().unwrap_or(0);
         let pod = &mut records.pod;
         pod.commands.entry(subject.clone()).or_default().push(runs);
         let exit_code = i32::from(pod.failures > 0);
