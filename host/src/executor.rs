@@ -34,6 +34,7 @@ use crate::suspect_requests::{self, SuspectRequests};
 mod endpoints;
 mod exec;
 mod graph;
+mod logins;
 mod preview;
 mod warnings;
 
@@ -85,6 +86,7 @@ pub struct Executor {
     publisher: Option<crate::events::RunPublisher>,
     cache: ReadCache,
     exec_slots: exec::ExecSlots,
+    endpoints: Option<Arc<crate::endpoints::EndpointSink>>,
 }
 
 /// The outcome of executing a plan.
@@ -136,6 +138,7 @@ impl Executor {
             publisher: None,
             cache: ReadCache::default(),
             exec_slots: exec::ExecSlots::default(),
+            endpoints: None,
         }
     }
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::endpoint::{EndpointCall, Login};
 use configurator_core::fault::{Fault, FaultKind};
-use configurator_core::request::HttpRequest;
+use configurator_core::request::{HttpRequest, Operation};
 use configurator_core::result::SinkResponse;
 use futures::FutureExt as _;
 use http::{HeaderName, HeaderValue};
@@ -21,27 +21,59 @@ use crate::sinks::Scope;
 use crate::tasks::clock::{Clock as _, SystemClock};
 
 pub(super) struct Call<'a> {
-    pub(super) outer: &'a EndpointSink,
-    pub(super) operation: &'a AuthorizedOperation,
-    pub(super) request: &'a HttpRequest,
-    pub(super) target: &'a EndpointCall,
-    pub(super) scope: &'a Scope,
+    outer: &'a EndpointSink,
+    operation: &'a AuthorizedOperation,
+    request: &'a HttpRequest,
+    target: &'a EndpointCall,
+    scope: &'a Scope,
 }
 
-impl Call<'_> {
-    /// Sends the request. If the server refuses a token that the host can replace, sends it once more.
-    pub(super) async fn run(self) -> Result<SinkResponse, Fault> {
-        let loaded = self.load().await?;
-        if !self
-            .target
-            .endpoint
-            .login
-            .as_ref()
-            .is_some_and(Login::needs_fixed_server)
-        {
-            return self.send(&loaded, loaded.keys.as_ref()).await.0;
+impl<'a> Call<'a> {
+    pub(super) fn of(
+        outer: &'a EndpointSink,
+        operation: &'a AuthorizedOperation,
+        scope: &'a Scope,
+    ) -> Option<Self> {
+        let (Operation::Http(request), target) = (operation.operation(), operation.endpoint()?)
+        else {
+            return None;
+        };
+        Some(Self {
+            outer,
+            operation,
+            request,
+            target,
+            scope,
+        })
+    }
+
+    /// Adds the name of the endpoint to a fault.
+    pub(super) fn named(&self, fault: Fault) -> Fault {
+        let name = &self.target.endpoint.name;
+        Fault {
+            message: format!("the endpoint {name}: {}", fault.message),
+            ..fault
         }
-        let token = self.token(&loaded, None).await?;
+    }
+
+    /// Returns the credentials, and the token if a server issues one.
+    pub(super) async fn prepare(
+        &self,
+    ) -> Result<(Arc<LoadedCredentials>, Option<Arc<Token>>), Fault> {
+        let loaded = self.load().await?;
+        let token = match &self.target.endpoint.login {
+            Some(login) if login.needs_fixed_server() => Some(self.token(&loaded, None).await?),
+            _ => None,
+        };
+        Ok((loaded, token))
+    }
+
+    /// Sends the request. If the server refuses a token that the host can replace, sends it once more.
+    pub(super) async fn run(&self) -> Result<SinkResponse, Fault> {
+        let (loaded, token) = self.prepare().await?;
+        let Some(token) = token else {
+            return self.send(&loaded, loaded.keys.as_ref()).await.0;
+        };
         let (result, is_refused) = self.send(&loaded, Some(&token)).await;
         if !is_refused {
             return result;

@@ -136,13 +136,10 @@ impl Attempt {
             credentials: Some(Arc::new(credentials)),
             ..self.scope.clone()
         };
-        match self.sink.execute(&request, &scope).await {
-            Ok(response) => response
-                .http_response
-                .ok_or_else(|| unavailable("the sink returned no response")),
-            Err(fault) if fault.kind == FaultKind::ResourcePermission => Err(fault),
-            Err(fault) => Err(unavailable(fault.message)),
-        }
+        let response = self.sink.execute(&request, &scope).await?;
+        response
+            .http_response
+            .ok_or_else(|| unavailable("the sink returned no response"))
     }
 }
 

@@ -31,7 +31,7 @@ use self::sessions::Sessions;
 use crate::sinks::{Scope, Sink};
 
 /// The innermost wrapper of the HTTP sink. No other part of the host sees a credential or an unfiltered response.
-struct EndpointSink {
+pub(crate) struct EndpointSink {
     sink: Arc<dyn Sink>,
     client: Client,
     cache: CredentialCache,
@@ -47,21 +47,37 @@ pub(crate) fn with_credentials(
     host_secret: Option<ObjectRef>,
     background: Background,
     max_retry_after: Duration,
-) -> Arc<dyn Sink> {
+) -> Option<Arc<EndpointSink>> {
     if !sink.needs_credentials() {
-        return sink;
+        return None;
     }
-    Arc::new(EndpointSink {
+    Some(Arc::new(EndpointSink {
         sink,
         client: client.clone(),
         sessions: Sessions::new(max_retry_after),
         cache: CredentialCache::new(host_secret, client),
         history: CredentialHistory::default(),
         background,
-    })
+    }))
 }
 
 impl EndpointSink {
+    /// Reads the credentials of an operation's endpoint and logs in, without sending the operation.
+    pub(crate) async fn prepare(
+        &self,
+        operation: &AuthorizedOperation,
+        scope: &Scope,
+    ) -> Result<(), Fault> {
+        match Call::of(self, operation, scope) {
+            Some(call) => call
+                .prepare()
+                .await
+                .map(drop)
+                .map_err(|fault| call.named(fault)),
+            None => Ok(()),
+        }
+    }
+
     async fn redact(
         &self,
         result: Result<SinkResponse, Fault>,
@@ -98,21 +114,10 @@ impl Sink for EndpointSink {
         operation: &AuthorizedOperation,
         scope: &Scope,
     ) -> Result<SinkResponse, Fault> {
-        if let (Some(call), Operation::Http(request)) =
-            (operation.endpoint(), operation.operation())
-        {
-            let sending = Call {
-                outer: self,
-                operation,
-                request,
-                target: call,
-                scope,
-            };
-            let result = Box::pin(sending.run()).await;
-            return result.map_err(|fault| Fault {
-                message: format!("the endpoint {}: {}", call.endpoint.name, fault.message),
-                ..fault
-            });
+        if let Some(call) = Call::of(self, operation, scope) {
+            return Box::pin(call.run())
+                .await
+                .map_err(|fault| call.named(fault));
         }
         let result = self.sink.execute(operation, scope).await;
         let Operation::Http(request) = operation.operation() else {

@@ -517,17 +517,19 @@ impl HostBuilder {
         let configstore = ConfigstoreSink::new(config_store.clone()).partitions(partitions.clone());
         let secretstore = SecretstoreSink::new(secret_store.clone(), generator.clone())
             .partitions(partitions.clone());
+        let http = self.http_sink.unwrap_or(default_http);
+        let endpoints = crate::endpoints::with_credentials(
+            http.clone(),
+            cluster.client.clone(),
+            self.webhooks.as_ref().and_then(Caller::secret),
+            background.clone(),
+            max_retry_after,
+        );
         let sinks = Sinks {
             kubernetes: Arc::new(CachingSink(kubernetes.clone())),
             configstore: Arc::new(configstore),
             secretstore: Arc::new(secretstore),
-            http: crate::endpoints::with_credentials(
-                self.http_sink.unwrap_or(default_http),
-                cluster.client.clone(),
-                self.webhooks.as_ref().and_then(Caller::secret),
-                background.clone(),
-                max_retry_after,
-            ),
+            http: endpoints.clone().map_or(http, |sink| sink),
             extension: Arc::new(self.extensions),
         };
         let sinks = match self.sink_decorator {
@@ -572,6 +574,7 @@ impl HostBuilder {
             declarative.clone(),
             metrics.clone(),
         )
+        .with_endpoints(endpoints)
         .publish_warnings(publisher.clone());
         let prober = Prober {
             sinks,

@@ -261,6 +261,11 @@ impl Driver {
                 .run
                 .on_host_failure(host_failure(fault, Reaction::Park));
         }
+        if self.run.is_once(plan)
+            && let Err(failure) = Box::pin(context.executor.log_in(plan, &self.run)).await
+        {
+            return self.run.on_host_failure(failure);
+        }
         self.needs_mark |= plan.steps.iter().any(PlannedStep::is_effect);
         let prepared = match self.track_for_deletion(plan).await {
             Ok(()) => self.assign_keys(plan).await,

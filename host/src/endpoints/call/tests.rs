@@ -9,7 +9,6 @@ use configurator_core::capability::Capabilities;
 use configurator_core::ceiling::Ceiling;
 use configurator_core::endpoint::Endpoint;
 use configurator_core::endpoint::login::{AccountToken, OAuth2};
-use configurator_core::request::Operation;
 use configurator_core::result::HttpResponse;
 use configurator_core::service_account::ServiceAccount;
 use kube::client::Body;
@@ -99,7 +98,8 @@ async fn after_change(login: &Login, (fact, value): (&str, Value), seconds: u64)
         None,
         Background::inline(),
         Duration::ZERO,
-    );
+    )
+    .unwrap();
     let mut endpoint = Endpoint {
         name: "a".into(),
         url: "https://api".into(),

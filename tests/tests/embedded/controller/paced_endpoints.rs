@@ -36,7 +36,7 @@ impl Sink for Server {
         let response = HttpResponse {
             status: status.parse().unwrap(),
             headers: vec![("retry-after".into(), wait.into())],
-            body: Vec::new(),
+            body: br#"{"access_token": "hunter22"}"#.to_vec(),
         };
         Ok(SinkResponse {
             http_response: Some(response),
@@ -199,5 +199,55 @@ async fn a_leaf_with_once_waits_instead_of_ending_as_unknown() -> Result<()> {
         sleep(Duration::from_secs(1)).await;
     }
     assert_eq!(server.requests().await, "0 429-60, 90 a");
+    world.stop().await
+}
+
+#[tokio::test]
+async fn a_leaf_with_once_waits_for_its_login() -> Result<()> {
+    let mut caller = caller(&[], None);
+    let mut leaf = step(
+        "call",
+        json!({"requests": [{"name": "a", "http": {"method": "POST", "url": "endpoint://api/a"}}]}),
+    );
+    leaf["once"] = json!(true);
+    let (spec, metadata) = (
+        &mut caller["spec"],
+        json!({"namespace": "default", "name": "a"}),
+    );
+    spec["endpoints"][0]["oauth2"] =
+        json!({"tokenUrl": format!("{BASE}503-0"), "secret": metadata});
+    spec["capabilities"]["http"][0]["methods"] = json!(["POST"]);
+    spec["watch"] = json!({"apiVersion": "example.org/v1", "kind": "Thing"});
+    spec["parameters"] = json!({});
+    spec.as_object_mut().unwrap().remove("chain");
+    spec["machine"] = json!({"phases": [
+        {"name": "Work", "onDone": "Done", "serial": [leaf]},
+        {"name": "Done", "terminal": true},
+    ]});
+    let (server, world) = Server::start(&caller).await?;
+    for object in [
+        json!({"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "stringData": {"client_id": "a", "client_secret": "b"}}),
+        json!({"apiVersion": "example.org/v1", "kind": "Thing", "metadata": metadata}),
+    ] {
+        world.apply(&object).await?;
+    }
+    let count = |wanted: &str| {
+        server
+            .0
+            .lock()
+            .unwrap()
+            .iter()
+            .filter(|(_, path)| path == wanted)
+            .count()
+    };
+    world
+        .until("a second login", || async { Ok(count("503-0") > 1) })
+        .await?;
+    assert_eq!(count("a"), 0);
+    caller["spec"]["endpoints"][0]["oauth2"]["tokenUrl"] = json!(format!("{BASE}token"));
+    world.apply(&caller).await?;
+    world
+        .until("the request", || async { Ok(count("a") == 1) })
+        .await?;
     world.stop().await
 }
