@@ -266,9 +266,6 @@ impl Worker {
     }
 
     fn initialize(&mut self) {
-        if !self.parts.configurator.has_runs() {
-            self.on_bootstrapped(0);
-        }
         self.follow_schedule();
         self.on_availability();
         match self.parts.claim.clone() {

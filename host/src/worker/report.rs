@@ -107,7 +107,7 @@ impl Worker {
     }
 
     pub(super) fn report(&mut self) {
-        // A host without shards is idle, because other hosts handle all objects.
+        // A host without shards is idle, because other hosts handle all objects. So is a Configurator with only webhooks.
         let is_idle = self.parts.claim.is_some() && self.held_shards.is_empty()
             || !self.parts.configurator.has_runs();
         let mut counts = self.queue.counts();

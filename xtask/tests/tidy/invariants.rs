@@ -211,6 +211,7 @@ fn only_the_listed_files_branch_on_the_kind_of_a_fault() {
             host/core/src/queue/outcomes.rs
             host/core/src/run/leaf.rs
             host/core/src/run/rounds.rs
+            host/core/src/webhook_reads.rs
             host/etcd/src/lib.rs
             host/guest/src/v0_1/to_guest.rs
             host/simulator/src/effects.rs
