@@ -76,7 +76,7 @@ spec:
                     url: {description: The URL of a bucket., type: string, pattern: '^https://'}
                     region: {type: string}
                     secretName: {type: string}
-                    caPem: {description: The authority of a private store., type: string}
+                    caPem: {description: The authority of a private store. The key ca.crt of the Secret must match., type: string}
                     intervalHours: {type: integer, minimum: 1, maximum: 8760, default: 24}
             status:
               type: object

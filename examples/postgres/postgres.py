@@ -13,6 +13,7 @@ from configurator_sdk.kubernetes import SECRET
 from configurator_sdk.results import HttpResponse, Result
 
 LABEL = "example.com/postgres"
+USER = "example.com/user"
 ROTATED_AT = "example.com/rotated-at"
 # A dump passes through the handler's memory. If you raise this, also raise the Configurator's `limits`.
 MAX_DUMP_MIB = 8
@@ -69,9 +70,10 @@ def ensure_logins(db: Object, cluster: Cluster) -> list[Object]:
         metadata = {"namespace": db.namespace, "name": user["secretName"], "labels": {LABEL: db.name}, "ownerReferences": [owners.reference(db)]}
         login = Object(result.found or {"metadata": metadata})
         if login.labels.get(LABEL) != db.name:
-            raise Problem(f"the Secret {login.name} lacks the label {LABEL}={db.name}; add it, or choose another name")
-        if value(login, "username") != user["name"] or not value(login, "password"):
-            login = save(cluster, "generate", login, username=user["name"], password=new_password(login), pending="")
+            raise Problem(f"the Secret {login.name} does not belong to this server; delete it, or choose another name")
+        if login.annotations.get(USER) != user["name"] or not value(login, "password"):
+            login.metadata["annotations"] = login.annotations | {USER: user["name"]}
+            login = save(cluster, "generate", login, password=new_password(login), pending="")
         logins.append(login)
     return logins
 
@@ -95,10 +97,12 @@ def sync_and_rotate(db: Object, cluster: Cluster, logins: list[Object]) -> timed
         return save(cluster, "promote", login, password=pending, pending="") if pending else login
 
     logins = [stage(login) for login in logins]
-    users = [{"name": value(login, "username"), "password": value(login, "pending") or value(login, "password")} for login in logins]
+    users = [{"name": login.annotations[USER], "password": value(login, "pending") or value(login, "password")} for login in logins]
     variables = f"SELECT {literal(users)} AS users, {literal(db.spec['databases'])} AS databases, '{cluster.input.context.now}' AS now \\gset"
     command = ["psql", "--username=postgres", "--no-psqlrc", "--quiet", "--set=ON_ERROR_STOP=1", "--set=VERBOSITY=terse"]
-    run(db, cluster, command, stdin=SETTINGS + variables + SYNC)
+    # A script whose input or connection was cut can end with the exit code 0.
+    if not run(db, cluster, command, stdin=SETTINGS + variables + SYNC).stdout.endswith("synced\n"):
+        raise Problem("psql did not reach the end of its script")
     logins = [promote(login) for login in logins]
     return min(map(until_rotation, logins))
 
@@ -132,6 +136,7 @@ SELECT CASE WHEN oid IS NULL THEN format('CREATE DATABASE %I', name) END,
     CASE WHEN datacl IS NULL THEN format('REVOKE ALL ON DATABASE %I FROM PUBLIC', name) END,
     CASE WHEN pg_get_userbyid(datdba) IS DISTINCT FROM owner THEN format('ALTER DATABASE %I OWNER TO %I', name, owner) END
   FROM json_to_recordset(:'databases') AS wanted(name text, owner text) LEFT JOIN pg_database ON datname = name \gexec
+\echo synced
 """
 
 

@@ -5,7 +5,7 @@ from base64 import b64decode, b64encode
 from unittest.mock import patch
 
 from configurator_sdk.testing import FakeCluster, FakeExec
-from postgres import LABEL, MAX_DUMP_MIB, ROTATED_AT, reconcile
+from postgres import LABEL, MAX_DUMP_MIB, ROTATED_AT, USER, reconcile
 
 NOW, LONG_AGO = "2026-01-01T00:00:00.000Z", "2020-01-01T00:00:00Z"
 DUMP = "-- PostgreSQL database cluster dump complete\n--\n\n"
@@ -16,8 +16,8 @@ URL = "endpoint://store/default/shop/20260101T000000Z.sql"
 
 def secret(rotated_at=NOW, owner="shop", **data):
     metadata = {"namespace": "default", "name": "shop-postgres-login", "resourceVersion": "7"}
-    metadata |= {"labels": {LABEL: owner}, "annotations": {ROTATED_AT: rotated_at}}
-    data = {"username": "postgres", "password": "old", **data}
+    metadata |= {"labels": {LABEL: owner}, "annotations": {USER: "postgres", ROTATED_AT: rotated_at}}
+    data = {"password": "old", **data}
     return {"kind": "Secret", "metadata": metadata, "data": {key: b64encode(text.encode()).decode() for key, text in data.items()}}
 
 
@@ -30,7 +30,7 @@ class Run:
         cluster = FakeCluster(
             secrets,
             members={"server": {"status": {"readyReplicas": 1}}},
-            execs=[*execs, FakeExec(["psql"]), FakeExec(["pg_dumpall"], stdout=DUMP)],
+            execs=[*execs, FakeExec(["psql"], stdout="synced\n"), FakeExec(["pg_dumpall"], stdout=DUMP)],
             responses={f"PUT {URL}": (put, None), f"HEAD {URL}": (200, None, stored.items())},
         )
         self.status = json.loads(reconcile(db, cluster).to_wire().statuses[0].status)
@@ -55,7 +55,7 @@ class TestPasswords(unittest.TestCase):
         self.assertEqual((run.steps, run.data[0]["password"]), (["psql", "promote"], "staged"))
 
     def test_an_unconfirmed_password_is_not_promoted(self):
-        for psql in [FakeExec(["psql"], exit_code=3), FakeExec(["psql"], lost=True)]:
+        for psql in [FakeExec(["psql"], exit_code=3), FakeExec(["psql"], lost=True), FakeExec(["psql"], stdout="")]:
             run = Run(secret(LONG_AGO), execs=[psql])
             self.assertEqual((run.steps, run.reason), (["stage", "psql"], "SyncFailed"))
 

@@ -2,7 +2,7 @@ description: The store refuses the first upload, and the status shows only the s
 recovery: true
 manifests: [../definition.yaml, ../sample.yaml]
 exec:
-  - {command: [psql]}
+  - {command: [psql], stdout: "synced\n"}
   - {command: [pg_dumpall], stdout: "-- PostgreSQL database cluster dump complete\n--\n\n"}
 http:
   - {method: PUT, url: "endpoint://store/default/shop/*T0800*", status: 500}

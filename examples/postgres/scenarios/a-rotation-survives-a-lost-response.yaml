@@ -8,13 +8,13 @@ objects:
       name: shop-postgres-login
       namespace: default
       labels: {example.com/postgres: shop}
-      annotations: {example.com/rotated-at: "2026-01-31T07:05:00Z"}
-    stringData: {username: postgres, password: the-first-one}
+      annotations: {example.com/user: postgres, example.com/rotated-at: "2026-01-31T07:05:00Z"}
+    stringData: {password: the-first-one}
   - {apiVersion: example.com/v1, kind: Postgres, metadata: {name: shop, namespace: default}, spec: {rotationHours: 1}}
 exec:
-  - {command: [psql], stdin: "*the-first-one*"}
+  - {command: [psql], stdin: "*the-first-one*", stdout: "synced\n"}
   - {command: [psql], lost: true, times: 1}
-  - {command: [psql]}
+  - {command: [psql], stdout: "synced\n"}
 steps:
   - status:
       apiVersion: apps/v1

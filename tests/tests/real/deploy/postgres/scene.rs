@@ -26,6 +26,7 @@ cat > script.$$
 if [ -e hook ] && ! grep -qFf old script.$$ && mv hook hook.$$; then
     (. ./hook.$$) < script.$$ > output.$$ 2>&1
     code=$?
+    cat output.$$
     mv output.$$ output
     exit $code
 fi
@@ -94,6 +95,8 @@ impl Scene {
             log: String::new(),
             secrets: RefCell::new([s3.secret_key].into()),
         };
+        let authority = json!({"stringData": {"ca.crt": read(&info.ca)?}});
+        scene.patch("secret/shop-store", &authority);
         scene.start_host();
         scene.until_ready("False", "");
         container::schedule(&info, "default", POD).await.unwrap();
@@ -156,7 +159,9 @@ impl Scene {
 
     pub fn login(&self, secret: &str) -> Login {
         let secret = self.get(&format!("secret/{secret}"));
-        let [user, password, pending] = ["username", "password", "pending"].map(|key| {
+        let user = secret["metadata"]["annotations"]["example.com/user"].as_str();
+        let user = user.unwrap_or_default().to_owned();
+        let [password, pending] = ["password", "pending"].map(|key| {
             let encoded = secret["data"][key].as_str().unwrap_or_default();
             String::from_utf8(STANDARD.decode(encoded).unwrap()).unwrap()
         });
@@ -202,7 +207,9 @@ impl Scene {
         let object = self.get("postgres/shop");
         let mut conditions = object["status"]["conditions"].as_array()?.iter();
         let found = conditions.find(|one| one["type"] == name)?;
-        (found["observedGeneration"] == object["metadata"]["generation"]).then(|| found.clone())
+        let observed = found.get("observedGeneration");
+        let observed = observed.unwrap_or(&object["status"]["observedGeneration"]);
+        (*observed == object["metadata"]["generation"]).then(|| found.clone())
     }
 
     /// Waits until `Ready` has this status for the current generation, and its message contains `message`.
@@ -246,7 +253,7 @@ impl Scene {
                 read(&info.postgres.as_ref().unwrap().log)?,
                 "statement: SET",
             ),
-            ("the recordings", recordings?, "ALTER ROLE"),
+            ("the recordings", recordings?, "--no-psqlrc"),
             (
                 "the objects",
                 self.cluster.kubectl(&format!("get {kinds} -A -o json"), ""),
