@@ -127,6 +127,21 @@ impl<R> Queue<R> {
             for member in &paused.members {
                 self.record_retry_after(&member.key, failure, *after, now);
             }
+            // Even if changes start no runs, the run must not wait forever for an endpoint that its object no longer names.
+            if paused
+                .members
+                .iter()
+                .any(|member| self.has_other_endpoints(member))
+            {
+                for member in &paused.members {
+                    if let Some(live) = self
+                        .live_mut(&member.key)
+                        .filter(|live| live.uid == member.uid)
+                    {
+                        live.pending.get_or_insert(member.event);
+                    }
+                }
+            }
         }
         let awaits_objects = matches!(pause, Pause::Members { .. } | Pause::Unready { .. });
         for member in paused.members.iter().filter(|_| awaits_objects) {
@@ -261,6 +276,20 @@ impl<R> Queue<R> {
             return Some(&mut deleted.retry_state);
         }
         state.live.as_mut().map(|live| &mut live.retry_state)
+    }
+
+    /// Returns whether a field of `fromObject` has changed since the run saw the object.
+    fn has_other_endpoints(&self, member: &RunMember) -> bool {
+        let live = self
+            .objects
+            .get(&member.key)
+            .and_then(|state| state.live.as_ref());
+        let values = |object| self.configurator.capabilities.endpoint_values(&object);
+        live.is_some_and(|live| {
+            live.uid == member.uid
+                && live.content != member.content
+                && values(live.object.to_value()) != values(member.object.to_value())
+        })
     }
 
     /// Returns whether the object has changed since the run saw it, in a way that triggers another run. If a change triggers no run, the
