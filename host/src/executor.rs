@@ -34,7 +34,6 @@ use crate::suspect_requests::{self, SuspectRequests};
 mod endpoints;
 mod exec;
 mod graph;
-mod logins;
 mod preview;
 mod warnings;
 

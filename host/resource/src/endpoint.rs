@@ -1,9 +1,12 @@
 //! The named HTTP endpoints of a Configurator.
 
+pub(crate) mod login;
+pub(crate) mod rate_limit;
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::login::{OAuth2Spec, ServiceAccountTokenSpec, SigV4Spec};
+use self::login::{OAuth2Spec, ServiceAccountTokenSpec, SigV4Spec};
 use crate::module::SecretReference;
 
 /// An HTTP server whose credentials the host adds.
@@ -41,7 +44,7 @@ pub struct EndpointSpec {
     pub client_certificate: Option<EndpointSecretSpec>,
     /// The rate at which each host may send requests. Further requests wait.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub rate_limit: Option<crate::EndpointRateLimitSpec>,
+    pub rate_limit: Option<rate_limit::EndpointRateLimitSpec>,
 }
 
 /// Paths of fields, such as `.spec.url`. A Secret with credentials must list the base URL in its annotation `configurator.dev/allowed-urls`.

@@ -15,14 +15,12 @@ pub mod duration;
 mod endpoint;
 pub mod flow;
 mod limits;
-mod login;
 pub mod machine;
 mod module;
 pub mod object_set;
 mod parameters;
 mod pipeline;
 pub mod policy;
-mod rate_limit;
 mod reading;
 mod scope;
 mod secure_random;
@@ -49,14 +47,15 @@ pub use self::chain::{BatchSpec, ChainPhaseSpec, ChainSpec};
 pub use self::cluster::{ClusterConfigurator, ClusterConfiguratorSpec};
 pub use self::definitions::{definitions, each_definition};
 pub use self::deletion::{DeletionBySpec, DeletionSpec, SetsDeletionSpec};
+pub use self::endpoint::login::{
+    ClientAuthentication, OAuth2Spec, ServiceAccountReference, ServiceAccountTokenSpec, SigV4Spec,
+    WebIdentitySpec,
+};
+pub use self::endpoint::rate_limit::EndpointRateLimitSpec;
 pub use self::endpoint::{
     EndpointCaSpec, EndpointHeaderSpec, EndpointSecretSpec, EndpointSpec, FromObjectSpec,
 };
 pub use self::limits::{LimitsSpec, RetrySpec};
-pub use self::login::{
-    ClientAuthentication, OAuth2Spec, ServiceAccountReference, ServiceAccountTokenSpec, SigV4Spec,
-    WebIdentitySpec,
-};
 use self::machine::{MachineSpec, any_object};
 pub use self::module::{
     CanarySpec, ConfigMapSpec, DeclaredModule, InstancePolicySpec, ModuleSpec, OciSpec,
@@ -64,7 +63,6 @@ pub use self::module::{
 };
 pub use self::parameters::{ParametersReference, ParametersSourceSpec};
 pub use self::pipeline::PipelineStepSpec;
-pub use self::rate_limit::EndpointRateLimitSpec;
 pub use self::reading::parse;
 pub use self::scope::{get, is_configurator, key_of, kind_of, read, segment_of};
 pub use self::secure_random::{SecureRandomSpec, SecureRandomStatus};

@@ -1,15 +1,24 @@
-//! Lets a run wait for a paused or limited endpoint, as long as no other work depends on the run's end.
+//! Lets a run wait until an endpoint can take its request.
+
+use std::sync::Arc;
 
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::fault::{Fault, FaultKind};
-use configurator_core::plan::{Plan, PlannedAction};
+use configurator_core::plan::{Failure, Plan, PlannedAction};
+use configurator_core::request::OnError;
+use configurator_core::run::Run;
 
-use super::{Executor, SendContext};
+use super::{Executor, IdempotencyKeys, SendContext, scope};
+use crate::endpoints::EndpointSink;
 use crate::endpoints::pacing::{Admission, PATIENCE, Sender};
 use crate::shards::Permit;
 use crate::sinks::response_budget::RunResponses;
 
 impl Executor {
+    pub(crate) fn with_endpoints(self, endpoints: Option<Arc<EndpointSink>>) -> Self {
+        Self { endpoints, ..self }
+    }
+
     /// Waits until the run may send a request to an endpoint.
     pub(super) async fn admit(
         &self,
@@ -25,13 +34,34 @@ impl Executor {
         unless_in_the_way(waiting, sending.responses, sending.permit).await
     }
 
-    /// Fails if a request of the plan would have to wait long. A leaf with `once` checks this while it can still park.
-    pub(crate) fn check_endpoints(&self, plan: &Plan, admission: &Admission) -> Result<(), Fault> {
-        for step in &plan.steps {
-            if let PlannedAction::Send(operation) = &step.action {
-                self.declarative
-                    .pacer()
-                    .look_ahead(operation, Sender::Repeating(admission))?;
+    /// Fails if a request of the plan would have to wait long, or if its login fails and would end the run. A leaf with `once` checks this
+    /// while it can still park. Afterward, such a failure would be an unknown outcome.
+    pub(crate) async fn check_endpoints(
+        &self,
+        plan: &Plan,
+        run: &Run,
+        admission: &Admission,
+    ) -> Result<(), Failure> {
+        for step in plan
+            .steps
+            .iter()
+            .filter(|step| !step.request.is_declarative)
+        {
+            let PlannedAction::Send(operation) = &step.action else {
+                continue;
+            };
+            // Only this object waits, because it may have chosen the endpoint.
+            let failure = |fault| Failure {
+                server: None,
+                ..Failure::of_request(&step.request.name, fault)
+            };
+            let pacer = self.declarative.pacer();
+            pacer
+                .look_ahead(operation, Sender::Repeating(admission))
+                .map_err(failure)?;
+            if let (Some(sink), OnError::Fail) = (&self.endpoints, step.on_error) {
+                let scope = scope(step, run, &IdempotencyKeys::new());
+                sink.prepare(operation, &scope).await.map_err(failure)?;
             }
         }
         Ok(())

@@ -255,14 +255,12 @@ impl Driver {
             return self.run.on_host_failure(host_failure(fault, reaction));
         }
         if self.run.is_once(plan)
-            && let Err(fault) = context.executor.check_endpoints(plan, &self.admission)
-        {
-            return self
-                .run
-                .on_host_failure(host_failure(fault, Reaction::Park));
-        }
-        if self.run.is_once(plan)
-            && let Err(failure) = Box::pin(context.executor.log_in(plan, &self.run)).await
+            && let Err(failure) = Box::pin(context.executor.check_endpoints(
+                plan,
+                &self.run,
+                &self.admission,
+            ))
+            .await
         {
             return self.run.on_host_failure(failure);
         }

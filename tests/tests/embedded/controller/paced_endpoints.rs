@@ -178,44 +178,17 @@ async fn under_a_slow_limit_a_run_gets_all_its_pages_and_the_next_frees_its_slot
     world.stop().await
 }
 
-#[tokio::test(start_paused = true)]
-async fn a_leaf_with_once_waits_instead_of_ending_as_unknown() -> Result<()> {
-    let mut caller = caller(&[], Some(json!({"requests": 1, "per": "90s"})));
-    let mut leaf = step("call", json!({"requests": [get("api/{name}")]}));
-    leaf["once"] = json!(true);
-    caller["spec"]["watch"] = json!({"apiVersion": "example.org/v1", "kind": "Thing"});
-    caller["spec"]["parameters"] = json!({});
-    caller["spec"].as_object_mut().unwrap().remove("chain");
-    caller["spec"]["machine"] = json!({"phases": [
-        {"name": "Work", "onDone": "Done", "serial": [leaf]},
-        {"name": "Done", "terminal": true},
-    ]});
-    let (server, world) = Server::start(&caller).await?;
-    for name in ["429-60", "a"] {
-        let metadata = json!({"namespace": "default", "name": name});
-        world
-            .apply(&json!({"apiVersion": "example.org/v1", "kind": "Thing", "metadata": metadata}))
-            .await?;
-        sleep(Duration::from_secs(1)).await;
-    }
-    assert_eq!(server.requests().await, "0 429-60, 90 a");
-    world.stop().await
-}
-
-#[tokio::test]
-async fn a_leaf_with_once_waits_for_its_login() -> Result<()> {
-    let mut caller = caller(&[], None);
+/// Returns a machine whose leaf with `once` posts to these paths in order.
+fn once(paths: &[&str], rate_limit: Option<Value>) -> Value {
+    let post = |path| json!({"name": path, "http": {"method": "POST", "url": format!("endpoint://api/{path}")}});
     let mut leaf = step(
         "call",
-        json!({"requests": [{"name": "a", "http": {"method": "POST", "url": "endpoint://api/a"}}]}),
+        json!({"serial": true, "requests": Vec::from_iter(paths.iter().map(post))}),
     );
     leaf["once"] = json!(true);
-    let (spec, metadata) = (
-        &mut caller["spec"],
-        json!({"namespace": "default", "name": "a"}),
-    );
-    spec["endpoints"][0]["oauth2"] =
-        json!({"tokenUrl": format!("{BASE}503-0"), "secret": metadata});
+    let mut caller = caller(&[], rate_limit);
+    let spec = &mut caller["spec"];
+    spec["concurrency"] = json!(2);
     spec["capabilities"]["http"][0]["methods"] = json!(["POST"]);
     spec["watch"] = json!({"apiVersion": "example.org/v1", "kind": "Thing"});
     spec["parameters"] = json!({});
@@ -224,6 +197,30 @@ async fn a_leaf_with_once_waits_for_its_login() -> Result<()> {
         {"name": "Work", "onDone": "Done", "serial": [leaf]},
         {"name": "Done", "terminal": true},
     ]});
+    caller
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_leaf_with_once_waits_instead_of_ending_as_unknown() -> Result<()> {
+    let caller = once(&["{name}", "b"], Some(json!({"requests": 1, "per": "90s"})));
+    let (server, world) = Server::start(&caller).await?;
+    for name in ["429-60", "a"] {
+        let metadata = json!({"namespace": "default", "name": name});
+        world
+            .apply(&json!({"apiVersion": "example.org/v1", "kind": "Thing", "metadata": metadata}))
+            .await?;
+        sleep(Duration::from_secs(1)).await;
+    }
+    assert_eq!(server.requests().await, "0 429-60, 90 b, 180 a, 270 b");
+    world.stop().await
+}
+
+#[tokio::test]
+async fn a_leaf_with_once_waits_for_its_login() -> Result<()> {
+    let mut caller = once(&["a"], None);
+    let metadata = json!({"namespace": "default", "name": "a"});
+    caller["spec"]["endpoints"][0]["oauth2"] =
+        json!({"tokenUrl": format!("{BASE}503-0"), "secret": metadata});
     let (server, world) = Server::start(&caller).await?;
     for object in [
         json!({"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "stringData": {"client_id": "a", "client_secret": "b"}}),
