@@ -151,7 +151,10 @@ def new_password(login: Object) -> str:
 
 
 def value(login: Object, key: str) -> str:
-    return b64decode(login.get("data", {}).get(key, "")).decode()
+    try:
+        return b64decode(login.get("data", {}).get(key, "")).decode()
+    except UnicodeDecodeError:
+        raise Problem(f"the key {key} of the Secret {login.name} is not UTF-8; correct or remove it") from None
 
 
 def save(cluster: Cluster, step: str, login: Object, **values: str) -> Object:

@@ -54,6 +54,11 @@ class TestPasswords(unittest.TestCase):
         run = Run(secret(LONG_AGO, pending="staged"))
         self.assertEqual((run.steps, run.data[0]["password"]), (["psql", "promote"], "staged"))
 
+    def test_a_binary_password_names_its_secret(self):
+        run = Run(secret() | {"data": {"password": "/w=="}})
+        self.assertEqual((run.steps, run.reason), ([], "SyncFailed"))
+        self.assertIn("shop-postgres-login", run.status["conditions"][0]["message"])
+
     def test_an_unconfirmed_password_is_not_promoted(self):
         for psql in [FakeExec(["psql"], exit_code=3), FakeExec(["psql"], lost=True), FakeExec(["psql"], stdout="")]:
             run = Run(secret(LONG_AGO), execs=[psql])
