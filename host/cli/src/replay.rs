@@ -10,7 +10,9 @@ use clap::Args;
 use configurator_core::count::counted;
 use configurator_guest::module::Module;
 use configurator_guest::runtime::GuestRuntime;
-use configurator_host::recording::{Difference, MatchMode, Recording, ReplayOutcome, module_path};
+use configurator_host::recording::{
+    Difference, MatchMode, RecordedCall, Recording, ReplayOutcome, module_path,
+};
 use configurator_host::resource::segment_of;
 use similar::TextDiff;
 
@@ -61,6 +63,8 @@ pub fn replay(args: &ReplayArgs) -> anyhow::Result<ExitCode> {
             Ok(replayed) => {
                 totals.runs += 1;
                 totals.calls += recording.calls.len();
+                totals.diverged +=
+                    usize::from(recording.calls.iter().any(RecordedCall::has_diverged));
                 totals.not_compared += replayed.not_compared;
                 if !replayed.differences.is_empty() {
                     totals.differing += 1;
@@ -124,6 +128,8 @@ struct ReplayTotals {
     calls: usize,
     differing: usize,
     not_compared: usize,
+    /// The number of runs whose recording differs from what happened.
+    diverged: usize,
     /// The number of runs that cannot be replayed.
     unreadable: usize,
 }
@@ -139,6 +145,7 @@ impl ReplayTotals {
             calls,
             differing,
             not_compared,
+            diverged,
             unreadable,
         } = self;
         let (style, mark) = if self.is_success() {
@@ -155,6 +162,12 @@ impl ReplayTotals {
             outln!(
                 "  {WAITING}not compared: {} that exceeded a resource limit{WAITING:#}",
                 counted(not_compared, "call")
+            );
+        }
+        if *diverged > 0 {
+            outln!(
+                "  {WAITING}partly covered: {} whose handler makes other requests with placeholders than with the real values{WAITING:#}",
+                counted(diverged, "run")
             );
         }
         if *unreadable > 0 {

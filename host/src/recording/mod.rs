@@ -85,6 +85,14 @@ pub struct RecordedCall {
 }
 
 impl RecordedCall {
+    /// Returns whether the repeated call lacks a request of the real one, so that the recording shows another path through the handler.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn has_diverged(&self) -> bool {
+        let is_unasked = |result: &RequestResult| self.request(&result.request_name).is_none();
+        self.has_placeholders && self.results.iter().any(is_unasked)
+    }
+
     /// Finds the request that a result of this call belongs to. In a pipeline it may be a read, or a request of an earlier step.
     #[must_use]
     pub fn request(&self, name: &str) -> Option<&Request> {

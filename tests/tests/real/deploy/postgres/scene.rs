@@ -234,6 +234,16 @@ impl Scene {
         );
     }
 
+    /// Returns whether a recording says that it differs from its run.
+    pub fn has_diverged_recording(&self) -> Result<bool> {
+        let paths = Recording::find(&self.cluster.info.dir.join("recordings"))?;
+        let all: Result<Vec<_>, _> = paths.iter().map(|path| Recording::read(path)).collect();
+        Ok(all?
+            .iter()
+            .flat_map(|run| &run.calls)
+            .any(|call| call.has_diverged()))
+    }
+
     /// Checks that the cluster has denied no request, and that only Secrets hold a password or a key.
     pub fn finish(mut self) -> Result<()> {
         self.kill_host();
