@@ -87,7 +87,7 @@ fn check_target(
     }
     if !facts.list(ALLOWED_URLS).any(|entry| covers(entry, url)) {
         return Err(format!(
-            "the Secret {secret} does not exist or does not allow the {role} at {}; its owner must add that URL to its annotation {ALLOWED_URLS}",
+            "the Secret {secret} does not exist or does not allow the {role} at {}; its owner must add the whole URL, with its path, to its annotation {ALLOWED_URLS}",
             origin(url)
         ));
     }

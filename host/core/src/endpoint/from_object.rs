@@ -201,13 +201,14 @@ impl Endpoint {
         }
     }
 
-    /// Returns the name under which the host waits for the endpoint. Objects share it only if they have made the same choices.
+    /// Returns the name under which the host waits for the endpoint. Objects share it only if they use the same server and Secrets.
     pub(crate) fn server_name(&self) -> String {
         let name = format!("endpoint {} of {}", self.name, self.configurator);
         let Some(choice) = &self.choice else {
             return name;
         };
-        let parts = self.secrets().map(|secret| &secret.name).chain([&self.url]);
+        let origin = origin(&self.url);
+        let parts = self.secrets().map(|secret| &secret.name).chain([&origin]);
         let digest = crate::digest::digest_of(parts.map(String::as_bytes));
         format!("{name} for {}/{digest}", choice.namespace)
     }
@@ -319,6 +320,9 @@ mod tests {
         assert_eq!(secrets, ["shop/login", "system/client"]);
         let other = declared().resolve(&object, "bank").unwrap();
         assert_ne!(endpoint.server_name(), other.server_name());
+        let sibling = json!({"url": "https://[::1]:8443/v2/", "secret": "login"});
+        let sibling = declared().resolve(&sibling, "shop").unwrap();
+        assert_eq!(endpoint.server_name(), sibling.server_name());
         assert!(declared().resolve(&object, "").is_err());
     }
 
