@@ -137,6 +137,9 @@ pub struct WorkerReport {
     pub has_stalled_poll: bool,
     /// The digest of the canary, and the number of objects that it handles.
     pub canary: Option<(String, CanaryObjects)>,
+    /// How the objects do during a canary.
+    #[doc(hidden)]
+    pub canary_health: configurator_core::canary::health::CanaryHealth,
     /// The objects that have failed permanently, oldest first.
     pub failures: Vec<FailureStatus>,
     /// The objects whose last attempt failed, and that have attempts left.

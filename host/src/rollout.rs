@@ -3,13 +3,16 @@
 
 pub(crate) mod admitted;
 pub mod canary;
+pub(crate) mod hold;
 pub(crate) mod pinned_modules;
 
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
+use configurator_core::canary::health::Symptom;
 use configurator_core::canary::{Fraction, RunCounts};
 use configurator_core::module::RunModule;
-use configurator_core::run::{DepartedMember, Finish, RunEnd, RunMember};
+use configurator_core::run::{DepartedMember, Finish, Run, RunEnd, RunMember};
 use configurator_guest::module::Module;
 use parking_lot::{Mutex, MutexGuard, RwLock};
 
@@ -20,6 +23,10 @@ pub struct Rollout {
     modules: RwLock<Modules>,
     /// The finished runs of the canary.
     canary_runs: Mutex<RunCounts>,
+    /// The canary's objects that failed on the stable module, by uid. The same failure does not count against the canary.
+    stable_failures: Mutex<HashMap<String, Symptom>>,
+    /// The uids of the objects whose current attempt has reported them as failed or retrying.
+    troubled: Mutex<HashSet<String>>,
 }
 
 #[derive(Clone)]
@@ -47,6 +54,8 @@ impl Rollout {
                 rolled_back,
             }),
             canary_runs: Mutex::default(),
+            stable_failures: Mutex::default(),
+            troubled: Mutex::default(),
         }
     }
 
@@ -148,14 +157,63 @@ impl Rollout {
         }
     }
 
+    pub(crate) fn set_stable_failures(&self, failures: HashMap<String, Symptom>) {
+        *self.stable_failures.lock() = failures;
+    }
+
+    pub(crate) fn forget_stable_failure(&self, uid: &str) {
+        self.stable_failures.lock().remove(uid);
+    }
+
+    pub(crate) fn set_trouble(&self, uid: &str, is_troubled: bool) {
+        match is_troubled {
+            true => self.troubled.lock().insert(uid.to_owned()),
+            false => self.take_trouble(uid),
+        };
+    }
+
+    pub(crate) fn take_trouble(&self, uid: &str) -> bool {
+        self.troubled.lock().remove(uid)
+    }
+
+    /// Returns whether an attempt has failures, and the stable module had each of them too.
+    fn repeats_stable_failures(
+        &self,
+        members: &[RunMember],
+        end: &RunEnd,
+        departed: &[DepartedMember],
+        has_faulty_entry: bool,
+    ) -> bool {
+        let known = self.stable_failures.lock();
+        let is_known = |member: &RunMember, symptom: &Symptom| {
+            known
+                .get(&member.uid)
+                .is_some_and(|before| before.resembles(symptom))
+        };
+        let symptom = end.failure().map(Symptom::of);
+        let repeats = match symptom.or(has_faulty_entry.then_some(Symptom::Retrying)) {
+            // One broken object fails its batch. Any other failure shows in a half.
+            Some(symptom) => members.iter().any(|member| is_known(member, &symptom)),
+            None => !departed.is_empty(),
+        };
+        repeats
+            && departed
+                .iter()
+                .all(|left| is_known(&left.member, &Symptom::of(&left.failure)))
+    }
+
     /// Counts an attempt of the canary that has finished its run, or has a [conclusive](is_conclusive) failure.
     pub(crate) fn record_attempt(
         &self,
-        module: &RunModule,
+        run: &Run,
         end: &RunEnd,
         departed: &[DepartedMember],
         has_faulty_entry: bool,
     ) {
+        let module = run.module();
+        if self.repeats_stable_failures(run.members(), end, departed, has_faulty_entry) {
+            return;
+        }
         let mut failures = departed
             .iter()
             .map(|departed| &departed.failure)

@@ -9,6 +9,7 @@ mod commands;
 mod events;
 mod failures;
 mod handle;
+mod health;
 mod holds;
 mod inspections;
 mod leftovers;
@@ -312,6 +313,8 @@ impl Worker {
         let now = self.now();
         let (changed, canary) = change.apply(&self.parts.context.rollout);
         self.queue.set_canary(canary, now);
+        let failures = self.queue.stable_failures().collect();
+        self.parts.context.rollout.set_stable_failures(failures);
         // A canary defers deletions until it is promoted. Its objects then need another run, although their module is unchanged.
         let has_deferred_deletions = self.parts.context.sets.is_some() && canary.is_none();
         let is_changed = |uid: &str| has_deferred_deletions || changed.contains(uid);

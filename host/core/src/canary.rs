@@ -1,5 +1,8 @@
 //! Decisions about canaries. A canary is a new module that handles a fraction of the objects before it handles all of them.
 
+#[doc(hidden)]
+pub mod health;
+
 use std::time::Duration;
 
 use sha2::{Digest as _, Sha256};

@@ -34,6 +34,7 @@ mod batches;
 mod canary;
 mod cause;
 mod counts;
+mod health;
 mod members;
 mod object_state;
 mod objects;

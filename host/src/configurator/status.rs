@@ -58,6 +58,8 @@ pub struct ObservedState {
     pub canary: Option<CanaryStatus>,
     /// The progress of the canary on this host.
     pub local_canary: Option<HostCanaryStatus>,
+    /// The reason why this host's objects delay the promotion.
+    pub canary_hold: Option<crate::resource::HostCondition>,
     /// The canary that was rolled back last.
     pub rolled_back: Option<RolledBackStatus>,
     /// True if a module of the newest generation has `source`. The Configurator is then ready only while the declared code runs.
@@ -198,6 +200,8 @@ pub fn host_status(state: &ObservedState, name: &str, shards: u16, hosts: usize)
     let refusal = state.refusal.as_ref();
     let refusal = refusal.map(|refusal| (true, refusal.reason, refusal.message.clone()));
     let (is_degraded, reason, message) = refusal.unwrap_or_else(|| degraded(state, &[]));
+    let mut conditions = troubles::of_host(state);
+    conditions.extend(state.canary_hold.clone());
     HostStatus {
         name: name.to_owned(),
         observed_generation: state.generation,
@@ -209,7 +213,7 @@ pub fn host_status(state: &ObservedState, name: &str, shards: u16, hosts: usize)
             reason: reason.to_owned(),
             message,
         }),
-        conditions: troubles::of_host(state),
+        conditions,
         // A CRD that has `spec.cache` has this field too.
         uncached: report.uncached.clone().filter(|_| report.has_cache),
         module_digest: module_digest(state),

@@ -124,6 +124,14 @@ impl StatusReporter {
         self.writer.is_status_writer()
     }
 
+    /// Returns whether this host and the `others` account for all shards.
+    pub(crate) fn covers_all_shards(&self, others: &[HostStatus]) -> bool {
+        self.writer.shards.as_ref().is_none_or(|shards| {
+            let elsewhere: usize = others.iter().map(|host| usize::from(host.shards)).sum();
+            shards.held().len() + elsewhere >= usize::from(shards.shard_count())
+        })
+    }
+
     pub(crate) fn other_hosts(&self) -> Vec<HostStatus> {
         self.writer.other_hosts()
     }

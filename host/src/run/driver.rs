@@ -610,7 +610,7 @@ impl Driver {
             self.publish_progress(&end, &departed).await;
         }
         let rollout = &self.context.rollout;
-        rollout.record_attempt(self.run.module(), &end, &departed, self.has_faulty_entry);
+        rollout.record_attempt(&self.run, &end, &departed, self.has_faulty_entry);
         if let RunEnd::Finished(_) = &end {
             self.context.cache.forget_absences(&self.run);
         }

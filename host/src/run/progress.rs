@@ -215,6 +215,8 @@ impl RunContext {
         RunMember { key, uid, .. }: &RunMember,
         progress: &Redacted<Progress>,
     ) {
+        let is_troubled = matches!(**progress, Progress::Retrying(..) | Progress::Failed(_));
+        self.rollout.set_trouble(uid, is_troubled);
         let Progress::Retrying(failure, attempts, cause) = &**progress else {
             return self.retrying.remove(uid);
         };

@@ -353,6 +353,10 @@ impl SetRun<'_> {
                 .and_then(|desired| desired.entry_of(key))
                 .is_some_and(|(entry, _)| entry.on_immutable == OnImmutable::Recreate);
         set.has_faulty_entry |= !awaits_recreation && is_conclusive(&verdict.failure);
+        if awaits_recreation && self.is_canary {
+            // A retrying member would delay the promotion that it waits for.
+            set.attempts.remove(key);
+        }
         Rejection {
             kind: match verdict.decision {
                 _ if refusal == Refusal::Immutable => RejectionKind::Immutable,

@@ -96,10 +96,12 @@ impl Worker {
         let objects = match self.queue.canary_objects() {
             // An idle machine invokes no handler until an event occurs, so the canary counts handler invocations instead of waiting for
             // each object.
-            Some(CanaryObjects { total, .. }) if context.machine.is_some() => CanaryObjects {
-                total,
-                awaited: total.saturating_sub(context.rollout.canary_runs(&digest).runs),
-            },
+            Some(CanaryObjects { total, .. }) if context.machine.is_some() => {
+                let broken = u32::try_from(self.queue.canary_health().broken).unwrap_or(total);
+                let runs = context.rollout.canary_runs(&digest).runs;
+                let awaited = total.saturating_sub(broken).saturating_sub(runs);
+                CanaryObjects { total, awaited }
+            }
             Some(objects) => objects,
             None => is_idle.then(CanaryObjects::default)?,
         };
@@ -125,6 +127,7 @@ impl Worker {
             .retain(|key, uid| self.queue.known(key).is_some_and(|(known, _)| known == uid));
         let report = WorkerReport {
             canary: self.canary(is_idle),
+            canary_health: self.queue.canary_health(),
             is_listed: self.listing.is_listed() || is_idle,
             is_bootstrapped: self.reporting.is_bootstrapped || is_idle,
             counts,

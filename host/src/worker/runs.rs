@@ -113,6 +113,7 @@ impl Worker {
             let runs_again = self.runs.members_changed.contains(&owner.key);
             self.note_unattended(owner, &outcome.end, runs_again);
         }
+        self.note_health(&outcome);
         let actions = self.queue.end(ticket, outcome, now);
         self.execute_with_permit(actions, permit.as_ref());
         drop(permit);

@@ -165,8 +165,12 @@ fn summary(status: &ConfiguratorStatus) -> Vec<[String; 2]> {
         )
     });
     let canary = status.canary.as_ref().map(|canary| {
+        let waits = match canary.awaits.as_str() {
+            "" => String::new(),
+            awaits => format!("; the promotion waits {awaits}"),
+        };
         format!(
-            "{} on {} % of the objects; {} of {} runs were faulty",
+            "{} on {} % of the objects; {} of {} runs were faulty{waits}",
             canary.digest, canary.percent, canary.faults, canary.runs
         )
     });

@@ -56,7 +56,10 @@ impl<R> Queue<R> {
             };
             counts.total = counts.total.saturating_add(1);
             let has_work = state.work != Work::Idle || live.pending.is_some();
-            if live.awaits_canary_run && has_work {
+            // A broken object may never finish a run. `canary_health` covers it.
+            let is_stuck = live.health.fails_from_the_start()
+                && matches!(state.work, Work::Paused(_) | Work::Delayed(_));
+            if live.awaits_canary_run && has_work && !is_stuck {
                 counts.awaited = counts.awaited.saturating_add(1);
             }
         }

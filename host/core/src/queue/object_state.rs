@@ -64,6 +64,7 @@ pub(super) struct LiveObject {
     pub(super) is_canary: bool,
     /// True if the object has not yet finished a run of the canary.
     pub(super) awaits_canary_run: bool,
+    pub(super) health: super::health::Health,
     pub(super) guard: LoopGuard,
     pub(super) resync: Option<TimerKey>,
     /// The timer for the requeue that the last run requested.

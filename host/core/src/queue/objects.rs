@@ -299,6 +299,7 @@ impl<R> Queue<R> {
                 *vacant = Some(LiveObject {
                     is_canary,
                     awaits_canary_run: is_canary,
+                    health: super::health::Health::default(),
                     uid: observed.uid,
                     version: observed.version,
                     content: observed.content,

@@ -14,6 +14,7 @@ use crate::configurator::status::Refusal;
 use crate::observer::Notice;
 use crate::resource::{self, RolledBackStatus};
 use crate::rollout::canary::{self, Canary, CanaryEnd};
+use crate::rollout::hold;
 
 /// The time between two decisions about a canary.
 const DECISION_INTERVAL: Duration = Duration::from_secs(1);
@@ -148,6 +149,7 @@ impl Reconciler {
     pub(super) fn end_canary(&mut self, rolled_back: Option<RolledBackStatus>) {
         self.observed.canary = None;
         self.observed.local_canary = None;
+        self.observed.canary_hold = None;
         self.observed.rolled_back = rolled_back;
         self.canary.decide_at = None;
         if self.canary.running.take().is_some()
@@ -173,11 +175,26 @@ impl Reconciler {
             self.observed.report.canary.as_ref(),
         );
         let others = self.status_reporter.other_hosts();
-        let progress = canary::progress(&local, &others);
-        let status = canary.status(progress, now);
+        let mut progress = canary::progress(&local, &others);
+        // The failing objects may belong to a host that has just left.
+        if !self.status_reporter.covers_all_shards(&others) {
+            progress.objects = None;
+        }
+        let health = self.observed.report.canary_health;
+        let own_hold = health.hold(canary.policy.max_faults).map(hold::condition);
+        let held = hold::reason(own_hold.as_ref(), &others, progress);
+        let mut status = canary.status(progress, now);
+        if let Some(reason) = &held {
+            let and = if status.awaits.is_empty() {
+                ""
+            } else {
+                ", and "
+            };
+            status.awaits = format!("{}{and}while {reason}", status.awaits);
+        }
         let decide = || match canary.policy.decide(progress, canary.started_at, now) {
             CanaryDecision::Wait => None,
-            CanaryDecision::Promote => Some(CanaryEnd::Promote),
+            CanaryDecision::Promote => held.is_none().then_some(CanaryEnd::Promote),
             CanaryDecision::RollBack => {
                 Some(CanaryEnd::RollBack(canary.rolled_back(progress.counts)))
             }
@@ -191,6 +208,8 @@ impl Reconciler {
         }) {
             None => {
                 self.canary.decide_at = Some(now.after(DECISION_INTERVAL));
+                // The status names the hold, so it changes whenever the hold does.
+                self.observed.canary_hold = own_hold;
                 let current = (Some(status), Some(local));
                 if (&self.observed.canary, &self.observed.local_canary) != (&current.0, &current.1)
                 {

@@ -2,6 +2,7 @@
 
 mod canary;
 mod files;
+mod held;
 mod machine;
 mod rejections;
 mod restart;

@@ -1,6 +1,7 @@
 //! Tests of switching to a new module, either for all objects or as a canary for a fraction of them.
 
 use super::*;
+use crate::canary::health::Symptom;
 
 /// The canary percentage. Among the objects `a` to `h`, it selects `c`, `d`, `e` and `h`.
 const PERCENT: u8 = 40;
@@ -193,6 +194,36 @@ fn a_canary_waits_until_each_of_its_objects_has_finished_a_run() {
     assert_eq!(harness.canary_counts(), (2, 0));
     harness.queue.set_canary(None, harness.now);
     assert_eq!(harness.queue.canary_objects(), None);
+}
+
+#[test]
+fn a_canary_tells_new_failures_from_earlier_ones() {
+    let note = |harness: &mut Harness, name: &str, kind: Option<FaultKind>| {
+        let uid = harness.queue.known(&key(name)).unwrap().0.to_owned();
+        let symptom = kind.map(|kind| Symptom::of(&failure(kind)));
+        harness.queue.note_health(&key(name), &uid, symptom);
+        let health = harness.queue.canary_health();
+        (health.regressed, health.broken, health.unexplained)
+    };
+    let (lost, down) = (
+        Some(FaultKind::OutcomeUnknown),
+        Some(FaultKind::ConfigstoreUnavailable),
+    );
+    let mut harness = Harness::listed(configurator());
+    harness.observe("c", 1).succeed("c").observe("d", 1);
+    note(&mut harness, "c", None);
+    note(&mut harness, "d", down);
+    park_at_store(&mut harness, "d");
+    harness.start_canary(PERCENT);
+    assert_eq!(harness.canary_counts(), (2, 1));
+    assert_eq!(note(&mut harness, "c", lost), (1, 1, 0));
+    // The next canary is compared with the stable module too.
+    harness.start_canary(PERCENT);
+    assert_eq!(note(&mut harness, "c", lost), (1, 1, 0));
+    assert_eq!(note(&mut harness, "d", lost), (1, 0, 1));
+    assert_eq!(note(&mut harness, "d", down), (1, 1, 0));
+    assert_eq!(note(&mut harness, "d", None), (1, 0, 0));
+    assert_eq!(note(&mut harness, "d", down), (2, 0, 0));
 }
 
 #[test]
