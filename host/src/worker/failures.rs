@@ -65,7 +65,13 @@ impl Worker {
         failures: u32,
     ) {
         let (configurator, context) = (self.parts.configurator.clone(), self.parts.context.clone());
-        tracing::warn!(configurator = %configurator.key, object = %key, fault = %failure.fault, failures, "the object has failed; the host processes it again at its next change or resync");
+        let summary = match self.queue.known(key) {
+            Some((known, _)) if known == uid => {
+                "the object has failed; the host processes it again at its next change or resync"
+            }
+            _ => "the cleanup has failed, and the object is deleted or no longer watched",
+        };
+        tracing::warn!(configurator = %configurator.key, object = %key, fault = %failure.fault, failures, "{summary}");
         let reason = match failure.fault.kind {
             FaultKind::RetryExceedLimit => "RetryExceedLimitError",
             _ => "RunFailed",
@@ -113,6 +119,7 @@ impl Worker {
         if self.queue.known(key).is_some() || self.queue.is_running(key) {
             return;
         }
+        tracing::warn!(configurator = %self.parts.configurator.key, object = %key, "no finalizer holds the deleted object; the host gives up its failed cleanup");
         self.parts.context.writes.fields.forget(key);
         if let Some(sets) = &self.parts.context.sets {
             sets.forget(uid);

@@ -2,6 +2,9 @@
 //!
 //! A run is a *repeat* if it undoes the change of someone else. It is also one if it changes a field again although it has no *news*: every
 //! change of its input is *feedback* from earlier writes. A run that copies a busy source has news, however often it writes.
+//!
+//! A *reading* is a result that is no Kubernetes object, such as a command's output or an HTTP response. A new one may show progress, but
+//! does not explain why the run has started. It is therefore news only for a limited number of runs that writes keep starting.
 
 mod inputs;
 mod targets;
@@ -26,6 +29,8 @@ use crate::time::Timestamp;
 const ALLOWED_CREATIONS: u32 = 100;
 /// The number of runs in which a prompt edit of a spec may follow a status without counting as its answer. Scripts edit that fast too.
 const ALLOWED_EDITS: u32 = 100;
+/// The number of runs in a streak for which a new reading is news. A handler may well work through pages or migrations one at a time.
+const ALLOWED_READINGS: u32 = 100;
 /// The maximum number of changed inputs that wait for an explanation, and of remembered siblings.
 const MAX_CHANGES: usize = 1024;
 /// The id of the input that is the run's own object.
@@ -48,6 +53,12 @@ pub(super) struct Trace {
     siblings: BTreeSet<u64>,
     runs: u32,
     creations: u32,
+    /// The number of runs with a new reading in the current streak of runs that writes have started.
+    readings: u32,
+    /// True if the latest run has changed an object, before or after a pause.
+    has_acted: bool,
+    /// True if the latest run may be the result of a write, or was paced.
+    continues_streak: bool,
     is_fighting: bool,
     run: Evidence,
     pub repeats: Repeats,
@@ -61,6 +72,7 @@ struct Evidence {
     is_modified: bool,
     has_news: bool,
     has_feedback: bool,
+    has_new_reading: bool,
     /// True if the input has an object that an earlier run created.
     has_grown: bool,
     /// True if the run has news that has no number yet.
@@ -100,6 +112,12 @@ impl Trace {
         if now >= self.repeats.calm_at() {
             (self.repeats, self.is_fighting) = (Repeats::default(), false);
         }
+        if cause.is_some() {
+            if !(self.has_acted && self.continues_streak) {
+                self.readings = 0;
+            }
+            (self.has_acted, self.continues_streak) = (false, false);
+        }
         self.run.is_paced = !matches!(
             cause,
             None | Some(Modified | Dependency(_) | Related | Member | Drift)
@@ -130,12 +148,15 @@ impl Trace {
         match self
             .inputs
             .replace(id, documents, rest, texts)
-            .filter(|changes| changes.len() <= room)
+            .filter(|difference| difference.changes.len() <= room)
         {
-            Some(changes) => self
-                .run
-                .unexplained
-                .extend(changes.into_iter().map(|change| (id, change))),
+            Some(difference) => {
+                self.run.has_new_reading |= difference.has_new_reading;
+                let changes = difference.changes.into_iter();
+                self.run
+                    .unexplained
+                    .extend(changes.map(|change| (id, change)));
+            }
             None => self.run.needs_number = true,
         }
     }
@@ -167,7 +188,12 @@ impl Trace {
         for (input, change) in std::mem::take(&mut self.run.unexplained) {
             self.explain(input, change, lineage);
         }
-        if std::mem::take(&mut self.run.needs_number) {
+        // A resync in the middle of a loop does not renew the allowance.
+        if self.run.needs_number && !self.run.is_paced {
+            self.readings = 0;
+        }
+        let may_progress = self.run.has_new_reading && self.readings < ALLOWED_READINGS;
+        if std::mem::take(&mut self.run.needs_number) || may_progress {
             (self.news, self.run.has_news) = (lineage.next_news(), true);
         }
         for change in self.run.made.drain(..) {
@@ -186,6 +212,8 @@ impl Trace {
         let is_own = source.is_some_and(|source| source.manager == self.manager);
         match (source, &change.part) {
             (Some(source), _) if source.news > self.news => {
+                // The news may be only a reading of another run in the same loop.
+                self.continues_streak = true;
                 (self.news, self.run.has_news) = (source.news, true)
             }
             (Some(_), part) => {
@@ -232,6 +260,11 @@ impl Trace {
     /// Ends a run, or the part of it before a pause. Call [`exchange`](Self::exchange) first.
     pub(super) fn end(&mut self, texts: &Texts, now: Timestamp) -> Option<Finding> {
         let run = std::mem::take(&mut self.run);
+        self.has_acted |= !run.acts.is_empty();
+        self.continues_streak |= run.has_feedback || run.is_paced;
+        if run.has_new_reading && !run.is_paced {
+            self.readings = self.readings.saturating_add(1);
+        }
         let find = |is_wanted: fn(&Act) -> bool| run.acts.iter().find(|(_, act)| is_wanted(act));
         let fight = find(|act| {
             matches!(

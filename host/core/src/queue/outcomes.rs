@@ -517,9 +517,9 @@ impl<R> Queue<R> {
             live.retry_state = RetryState::default();
             resync = true;
         }
-        match failure.may_pass() {
+        match failure.may_pass() && self.configurator.retry.recovers {
             true => self.schedule_recovery(&member.key, deleted, now),
-            false => state.recovery = None,
+            false => state.await_retry(deleted),
         }
         self.actions.push(Action::FailPermanently {
             key: member.key.clone(),

@@ -32,7 +32,28 @@ impl ObjectState {
     pub(super) fn is_recovering(&self) -> bool {
         self.recovery
             .as_ref()
+            .filter(|recovery| recovery.timer.is_some() || recovery.deleted.is_none())
             .is_some_and(|recovery| self.is_failed || recovery.rounds > 0)
+    }
+
+    /// Ends the early resyncs. Keeps the `deleted` object for a retry that a user requests, unless its name is in use again.
+    pub(super) fn await_retry(&mut self, deleted: Option<DeletedObject>) {
+        self.recovery = (deleted.is_some() && self.live.is_none()).then(|| {
+            Box::new(Recovery {
+                deleted,
+                ..Recovery::default()
+            })
+        });
+    }
+
+    /// Ends the early resyncs, and makes a failed cleanup due again.
+    pub(super) fn start_retry(&mut self) {
+        if let Some(deleted) = self.recovery.take().and_then(|recovery| recovery.deleted) {
+            self.deleted.push_back(DeletedObject {
+                retry_state: RetryState::default(),
+                ..deleted
+            });
+        }
     }
 }
 

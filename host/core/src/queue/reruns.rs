@@ -105,9 +105,7 @@ impl<R> Queue<R> {
         if let Some(state) = self.objects.get_mut(key) {
             state.next_cause = Some(RunCause::Retry);
             state.not_before = None;
-            state
-                .recovery
-                .take_if(|recovery| recovery.deleted_uid().is_none());
+            state.start_retry();
         }
         if self
             .objects

@@ -6,7 +6,7 @@ use super::*;
 use crate::fixtures::{at, key, member};
 use crate::handler::ResourceObject;
 use crate::request::SinkName;
-use crate::result::RequestResult;
+use crate::result::{HttpResponse, RequestResult};
 
 /// A server, and Configurators that each run the object `a` whenever the test says so.
 #[derive(Default)]
@@ -17,6 +17,11 @@ struct World {
     version: u64,
     now: Timestamp,
     cause: Option<RunCause>,
+    /// A further document in the result of each run.
+    reading: Option<Value>,
+    response: Option<HttpResponse>,
+    /// True if the objects are members, which the runs do not read.
+    has_members: bool,
 }
 
 impl World {
@@ -41,7 +46,13 @@ impl World {
         object["metadata"] = json!({"uid": uid, "resourceVersion": self.version.to_string(), "managedFields": owned});
         let object = Document::of(object).unwrap();
         for detector in self.detectors.values_mut() {
-            detector.on_event(&uid, self.version, false, || Some(object.clone()), self.now);
+            detector.on_event(
+                &uid,
+                self.version,
+                self.has_members,
+                || Some(object.clone()),
+                self.now,
+            );
         }
         (json!({part: {field: value}}), object)
     }
@@ -56,12 +67,14 @@ impl World {
             query_objects: self
                 .objects
                 .values()
+                .filter(|_| !self.has_members)
+                .chain(&self.reading)
                 .map(|object| Document::of(object).unwrap())
                 .collect(),
             created: at(0),
             finished: None,
             error: None,
-            http_response: None,
+            http_response: self.response.clone(),
         };
         input
             .request_results
@@ -217,6 +230,74 @@ fn one_creation_per_run_loops_only_after_a_hundred() {
             .unwrap()
             .starts_with("each run writes another object")
     );
+}
+
+#[test]
+fn a_written_reading_loops_only_after_a_hundred_runs() {
+    let sources: [fn(&mut World, u32); 4] = [
+        |world, n| world.reading = Some(json!({"exitCode": 0, "stdout": n})),
+        |world, n| world.reading = Some(json!({"log": n})),
+        |world, n| {
+            world.reading =
+                Some(json!({"metadata": {}, "status": {"user": {"uid": n.to_string()}}}))
+        },
+        |world, n| {
+            world.response = Some(HttpResponse {
+                status: 200,
+                headers: Vec::new(),
+                body: n.to_string().into(),
+            })
+        },
+    ];
+    for source in sources {
+        for (cause, field) in [
+            (RunCause::Member, "x.data.v"),
+            (RunCause::Dependency("x".into()), "x.data.v"),
+            (RunCause::Dependency("a".into()), "a.status.v"),
+        ] {
+            let round = |world: &mut World, n: u32| {
+                source(world, n);
+                world.has_members = cause == RunCause::Member;
+                world.cause = Some(if n % 30 == 29 {
+                    RunCause::Resync
+                } else {
+                    cause.clone()
+                });
+                world.run("c", Some((field, json!(n))))
+            };
+            assert_eq!(first_finding(100, round), None, "{cause}");
+            assert!(first_finding(120, round).is_some(), "{cause}");
+        }
+    }
+}
+
+#[test]
+fn two_configurators_that_exchange_readings_loop() {
+    let found = first_finding(120, |world, n| {
+        world.reading = Some(json!({"stdout": n}));
+        world.run("ping", Some(("x.spec.n", json!(n))));
+        world.run("pong", Some(("y.spec.n", json!(n))))
+    });
+    assert!(found.is_some());
+}
+
+#[test]
+fn readings_do_not_loop_with_a_requeue_with_news_or_if_the_writes_settle() {
+    let reliefs: [fn(&mut World, u32); 3] = [
+        |world, _| world.cause = Some(RunCause::Requeue),
+        |world, n| drop(world.set("source", "y.spec.n", json!(n))),
+        |world, _| drop(world.run("c", None)),
+    ];
+    for (index, relief) in reliefs.into_iter().enumerate() {
+        let found = first_finding(250, |world, n| {
+            if n % 50 == 49 {
+                relief(world, n);
+            }
+            world.reading = Some(json!({"stdout": n}));
+            world.run("c", Some(("x.data.v", json!(n))))
+        });
+        assert_eq!(found, None, "{index}");
+    }
 }
 
 #[test]

@@ -34,6 +34,13 @@ impl Change {
     }
 }
 
+/// How an input differs from its previous value.
+pub(super) struct Difference {
+    pub changes: Vec<Change>,
+    /// True if something other than a Kubernetes object differs.
+    pub has_new_reading: bool,
+}
+
 /// The latest value of each input: the object, or the result of a request.
 #[derive(Default)]
 pub(super) struct Inputs(BTreeMap<u64, Input>);
@@ -45,14 +52,14 @@ struct Input {
 }
 
 impl Inputs {
-    /// Replaces an input. Returns `None` if it is new, or differs in more than Kubernetes objects.
+    /// Replaces an input. Returns `None` if it is new, or too large to keep.
     pub(super) fn replace(
         &mut self,
         id: u64,
         documents: &[&str],
         rest: u64,
         texts: &mut Texts,
-    ) -> Option<Vec<Change>> {
+    ) -> Option<Difference> {
         if self.0.len() >= MAX_INPUTS {
             self.0.clear();
         }
@@ -61,15 +68,21 @@ impl Inputs {
             .iter()
             .map(|text| texts.keep(text))
             .collect::<Option<Vec<_>>>()?;
-        let earlier = earlier.filter(|earlier| earlier.rest == rest);
-        let changes = earlier.and_then(|earlier| changes(&earlier.documents, &documents));
+        let difference = earlier.map(|earlier| {
+            let mut before = only_in(&earlier.documents, &documents);
+            let mut after = only_in(&documents, &earlier.documents);
+            let reading = before.remove("").or(after.remove(""));
+            Difference {
+                changes: changes(before, after),
+                has_new_reading: reading.is_some() || earlier.rest != rest,
+            }
+        });
         self.0.insert(id, Input { documents, rest });
-        changes
+        difference
     }
 }
 
-fn changes(before: &[Arc<str>], after: &[Arc<str>]) -> Option<Vec<Change>> {
-    let (mut before, after) = (only_in(before, after)?, only_in(after, before)?);
+fn changes(mut before: BTreeMap<String, &str>, after: BTreeMap<String, &str>) -> Vec<Change> {
     let (mut changes, mut compared) = (Vec::new(), 0);
     for (uid, text) in after {
         match before.remove(&uid) {
@@ -95,19 +108,16 @@ fn changes(before: &[Arc<str>], after: &[Arc<str>]) -> Option<Vec<Change>> {
         uid,
         part: Part::Gone,
     }));
-    Some(changes)
+    changes
 }
 
-/// Returns the documents that `others` lacks by their uids, or `None` if one has no uid. Equal documents share their address.
-fn only_in<'a>(
-    documents: &'a [Arc<str>],
-    others: &[Arc<str>],
-) -> Option<BTreeMap<String, &'a str>> {
+/// Returns the documents that `others` lacks by their uids, which may be empty. Equal documents share their address.
+fn only_in<'a>(documents: &'a [Arc<str>], others: &[Arc<str>]) -> BTreeMap<String, &'a str> {
     let others: BTreeSet<*const u8> = others.iter().map(|text| text.as_ptr()).collect();
     let documents = documents
         .iter()
         .filter(|text| !others.contains(&text.as_ptr()));
     documents
-        .map(|text| Some((Identifiers::of(text).uid, &**text)).filter(|(uid, _)| !uid.is_empty()))
+        .map(|text| (Identifiers::of(text).uid, &**text))
         .collect()
 }

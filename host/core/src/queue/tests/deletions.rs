@@ -188,6 +188,40 @@ fn a_retry_or_resync_after_a_failed_deletion_runs_the_deletion_again() {
 }
 
 #[test]
+fn a_retry_repeats_the_cleanup_of_an_object_that_is_gone_unless_its_name_is_in_use() {
+    for (kind, recovers, wait) in [
+        (FaultKind::OutcomeUnknown, true, 600_000),
+        (FaultKind::RetryExceedLimit, true, 0),
+        (FaultKind::RetryExceedLimit, false, 600_000),
+    ] {
+        let failed = || Finish::Failed {
+            failure: failure(kind),
+            failures: 1,
+        };
+        let mut with_ledger = configurator();
+        with_ledger.retry.recovers = recovers;
+        let mut harness = Harness::listed(with_ledger);
+        harness.observe("a", 1).succeed("a").gone("a");
+        harness.end("a", failed()).text.clear();
+        assert_eq!(harness.wait(wait).text, "");
+        let actions = harness.queue.retry_failed(harness.now);
+        assert_eq!(
+            harness.record(actions).text,
+            "start Deletion a:Deleted after 0 failures\n"
+        );
+        harness.end("a", failed()).observe("a", 2).text.clear();
+        let actions = harness.queue.retry_failed(harness.now);
+        assert!(
+            !harness
+                .record(actions)
+                .succeed("a")
+                .text
+                .contains("Deletion")
+        );
+    }
+}
+
+#[test]
 fn a_deletion_that_needs_no_run_leaves_no_state() {
     let mut plain = configurator();
     plain.deletion.phases.clear();
