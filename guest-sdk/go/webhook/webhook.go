@@ -106,25 +106,54 @@ func Converter(convert func(object map[string]any, apiVersion string) error) Run
 type verdict struct {
 	Denied   *string         `json:"denied,omitempty"`
 	Causes   []Cause         `json:"causes,omitempty"`
+	Error    string          `json:"error,omitempty"`
 	Warnings []string        `json:"warnings,omitempty"`
 	Base     json.RawMessage `json:"base,omitempty"`
 	Object   any             `json:"object,omitempty"`
 }
 
 func admit[T any](review func(*T, *Request, *verdict) error) Run {
-	return configurator.Reconciler(func(object *T, cluster *configurator.Cluster) (*configurator.Output, error) {
-		request := Request{Input: cluster.Input, Cluster: cluster, OldObject: "null"}
-		if err := cluster.Input.Arg(argument, &request); err != nil {
-			return nil, err
+	// Reconciler prepares T while the module initializes.
+	configurator.Reconciler[T](nil)
+	return func(input *configurator.Input) (*configurator.Output, error) {
+		request := Request{OldObject: "null"}
+		output, err := configurator.Reconciler(func(object *T, cluster *configurator.Cluster) (*configurator.Output, error) {
+			request.Input, request.Cluster = cluster.Input, cluster
+			if err := cluster.Input.Arg(argument, &request); err != nil {
+				return nil, err
+			}
+			var result verdict
+			switch err := request.guard(func() error { return review(object, &request, &result) }); {
+			case errors.As(err, new(*Denial)):
+				message := err.Error()
+				result = verdict{Denied: &message}
+			case err != nil && len(request.Causes) == 0:
+				return nil, err
+			case err != nil:
+				result = verdict{Error: err.Error()}
+			case len(request.Causes) > 0:
+				result = verdict{}
+			}
+			result.Warnings, result.Causes = request.Warnings, request.Causes
+			return &configurator.Output{Output: result}, nil
+		})(input)
+		// A suspension carries the causes, because the host does not call again after a failed read.
+		if err == nil && output.Output == nil && len(request.Causes) > 0 {
+			output.Output = verdict{Causes: request.Causes}
 		}
-		var result verdict
-		if err := review(object, &request, &result); errors.As(err, new(*Denial)) {
-			message := err.Error()
-			result = verdict{Denied: &message}
-		} else if err != nil {
-			return nil, err
+		return output, err
+	}
+}
+
+// guard turns a panic after a denied field into an error.
+func (r *Request) guard(run func() error) (err error) {
+	defer func() {
+		if len(r.Causes) == 0 {
+			return
 		}
-		result.Warnings, result.Causes = request.Warnings, request.Causes
-		return &configurator.Output{Output: result}, nil
-	})
+		if value := recover(); value != nil {
+			err = fmt.Errorf("panic: %v", value)
+		}
+	}()
+	return run()
 }

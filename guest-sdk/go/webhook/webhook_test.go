@@ -21,6 +21,10 @@ func TestOutputs(t *testing.T) {
 		request.Warn(request.UserInfo.Username)
 		return fmt.Errorf("size: %w", Deny("%d is not %d", object.Size, old.Size))
 	})
+	afterDenial := func(next func(*Request) error) Run {
+		return Defaulter(func(_ *app, r *Request) error { r.DenyField("size", "no"); return next(r) })
+	}
+	const causes = `{"causes":[{"field":"size","message":"no"}]`
 	for _, test := range []struct {
 		run           Run
 		request, want configurator.JSON
@@ -30,6 +34,9 @@ func TestOutputs(t *testing.T) {
 		{Defaulter(func(object *app, _ *Request) error { object.Size++; return nil }), `{}`, `{"base":{"size":1},"object":{"size":2}}`},
 		{Defaulter(func(*app, *Request) error { return errors.New("failure") }), `{}`, `failure`},
 		{Validator(func(_, _ *app, r *Request) error { r.DenyField("size", "no %s", r.SubResource); return nil }), `{"subResource":"scale"}`, `{"causes":[{"field":"size","message":"no scale"}]}`},
+		{afterDenial(func(*Request) error { return errors.New("failure") }), `{}`, causes + `,"error":"failure"}`},
+		{afterDenial(func(*Request) error { panic("typo") }), `{}`, causes + `,"error":"panic: typo"}`},
+		{afterDenial(func(r *Request) error { _, _, err := r.Cluster.Config("limit"); return err }), `{}`, causes + `}`},
 		{Converter(func(object map[string]any, to string) error { object["to"] = to; return nil }), `{"desiredAPIVersion":"v2"}`, `{"object":{"size":1,"to":"v2"}}`},
 	} {
 		input := configuratortest.Input(app{1})

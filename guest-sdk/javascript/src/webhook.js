@@ -4,8 +4,9 @@
 /** @typedef {(object: unknown, request: object) => unknown} Review */
 
 import { reconciler } from './cluster.js';
+import { log } from './log.js';
 import { Output } from './output.js';
-import { andThen } from './promise.js';
+import { andThen, ignoreUnhandledRejections } from './promise.js';
 
 const ARGUMENT = 'configurator.dev/webhook';
 
@@ -32,7 +33,7 @@ export function converter(convert) {
 
 /**
  * @param {unknown} object
- * @param {{ input: Input }} cluster
+ * @param {{ input: Input, suspension?: Output }} cluster
  * @param {Review} review
  * @param {object} ifAllowed
  */
@@ -43,13 +44,23 @@ function admit(object, cluster, review, ifAllowed) {
   const warn = (/** @type {string} */ message) => void warnings.push(message);
   /** An earlier host refuses even an empty list. @type {{ causes?: object[] }} */
   const invalid = {};
-  const denyField = (/** @type {string} */ field, /** @type {string} */ message) => void (invalid.causes ??= []).push({ field, message });
+  const denyField = (/** @type {string} */ field, /** @type {string} */ message) => {
+    (invalid.causes ??= []).push({ field: String(field), message: String(message) });
+  };
+  const deny = (/** @type {object} */ answer) => {
+    ignoreUnhandledRejections();
+    // The host does not call again after a failed read.
+    if (invalid.causes) cluster.suspension?.output(invalid);
+    return new Output().output({ ...answer, ...invalid, warnings });
+  };
   const output = andThen(
     () => review(object, { subResource: '', ...input.arg(ARGUMENT), input, cluster, warn, denyField }),
-    (result) => allow(result, { ...ifAllowed, ...invalid, warnings }),
+    (result) => (invalid.causes ? deny({}) : allow(result, { ...ifAllowed, warnings })),
     (error) => {
-      if (!(error instanceof Denied)) throw error;
-      return new Output().output({ denied: error.message, ...invalid, warnings });
+      if (error instanceof Denied) return deny({ denied: error.message });
+      if (!invalid.causes) throw error;
+      if (!cluster.suspension && error instanceof Error) log.error(`${error}\n${error.stack}`);
+      return deny({ error: String(error) });
     },
   );
   return /** @type {Output} */ (output);

@@ -44,3 +44,11 @@ test('a swallowed suspension allows nothing', () => {
   const { output, reads } = validate(Input.of({ args: { 'configurator.dev/webhook': {} } })).toWire();
   assert.deepEqual([output, reads.length], [undefined, 1]);
 });
+
+test('a denied field outlasts an error, a returned value and a suspension', () => {
+  const causes = [{ field: 'size', message: 'no' }];
+  const after = (next) => call(validator((_, request) => request.denyField('size', 'no') ?? next(request)));
+  assert.deepEqual(after(() => assert.fail(new Error('typo'))), { causes, error: 'Error: typo', warnings: [] });
+  assert.deepEqual(after(() => false), { causes, warnings: [] });
+  assert.deepEqual(after(({ cluster }) => cluster.config('limit')), { causes });
+});

@@ -4,8 +4,9 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any
 
+from . import log
 from .cluster import Cluster
-from .handlers import _check_name, handler
+from .handlers import _check_name, _traceback, handler
 from .inputs import Input
 from .outputs import Output
 
@@ -41,7 +42,7 @@ class Request:
 
     def deny_field(self, field: str, message: str) -> None:
         """Denies the write because of a field, such as `spec.ports[0].name`. The handler continues, so it can report several."""
-        self.causes.append({"field": field, "message": message})
+        self.causes.append({"field": str(field), "message": str(message)})
 
     def warn(self, message: str) -> None:
         """Adds a warning for the client."""
@@ -87,18 +88,24 @@ def _admission(name: str, *, is_mutating: bool) -> Callable[[Review], Review]:
             cluster = Cluster(input)
             request = Request(given["operation"], given["oldObject"], given["userInfo"], given["dryRun"], input, cluster=cluster)
             request.sub_resource = given.get("subResource", "")
-            verdict: dict[str, Any] = {"object": input.object if is_mutating else None}
+            verdict: dict[str, Any] = {}
             try:
                 _call(review, input.object, request)
+                verdict["object"] = input.object if is_mutating and not request.causes else None
             except Denied as denial:
-                verdict = {"denied": str(denial)}
-            except BaseException:
+                verdict["denied"] = str(denial)
+            except BaseException as error:
                 if cluster._suspension is None:
-                    raise
+                    if not request.causes:
+                        raise
+                    log.error(_traceback())
+                    verdict["error"] = f"{type(error).__name__}: {error}"
             # An earlier host refuses even an empty list.
-            if request.causes:
-                verdict["causes"] = request.causes
-            return cluster._suspension or Output().output({**verdict, "warnings": request.warnings})
+            invalid = {"causes": request.causes} if request.causes else {}
+            if cluster._suspension is not None:
+                # The host does not call again after a failed read.
+                return cluster._suspension.output(invalid) if invalid else cluster._suspension
+            return Output().output({**verdict, **invalid, "warnings": request.warnings})
 
         return review
 

@@ -33,6 +33,13 @@ class WebhookTest(unittest.TestCase):
         verdict = call(webhook.validator, lambda _, request: request.deny_field("size", request.sub_resource), {**UPDATE, "subResource": "scale"})
         self.assertEqual(verdict["causes"], [{"field": "size", "message": "scale"}])
 
+    def test_a_denied_field_outlasts_an_error_and_a_suspension(self):
+        causes = [{"field": "size", "message": "no"}]
+        failed = call(webhook.validator, lambda app, request: request.deny_field("size", "no") or app["typo"])
+        self.assertEqual(failed, {"causes": causes, "error": "KeyError: 'typo'", "warnings": []})
+        suspended = call(webhook.defaulter, lambda _, request: request.deny_field("size", "no") or request.cluster.config("limit"))
+        self.assertEqual(suspended, {"causes": causes})
+
     def test_a_read_suspends_unless_a_fake_cluster_answers(self):
         def validate(app, request):
             request.warn(request.cluster.config("limit"))

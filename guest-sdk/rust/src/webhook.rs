@@ -100,16 +100,16 @@ impl<T> Request<T> {
 
     fn respond(
         self,
-        result: Result<(), HandlerError>,
+        result: Result<Option<Value>, HandlerError>,
         base: Option<Value>,
-        object: Option<Value>,
     ) -> Result<Output, HandlerError> {
         let mut verdict = match result {
-            Ok(()) => json!({"warnings": self.warnings, "base": base, "object": object}),
+            Ok(object) => json!({"warnings": self.warnings, "base": base, "object": object}),
             Err(error) if error.code.as_deref() == Some(DENIED) => {
                 json!({"warnings": self.warnings, "denied": error.message})
             }
-            Err(error) => return Err(error),
+            Err(error) if self.causes.is_empty() => return Err(error),
+            Err(error) => json!({"warnings": self.warnings, "error": error.message}),
         };
         // An earlier host refuses the field.
         if let Some(fields) = verdict.as_object_mut().filter(|_| !self.causes.is_empty()) {
@@ -134,7 +134,7 @@ pub fn validate<T: DeserializeOwned>(
 ) -> Result<Output, HandlerError> {
     let (object, mut request): (T, Request<T>) = (input.object()?, input.arg(ARGUMENT)?);
     let result = run(&object, &mut request);
-    request.respond(result, None, None)
+    request.respond(result.map(|()| None), None)
 }
 
 /// Lets a function change an object. Only its changes apply, so fields that `T` lacks stay.
@@ -148,7 +148,8 @@ pub fn default<T: Serialize + DeserializeOwned>(
     let (mut object, mut request): (T, Request<T>) = (input.object()?, input.arg(ARGUMENT)?);
     let base = serde_json::to_value(&object)?;
     let result = run(&mut object, &mut request);
-    request.respond(result, Some(base), Some(serde_json::to_value(&object)?))
+    let changed = result.and_then(|()| Ok(Some(serde_json::to_value(&object)?)));
+    request.respond(changed, Some(base))
 }
 
 /// Works like [`validate`] for a function that reads from a [`Cluster`].
@@ -179,8 +180,12 @@ pub fn validate_with<T: DeserializeOwned>(
     input: &Input,
     run: impl FnOnce(&T, &mut Request<T>, &Cluster) -> Result<(), HandlerError>,
 ) -> Result<Output, HandlerError> {
-    Cluster::run(input, |_: IgnoredAny, cluster| {
-        validate(input, |object, request| run(object, request, cluster))
+    with_cluster(input, |cluster, causes| {
+        validate(input, |object, request| {
+            let result = run(object, request, cluster);
+            causes.clone_from(&request.causes);
+            result
+        })
     })
 }
 
@@ -192,9 +197,26 @@ pub fn default_with<T: Serialize + DeserializeOwned>(
     input: &Input,
     run: impl FnOnce(&mut T, &mut Request<T>, &Cluster) -> Result<(), HandlerError>,
 ) -> Result<Output, HandlerError> {
-    Cluster::run(input, |_: IgnoredAny, cluster| {
-        default(input, |object, request| run(object, request, cluster))
+    with_cluster(input, |cluster, causes| {
+        default(input, |object, request| {
+            let result = run(object, request, cluster);
+            causes.clone_from(&request.causes);
+            result
+        })
     })
+}
+
+/// Adds the causes to a suspension, because the host does not call again after a failed read.
+fn with_cluster(
+    input: &Input,
+    review: impl FnOnce(&Cluster, &mut Vec<Cause>) -> Result<Output, HandlerError>,
+) -> Result<Output, HandlerError> {
+    let mut causes = Vec::new();
+    let output = Cluster::run(input, |_: IgnoredAny, cluster| review(cluster, &mut causes))?;
+    if output.output.is_some() || causes.is_empty() {
+        return Ok(output);
+    }
+    Ok(output.output(json!({"causes": causes})))
 }
 
 /// Lets a function convert an object to the `apiVersion` in its second argument. The host then sets the object's `apiVersion`.
@@ -213,4 +235,34 @@ pub fn convert(
     let (mut object, conversion): (Value, Conversion) = (input.object()?, input.arg(ARGUMENT)?);
     run(&mut object, &conversion.api_version)?;
     Ok(Output::new().output(json!({"object": object})))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::kubernetes::CONFIG_MAP;
+
+    #[test]
+    fn a_denied_field_outlasts_an_error_and_a_suspension() {
+        let request = json!({"operation": "CREATE", "userInfo": {}, "dryRun": false});
+        let input = Input::builder()
+            .object(json!({}))
+            .arg(ARGUMENT, &request)
+            .build();
+        let failed = default(&input, |_: &mut Value, request| {
+            request.deny_field("size", "no");
+            Err(HandlerError::fatal("typo"))
+        });
+        let suspended = validate_with(&input, |_: &Value, request, cluster| {
+            request.deny_field("size", "no");
+            cluster.get::<Value>(CONFIG_MAP, ("a", "b")).map(drop)
+        });
+        let verdict = |output: Output| output.output.unwrap().parse::<Value>().unwrap();
+        let causes = json!([{"field": "size", "message": "no"}]);
+        assert_eq!(
+            verdict(failed.unwrap()),
+            json!({"causes": causes, "error": "typo", "warnings": []})
+        );
+        assert_eq!(verdict(suspended.unwrap()), json!({"causes": causes}));
+    }
 }

@@ -222,7 +222,7 @@ pub enum Step {
     Status(Value),
     /// Deletes the object.
     Delete(ObjectName),
-    /// A short form of [`Refused`](Self::Refused) for code. Set either `apply` or `delete`.
+    /// A [`Refused`](Self::Refused) with only a message and either `apply` or `delete`. [`Scenario::read`] prefers this form.
     #[serde(skip)]
     Denied {
         /// A part of the API's message.
@@ -251,6 +251,29 @@ pub enum Step {
     /// Attempts a write that the API must refuse.
     #[serde(rename = "denied")]
     Refused(Box<Denial>),
+}
+
+impl Step {
+    /// Uses [`Denied`](Self::Denied) where it fits, because embedders match on it.
+    fn shorten(&mut self) {
+        match self {
+            Self::Restart { while_stopped } => while_stopped.iter_mut().for_each(Self::shorten),
+            Self::Refused(denial)
+                if denial.causes.is_empty()
+                    && denial.status.is_none()
+                    && denial.scale.is_none() =>
+            {
+                if let Some(message) = denial.message.take() {
+                    *self = Self::Denied {
+                        message,
+                        apply: denial.apply.take(),
+                        delete: denial.delete.take(),
+                    };
+                }
+            }
+            _ => {}
+        }
+    }
 }
 
 /// A write of the subresource `scale`.
@@ -399,6 +422,7 @@ impl Scenario {
             }
         }
         cluster::check(&scenario).map_err(|message| malformed(file, message))?;
+        scenario.steps.iter_mut().for_each(Step::shorten);
         crate::compat::upgrade(&mut scenario);
         Ok(scenario)
     }

@@ -14,6 +14,7 @@ use super::configuration::{scale_webhook_name, webhook_name};
 use super::handlers::{AdmissionRequest, Hook, WebhookHandlers};
 use super::matching::{NAME_LABEL, hold, labels, matches, namespace_selector};
 use super::registry::{Registry, not_running};
+use super::scale;
 use crate::call_mode::CallMode;
 use crate::objects::{items, text};
 use crate::resource::webhooks::{AdmissionWebhookSpec, FailurePolicySpec, ReinvocationPolicySpec};
@@ -152,6 +153,11 @@ impl Registry {
         let mut verdict = inline(handlers.admit(&CallMode::Inline, hook, &request))
             .await
             .map_err(failed)?;
+        if write.subresource == Some("scale") && verdict.object.is_some() {
+            let (client, watch) = (&handlers.reads.host_client, &handlers.configurator.watch);
+            let path = scale::replicas_path(client, watch, &handlers.watched.plural).await;
+            scale::warn_of_dropped_changes(&mut verdict, &request, &path.map_err(failed)?);
+        }
         timer.finish(verdict.is_allowed());
         write.warnings.append(&mut verdict.warnings);
         if let Some(denial) = verdict.denial(&handlers.configurator.watch, &request.name) {
@@ -244,10 +250,8 @@ fn variables(
     write: &Admission<'_>,
     request: &AdmissionRequest,
 ) -> [Value; 3] {
-    let kind = |version: &str| match write.subresource {
-        Some("scale") => json!({"group": "autoscaling", "version": "v1", "kind": "Scale"}),
-        _ => json!({"group": write.group, "version": version, "kind": write.kind}),
-    };
+    let kind =
+        |version: &str| json!({"group": write.group, "version": version, "kind": write.kind});
     let resource = |version: &str| json!({"group": write.group, "version": version, "resource": handlers.watched.plural});
     let watched = &handlers.configurator.watch.version;
     let sent = field(write, "/apiVersion")

@@ -22,7 +22,7 @@ use tokio::sync::Semaphore;
 use super::failures::{Attempt, Failures};
 use super::mutation;
 use super::reads::{Reads, Rounds};
-use super::verdict::{Response, Verdict, shortened, texts, verdict_of};
+use super::verdict::{Response, Verdict, after_failed_read, shortened, texts, verdict_of};
 use crate::call_mode::CallMode;
 use crate::clock::SharedClock;
 use crate::metrics::{Metrics, Series};
@@ -153,7 +153,12 @@ impl WebhookHandlers {
 
     fn log_failure(&self, hook: Hook, response: &Redacted<Response>) {
         let key = &self.configurator.key;
-        if let Err(redacted) = &**response {
+        if let Err(redacted)
+        | Ok(Verdict {
+            error: Some(redacted),
+            ..
+        }) = &**response
+        {
             // `simulate` recognizes a failed review by the field `webhook`.
             tracing::warn!(configurator = %key, webhook = hook.name(), "{redacted}");
         }
@@ -199,7 +204,7 @@ impl WebhookHandlers {
         let response = self
             .call(mode, hook, input, object.size(), secrets, Some(rounds))
             .await;
-        attempt.finish(response.into_inner().and_then(|mut verdict| {
+        let response = response.into_inner().and_then(|mut verdict| {
             // An API server drops a warning with a control character.
             for warning in &mut verdict.warnings {
                 *warning = warning.replace(char::is_control, " ");
@@ -212,7 +217,15 @@ impl WebhookHandlers {
                 )?);
             }
             Ok(verdict)
-        }))
+        });
+        match response
+            .as_ref()
+            .ok()
+            .and_then(|verdict| verdict.error.clone())
+        {
+            Some(error) => attempt.finish(Err(error)).or(response),
+            None => attempt.finish(response),
+        }
     }
 
     /// Converts an object to an `apiVersion`.
@@ -304,7 +317,7 @@ impl WebhookHandlers {
         let log: LogSink = Arc::new(move |line| held.lock().push(line));
         let guest = keyed.as_ref().unwrap_or(&self.guest);
         let mut samples = Vec::new();
-        let verdict = loop {
+        let mut verdict = loop {
             // A new call logs the lines of a suspended one again.
             lines.lock().clear();
             let report = mode
@@ -314,11 +327,12 @@ impl WebhookHandlers {
             let (outcome, cost) = (call_report::outcome_of(&report.result), report.cost);
             let count = |outcome| self.series.call(outcome, cost.cpu_time, cost.log_dropped);
             let verdict = match (report.result, &mut rounds) {
-                (Ok(output), Some(rounds)) if is_suspension(&output) => {
+                (Ok(mut output), Some(rounds)) if is_suspension(&output) => {
                     count(outcome);
+ let so_far = output.output.take();
                     match Box::pin(rounds.answer(output, Arc::make_mut(&mut input))).await {
                         Ok(()) => continue,
-                        Err(error) => break Err(error),
+                        Err(error) => break after_failed_read(hook, so_far, error),
                     }
                 }
                 (Ok(output), None) if is_suspension(&output) => {
@@ -338,8 +352,13 @@ impl WebhookHandlers {
             });
             break verdict;
         };
-        let mut verdict =
-            verdict.map_err(|error| format!("the handler {handler:?} failed: {error}"));
+        if let Err(error)
+        | Ok(Verdict {
+            error: Some(error), ..
+        }) = &mut verdict
+        {
+            *error = format!("the handler {handler:?} failed: {error}");
+        }
         let reviews_secret = !secrets.is_empty();
         let (read, sources) = rounds.map(Rounds::into_secrets).unwrap_or_default();
         secrets.extend(read);

@@ -77,8 +77,12 @@ pub(super) fn conditions(
     if handlers.watched.is_namespaced && !excluded.is_empty() {
         conditions.push(json!({"name": NAMESPACE_CONDITION, "expression": format!("!request.namespace.matches('^({excluded})$')")}));
     }
-    // The API server would evaluate a condition about the object on the Scale.
-    let is_about_object = |text: &str| text.contains("object") || text.contains("oldObject");
+    // The API server would evaluate a condition about the object or its kind on the Scale.
+    let is_about_object = |text: &str| {
+        ["object", "oldObject", "kind", "requestKind"]
+            .iter()
+            .any(|name| text.contains(name))
+    };
     let mut declared = Vec::from_iter(&spec.match_conditions);
     declared.retain(|one| !(is_scale && is_about_object(&one.expression)));
     if handlers.configurator.key.namespace.is_empty() {

@@ -170,7 +170,11 @@ impl Registrar {
         let (name, server_name) = (self.secret_name(), self.options.server_name());
         let presented = self.certificate.recheck(&server_name, self.clock.now());
         let flaw = self.sync_certificate().await.unwrap_or_else(|error| {
-            pass.failures.push(describe("Secret", &name, &*error));
+            pass.failures
+                .push(match error.downcast_ref::<MissingSecret>() {
+                    Some(missing) => missing.to_string(),
+                    None => describe("Secret", &name, &*error),
+                });
             presented
         });
         pass.invalid_certificate = flaw.map(|flaw| {
@@ -213,7 +217,18 @@ impl Registrar {
         secret.data = Some(rotated);
         let written = match secret.metadata.name.replace(name.clone()) {
             Some(_) => api.replace(&name, &PostParams::default(), &secret).await,
-            None => api.create(&PostParams::default(), &secret).await,
+            None => match api.create(&PostParams::default(), &secret).await {
+                Err(kube::Error::Api(status)) if status.code == 403 => {
+                    let (namespace, refusal) = (self.options.namespace.clone(), status.message);
+                    return Err(MissingSecret {
+                        namespace,
+                        name,
+                        refusal,
+                    }
+                    .into());
+                }
+                created => created,
+            },
         };
         let secret = match written {
             // Another replica was first.
@@ -319,6 +334,17 @@ pub(super) fn kind_of(hook: Hook) -> ApiResource {
         Hook::Validate => ApiResource::erase::<ValidatingWebhookConfiguration>(&()),
         Hook::Convert => ApiResource::erase::<CustomResourceDefinition>(&()),
     }
+}
+
+/// The printed roles do not let the host create its Secret, because RBAC cannot limit `create` to a name.
+#[derive(Debug, thiserror::Error)]
+#[error(
+    "the Secret for webhooks is missing; create it empty with `kubectl -n {namespace} create secret generic {name}`, and the host fills it: {refusal}"
+)]
+struct MissingSecret {
+    namespace: String,
+    name: String,
+    refusal: String,
 }
 
 fn describe(kind: &str, name: &str, error: &(dyn std::error::Error + 'static)) -> String {

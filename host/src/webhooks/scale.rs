@@ -41,11 +41,38 @@ pub(super) async fn admit(
         return Ok(Verdict::default());
     };
     let mut verdict = handlers.admit(&CallMode::Parallel, hook, &update).await?;
+    warn_of_dropped_changes(&mut verdict, &update, &path);
     verdict.object = verdict
         .object
         .take()
         .map(|changed| with(scale, REPLICAS, replicas(&changed, &path)));
     Ok(verdict)
+}
+
+/// Warns the client if a default has changed more than the replicas at `path`.
+pub(super) fn warn_of_dropped_changes(
+    verdict: &mut Verdict,
+    update: &AdmissionRequest,
+    path: &str,
+) {
+    if let (Some(changed), Some(sent)) = (&verdict.object, &update.object)
+        && with(changed.clone(), path, Value::Null) != with(sent.to_value(), path, Value::Null)
+    {
+        let warning = "scale changes only the replicas, so the other changes of a defaulting webhook are dropped; update the object to apply them";
+        verdict.warnings.push(warning.to_owned());
+    }
+}
+
+/// Replaces the kind Scale in the `request` of match conditions, so that it agrees with `object`.
+fn with_kind(mut attributes: Value, watch: &Watch) -> Value {
+    let kind =
+        |version: &str| json!({"group": watch.group, "version": version, "kind": watch.kind});
+    let sent = kind(text(&attributes, "/requestResource/version"));
+    json_patch::merge(
+        &mut attributes,
+        &json!({"kind": kind(&watch.version), "requestKind": sent}),
+    );
+    attributes
 }
 
 /// Returns the equivalent update and the place of its replicas, or `None` if the webhook does not select the object.
@@ -100,6 +127,7 @@ async fn update_of(
         .admission(declared)
         .map(|spec| spec.match_conditions.clone());
     if let Some(conditions) = conditions.filter(|all| !all.is_empty()) {
+        let attributes = with_kind(attributes, &configurator.watch);
         let hold = move || matching::hold(&conditions, &[new, old, attributes]);
         let held = handlers
             .background

@@ -1,6 +1,7 @@
 //! The response of a webhook handler.
 
 use configurator_core::configurator::Watch;
+use configurator_core::document::Document;
 use configurator_core::handler::{HandlerOutput, Outcome};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -19,6 +20,8 @@ const MAX_CAUSES: usize = 100;
 pub(super) struct Verdict {
     denied: Option<String>,
     causes: Vec<Cause>,
+    /// A failure after a denial. The host reports it, and still refuses the write.
+    pub(super) error: Option<String>,
     pub(super) warnings: Vec<String>,
     pub(super) object: Option<Value>,
     /// The object as the handler's type represents it, before any change.
@@ -53,12 +56,12 @@ impl Verdict {
                 details: None,
             });
         }
-        // kubectl shows only the causes. `<nil>` is the API server's name for the whole object.
+        // kubectl shows only the causes, each after its field. The kind stands for the whole object.
         let fields = self
             .causes
             .iter()
             .map(|cause| (cause.field.as_str(), &cause.message));
-        let all = fields.chain(self.denied.iter().map(|message| ("<nil>", message)));
+        let all = fields.chain(self.denied.iter().map(|message| (kind.as_str(), message)));
         let lines = Vec::from_iter(
             all.clone()
                 .map(|(field, message)| format!("{field}: {message}")),
@@ -89,12 +92,13 @@ impl Redact for Response {
     }
 }
 
-/// Returns the texts that the client sees.
+/// Returns the texts that the client or the log shows.
 pub(super) fn texts(response: &mut Response) -> Vec<&mut String> {
     match response {
         Ok(Verdict {
             denied,
             causes,
+            error,
             warnings,
             object: _,
             base: _,
@@ -102,7 +106,12 @@ pub(super) fn texts(response: &mut Response) -> Vec<&mut String> {
             let causes = causes
                 .iter_mut()
                 .flat_map(|Cause { field, message }| [field, message]);
-            warnings.iter_mut().chain(denied).chain(causes).collect()
+            warnings
+                .iter_mut()
+                .chain(denied)
+                .chain(error)
+                .chain(causes)
+                .collect()
         }
         Err(error) => vec![error],
     }
@@ -126,12 +135,32 @@ pub(super) fn verdict_of(hook: Hook, mut output: HandlerOutput) -> Result<Verdic
     if output != empty {
         return Err("a webhook handler may only set `output`; move its requests, sets, statuses and events to a phase".to_owned());
     }
+    read(hook, document)
+}
+
+/// Returns the response to a failed read. `output` is that of the suspended call, whose denial stands.
+pub(super) fn after_failed_read(hook: Hook, output: Option<Document>, error: String) -> Response {
+    match read(hook, output) {
+        Ok(verdict) if !verdict.is_allowed() => Ok(Verdict {
+            error: Some(error),
+            ..verdict
+        }),
+        _ => Err(error),
+    }
+}
+
+fn read(hook: Hook, document: Option<Document>) -> Response {
     let verdict = document
         .map(|document| document.read::<Verdict>())
         .transpose();
     let mut verdict = verdict
         .map_err(|error| format!("invalid `output`: {error}"))?
         .unwrap_or_default();
+    if verdict.is_allowed()
+        && let Some(error) = verdict.error
+    {
+        return Err(error);
+    }
     verdict.warnings.truncate(MAX_WARNINGS);
     verdict.causes.truncate(MAX_CAUSES);
     if hook == Hook::Validate && verdict.object.is_some() {

@@ -14,3 +14,4 @@ spec:
       matchConditions:
         - {name: not-red, expression: "!has(object.spec.color) || object.spec.color != 'red' // a comment"}
         - {name: not-root, expression: "request.userInfo.username != 'root'"}
+        - {name: kind, expression: "request.kind.kind == 'Widget'"}

@@ -8,4 +8,7 @@ spec:
     validate:
       handler: validate
       subresources: [scale]
-      matchConditions: [{name: not-paused, expression: "!has(object.spec.paused)"}]
+      matchConditions:
+        - {name: not-paused, expression: "!has(object.spec.paused)"}
+        - {name: kind, expression: "request.kind.kind == 'Deployment'"}
+        - {name: sent, expression: "request.requestKind.group == 'apps' && request.requestKind.version == 'v1'"}

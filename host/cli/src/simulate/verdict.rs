@@ -162,6 +162,7 @@ fn webhook_exception(logged: &[LoggedError], scenario: &Scenario, mode: Mode) ->
     logged.iter().find_map(|error| {
         let failure = error.webhook_failure.as_ref()?;
         let expects = |step: &Step| match step {
+            Step::Denied { message, .. } => failure.contains(message),
             Step::Refused(denial) => denial.message.iter().any(|part| failure.contains(part)),
             _ => false,
         };

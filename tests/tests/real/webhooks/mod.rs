@@ -2,6 +2,7 @@
 
 mod conversion;
 mod cronjob;
+mod failed_reads;
 mod options;
 mod real;
 mod repairs;

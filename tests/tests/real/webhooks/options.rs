@@ -2,9 +2,10 @@
 
 use anyhow::{Context as _, Result, ensure};
 use configurator_host::objects;
+use configurator_simulator::scenario::{Scenario, Step};
 use configurator_tests::guests;
 use configurator_tests::program::Program;
-use configurator_tests::webhooks::{file, manifest, widget};
+use configurator_tests::webhooks::{NAMESPACE, file, manifest, widget};
 use configurator_tests::world::{World, apply};
 use kube::api::{Api, DynamicObject, Patch, PatchParams};
 use kube::{Client, ResourceExt as _};
@@ -51,7 +52,14 @@ async fn on_a_cluster_subresources_need_only_the_printed_roles() -> Result<()> {
         "apply -f -",
         &rbac(&[&file("crd.yaml"), &path], "--separate"),
     );
+    cluster.kubectl(
+        &format!("-n {NAMESPACE} delete secret configurator-webhooks"),
+        "",
+    );
     let host = installation.host(installation.address)?.start()?;
+    let remedy = format!("-n {NAMESPACE} create secret generic configurator-webhooks");
+    until_contains(&remedy, async || Ok(host.stderr())).await?;
+    cluster.kubectl(&remedy, "");
     check_built_in_scale(&cluster.client)
         .await
         .with_context(|| host.stderr())?;
@@ -163,6 +171,30 @@ fn without_scale_validate_warns_and_rbac_prints_nothing_for_the_kind() -> Result
         );
     }
     ensure!(!rbac(&[&path], "").contains("deployments"));
+    Ok(())
+}
+
+#[test]
+fn a_denied_step_of_the_released_form_keeps_its_variant() -> Result<()> {
+    let folder = tempfile::TempDir::new()?;
+    let path = folder.path().join("a.yaml");
+    let released = json!({"denied": {"message": "no", "apply": {}}});
+    let steps = json!([released, {"denied": {"message": "no", "status": {}}}, {"restart": {"whileStopped": [released]}}]);
+    std::fs::write(
+        &path,
+        json!({"description": "a", "configurator": file("scaled.yaml"), "steps": steps})
+            .to_string(),
+    )?;
+    let steps = Scenario::read(&path)?.steps;
+    let [
+        Step::Denied { .. },
+        Step::Refused(_),
+        Step::Restart { while_stopped },
+    ] = &steps[..]
+    else {
+        anyhow::bail!("{steps:?}");
+    };
+    ensure!(matches!(while_stopped[..], [Step::Denied { .. }]));
     Ok(())
 }
 
@@ -281,6 +313,17 @@ async fn check_custom_subresources(client: &Client) -> Result<()> {
     apply(client, &widget("v1", "default", "new", json!({"size": 2}))).await?;
     contains(&scale(&api, "new", 11).await, "at most 10")?;
     contains(&scale(&api, "new", 3).await, "scaled to 4")?;
+    let request = kube::core::Request::new(api.resource_url()).patch_subresource(
+        "scale",
+        "new",
+        &PatchParams::default(),
+        &Patch::Merge(json!({"spec": {"replicas": 3}})),
+    )?;
+    let response = client.send(request.map(Into::into)).await?;
+    contains(
+        &format!("{:?}", response.headers()),
+        "scale changes only the replicas",
+    )?;
     let status = Patch::Merge(json!({"status": {"seen": 0}}));
     contains(
         &outcome(
