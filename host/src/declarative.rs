@@ -3,13 +3,14 @@
 //! A *target* is the resource that a request changes. The newest request for a target supersedes an older one that has not succeeded yet. A
 //! newer request never interrupts an attempt in flight, because the two could arrive in the wrong order.
 
+mod reports;
+pub(crate) mod status;
 mod targets;
 
 use std::sync::Arc;
 
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::backoff::{RetryPolicy, mix};
-use configurator_core::count::counted;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::layers;
 use configurator_core::plan::Failure;
@@ -19,10 +20,11 @@ use configurator_core::retry::{self, Attempts, Decision};
 use configurator_core::service_account::ServiceAccount;
 use parking_lot::{Mutex, MutexGuard};
 
+use self::reports::{Delay, Dropped};
 use self::targets::{Target, Targets};
 use crate::clock::SharedClock;
 use crate::endpoints::pacing::{Admission, Pacer, Sender};
-use crate::events::{HostEvent, Publisher, RunPublisher, Subject};
+use crate::events::{Publisher, RunPublisher, Subject};
 use crate::metrics::Metrics;
 use crate::redaction::Redactor;
 use crate::shards::RequiredShards;
@@ -52,6 +54,10 @@ pub struct DeclarativeJob {
     pub redactor: Arc<Redactor>,
     /// The shards that the host must hold to send the request, if sharding is enabled.
     pub(crate) required_shards: Option<RequiredShards>,
+    /// True if the request cleans up after its object. It then gets an attempt even if the object is gone.
+    pub(crate) is_cleanup: bool,
+    /// The fault of a first attempt that the run has made itself.
+    pub(crate) first_fault: Option<Fault>,
 }
 
 impl DeclarativeJob {
@@ -118,6 +124,7 @@ impl DeclarativeRequests {
         let target = Target {
             namespace: job.scope.configurator.namespace.clone(),
             owner: job.owner_key(),
+            is_cleanup: job.is_cleanup,
             ..Target::default()
         };
         targets.insert(name.clone(), target).map_err(|limit| {
@@ -138,7 +145,26 @@ impl DeclarativeRequests {
 
     /// Cancels a Configurator's pending requests for an object that was deleted or no longer matches.
     pub fn cancel(&self, configurator: &ObjectRef, uid: &str) {
-        self.targets().cancel(configurator, uid);
+        let unsent = self.targets().cancel(configurator, uid);
+        for job in unsent {
+            self.report_drop(&job, Dropped::ObjectGone, None);
+        }
+    }
+
+    /// Cancels the requests from before an object's cleanup, and waits for their attempts in flight, so that none undoes the cleanup.
+    pub(crate) async fn end_stale(&self, configurator: &ObjectRef, uid: &str) {
+        let stale: Vec<_> = self
+            .targets()
+            .of_object(configurator, uid)
+            .filter(|target| !target.is_cleanup)
+            .map(|target| (target.cancel(), target.ended.clone()))
+            .collect();
+        for job in stale.iter().filter_map(|(unsent, _)| unsent.as_ref()) {
+            self.report_drop(job, Dropped::ObjectGone, None);
+        }
+        for (_, ended) in stale {
+            ended.cancelled().await;
+        }
     }
 
     /// Returns the number of targets with a request in progress.
@@ -165,32 +191,33 @@ impl DeclarativeRequests {
             return;
         };
         let mut attempts = Attempts::default();
+        let mut delay = Delay::default();
         loop {
-            let sink = job.operation.sink();
-            let started_at = self.inner.clock.now();
-            let Some(response) = self.send_in_turn(&name, &job).await else {
-                // The object is gone, or another host now handles it, and the handler will issue the same request there.
+            let Some(response) = self.attempt(&name, &mut job).await else {
                 let mut targets = self.targets();
                 let Some(next) = targets.get_mut(&name).and_then(Target::take_next) else {
+                    let reason = match targets.get_mut(&name) {
+                        Some(target) if target.is_canceled => Dropped::ObjectGone,
+                        _ => Dropped::Handover,
+                    };
                     targets.remove(&name);
-                    return;
+                    drop(targets);
+                    return self.report_drop(&job, reason, None);
                 };
                 job = next;
                 attempts = Attempts::default();
                 continue;
             };
-            self.inner.metrics.request_sent(
-                sink,
-                response.as_ref().err(),
-                self.inner.clock.now().since(started_at),
-            );
+            if response.is_ok() {
+                delay = Delay::default();
+            }
             if let Some(next) = self.take_next(&name) {
                 job = next;
                 attempts = Attempts::default();
                 continue;
             }
-            let wait = match response {
-                Ok(_) => None,
+            let wait = match &response {
+                Ok(()) => None,
                 Err(fault) => {
                     let jitter = name
                         .bytes()
@@ -201,11 +228,13 @@ impl DeclarativeRequests {
                     let verdict = retry::decide(failure, attempts, &job.retry, jitter);
                     attempts = verdict.attempts;
                     match verdict.decision {
-                        Decision::Resend { after }
-                        | Decision::Restart { after }
-                        | Decision::Park { after } => Some(after),
+                        Decision::Resend { after } | Decision::Restart { after } => Some(after),
+                        Decision::Park { after } => {
+                            self.report_delay(&job, fault, after, &mut delay);
+                            Some(after)
+                        }
                         Decision::Fail => {
-                            self.report_failure(&job, &fault, attempts.failures);
+                            self.report_failure(&job, fault, attempts.failures);
                             None
                         }
                     }
@@ -230,12 +259,36 @@ impl DeclarativeRequests {
                     attempts = Attempts::default();
                 }
                 None if wait.is_none() || target.is_canceled || is_stopping => {
+                    let reason = match target.is_canceled {
+                        true => Dropped::ObjectGone,
+                        false => Dropped::Shutdown,
+                    };
                     targets.remove(&name);
+                    drop(targets);
+                    if wait.is_some() {
+                        self.report_drop(&job, reason, response.as_ref().err());
+                    }
                     return;
                 }
                 None => {}
             }
         }
+    }
+
+    /// Returns the outcome of the next attempt, or `None` if the object is gone or another host now handles it.
+    async fn attempt(&self, name: &str, job: &mut DeclarativeJob) -> Option<Result<(), Fault>> {
+        if let Some(fault) = job.first_fault.take() {
+            return Some(Err(fault));
+        }
+        let started_at = self.inner.clock.now();
+        let response = self.send_in_turn(name, job).await?;
+        let now = self.inner.clock.now();
+        self.inner.metrics.request_sent(
+            job.operation.sink(),
+            response.as_ref().err(),
+            now.since(started_at),
+        );
+        Some(response.and_then(|response| status::check(job.operation.operation(), &response, now)))
     }
 
     /// Makes one attempt when the endpoint, if any, admits it. Returns `None` also if the request is canceled meanwhile.
@@ -258,7 +311,7 @@ impl DeclarativeRequests {
         {
             return Some(Err(fault));
         }
-        if !was_canceled && is_canceled() {
+        if job.operation.endpoint().is_some() && !was_canceled && is_canceled() {
             return None;
         }
         let result = self.send(job).await?;
@@ -296,25 +349,6 @@ impl DeclarativeRequests {
 
     fn take_next(&self, name: &str) -> Option<DeclarativeJob> {
         self.targets().get_mut(name)?.take_next()
-    }
-
-    fn report_failure(&self, job: &DeclarativeJob, fault: &Fault, failures: u32) {
-        self.inner.metrics.declarative_failed();
-        let attempts = counted(failures, "attempt");
-        let message = format!(
-            "the declarative request {:?} failed permanently after {attempts}: {fault}",
-            job.request_name
-        );
-        tracing::warn!(
-            configurator = %job.scope.configurator,
-            request = job.redactor.pass(job.request_name.clone()).as_str(),
-            "{}",
-            job.redactor.display(&message)
-        );
-        if let Some(owner) = &job.owner {
-            let event = HostEvent::warning(owner.clone(), "DeclarativeRequestFailed", message);
-            self.inner.publisher.emit(job.redactor.pass(event));
-        }
     }
 }
 
@@ -407,6 +441,8 @@ mod tests {
             retry: RetryPolicy::default(),
             redactor: Arc::default(),
             required_shards: None,
+            is_cleanup: false,
+            first_fault: None,
         }
     }
 

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::pin::{Pin, pin};
 use std::sync::Arc;
 
+use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::fault::Fault;
 use configurator_core::plan::{self, Plan, PlannedAction, PlannedStep};
 use configurator_core::request::{ObjectRef, OnError, Operation};
@@ -16,12 +17,12 @@ use futures::StreamExt;
 use serde::Deserialize;
 use tracing::Instrument as _;
 
+use self::declarative::{deleted_owner, may_refuse};
 pub(crate) use self::graph::{GraphPlan, ReadyConditions};
 use crate::cache::ReadCache;
 use crate::clock::SharedClock;
-use crate::declarative::{DeclarativeJob, DeclarativeRequests};
+use crate::declarative::{DeclarativeRequests, status};
 use crate::endpoints::pacing::Admission;
-use crate::events::Subject;
 use crate::metrics::Metrics;
 use crate::open_call::OpenCall;
 use crate::redaction::Redactor;
@@ -31,6 +32,7 @@ use crate::sinks::response_budget::{ResponseReservation, RunResponses};
 use crate::sinks::{Scope, Sinks};
 use crate::suspect_requests::{self, SuspectRequests};
 
+mod declarative;
 mod endpoints;
 mod exec;
 mod graph;
@@ -63,6 +65,8 @@ pub(crate) struct SendContext<'a> {
     pub(crate) open_call: Option<&'a OpenCall>,
     /// Whether this attempt has passed the rate limit of an endpoint. `None` for a preview, which sends nothing to endpoints.
     pub(crate) admission: Option<&'a Admission>,
+    /// True for a leaf whose object is being deleted. The run's event does not show a deletion that began during the turn.
+    pub(crate) is_deleting_machine: bool,
 }
 
 impl SendContext<'_> {
@@ -225,7 +229,7 @@ impl Executor {
             suspects,
             yields,
             open_call,
-            admission: _,
+            ..
         } = sending;
         let request = &step.request;
         let created = self.clock.now();
@@ -246,7 +250,7 @@ impl Executor {
                 is_declarative: request.is_declarative,
                 query_objects: response.query_objects,
                 created,
-                finished: Some(self.clock.now()),
+                finished: (!request.is_declarative || error.is_some()).then(|| self.clock.now()),
                 error,
                 http_response: response.http_response,
             };
@@ -261,6 +265,10 @@ impl Executor {
             cache: self.cache.access(request, run, redactor),
             ..scope(step, run, keys)
         };
+        let submit = |operation: &AuthorizedOperation, first_fault| {
+            self.submit(step, operation, scope(), sending, first_fault)
+                .map(|()| SinkResponse::default())
+        };
         match &step.action {
             PlannedAction::Keep(result) => StepResult::unchanged(result.clone()),
             PlannedAction::Await(awaited) => StepResult::unchanged(awaited.result.clone()),
@@ -269,27 +277,12 @@ impl Executor {
                     .request(request.operation.sink(), Some(fault.kind));
                 settled(Err(fault.clone()))
             }
-            PlannedAction::Send(operation) if request.is_declarative => {
-                let job = DeclarativeJob {
-                    operation: (**operation).clone(),
-                    scope: scope(),
-                    request_name: request.name.clone(),
-                    owner: owner(step, run).map(|member| {
-                        Subject::watched(run.configurator(), &member.key, &member.uid)
-                    }),
-                    retry: run.configurator().retry,
-                    redactor: redactor.clone(),
-                    required_shards: permit.map(|permit| permit.required_shards().clone()),
-                };
-                let mut settled = settled(
-                    self.declarative
-                        .submit(job)
-                        .map(|()| SinkResponse::default()),
-                );
-                if settled.result.error.is_none() {
-                    settled.result.finished = None;
-                }
-                settled
+            PlannedAction::Send(operation)
+                if request.is_declarative
+                    && (operation.endpoint().is_none()
+                        || deleted_owner(step, sending).is_none()) =>
+            {
+                settled(submit(operation, None))
             }
             PlannedAction::Send(operation) => {
                 let sink = request.operation.sink();
@@ -301,10 +294,13 @@ impl Executor {
                     fault = tracing::field::Empty,
                 );
                 if operation.endpoint().is_some()
-                    && let Err(fault) = Box::pin(self.admit(operation, sending)).await
+                    && let Err(fault) = Box::pin(self.admit(step, operation, sending)).await
                 {
                     self.metrics.request(sink, Some(fault.kind));
-                    return settled(Err(fault));
+                    return settled(match request.is_declarative && !may_refuse(step, run) {
+                        true => submit(operation, Some(fault)),
+                        false => Err(fault),
+                    });
                 }
                 let mut scope = scope();
                 let suspect_permit = match suspects {
@@ -355,7 +351,19 @@ impl Executor {
                 if yields && !has_waited && !open_call.is_some_and(OpenCall::keeps_thread) {
                     tokio::task::yield_now().await;
                 }
-                let settled = settled(response);
+                let settled = settled(match response {
+                    response if !request.is_declarative => response,
+                    Err(fault) => submit(operation, Some(fault)),
+                    Ok(response) => {
+                        match status::check(&request.operation, &response, self.clock.now()) {
+                            Ok(()) => Ok(SinkResponse::default()),
+                            Err(fault) if fault.retry_after.is_some() && may_refuse(step, run) => {
+                                Err(fault)
+                            }
+                            Err(fault) => submit(operation, Some(fault)),
+                        }
+                    }
+                });
                 if suspect_permit.is_some() {
                     // Release the memory of an unreadable response before pausing.
                     drop(scope);

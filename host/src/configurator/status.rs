@@ -514,7 +514,7 @@ fn objects_trouble(state: &ObservedState, others: &[HostStatus]) -> Option<(&'st
         }
         number => {
             let message =
-                format!("servers have refused {number} objects for now; see status.delayed");
+                format!("the requests of {number} objects have to wait; see status.delayed");
             return Some(("ObjectsDelayed", message));
         }
     }

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use configurator_core::request::ObjectRef;
 use futures::FutureExt as _;
 use tokio::sync::Notify;
+use tokio_util::sync::CancellationToken;
 
 use super::{DeclarativeJob, MAX_TARGETS, MAX_TARGETS_PER_NAMESPACE};
 
@@ -18,6 +19,10 @@ pub(super) struct Target {
     pub(super) next: Option<DeclarativeJob>,
     /// The Configurator of the newest request, and the uid of that request's object.
     pub(super) owner: Option<(ObjectRef, String)>,
+    /// True if the newest request belongs to a cleanup.
+    pub(super) is_cleanup: bool,
+    /// Signals that the current request makes no more attempts.
+    pub(super) ended: CancellationToken,
     pub(super) is_canceled: bool,
     pub(super) changed: Arc<Notify>,
 }
@@ -27,6 +32,7 @@ impl Target {
     pub(super) fn supersede(&mut self, job: DeclarativeJob) {
         self.is_canceled = false;
         self.owner = job.owner_key();
+        self.is_cleanup = job.is_cleanup;
         self.next = Some(job);
         self.changed.notify_one();
     }
@@ -35,7 +41,18 @@ impl Target {
     pub(super) fn take_next(&mut self) -> Option<DeclarativeJob> {
         let next = self.next.take()?;
         self.changed.notified().now_or_never();
+        std::mem::take(&mut self.ended).cancel();
+        if self.is_canceled {
+            self.changed.notify_one();
+        }
         Some(next)
+    }
+
+    /// Ends the retries. Returns the superseding request, if that now gets no attempt.
+    pub(super) fn cancel(&mut self) -> Option<DeclarativeJob> {
+        self.is_canceled = true;
+        self.changed.notify_one();
+        self.next.take_if(|next| !next.is_cleanup)
     }
 }
 
@@ -72,6 +89,7 @@ impl Targets {
         let Some(target) = self.by_name.remove(name) else {
             return;
         };
+        target.ended.cancel();
         if let Some(number) = self.by_namespace.get_mut(&target.namespace) {
             *number = number.saturating_sub(1);
             if *number == 0 {
@@ -84,15 +102,22 @@ impl Targets {
         self.by_name.get_mut(name)
     }
 
-    pub(super) fn cancel(&mut self, configurator: &ObjectRef, uid: &str) {
+    pub(super) fn of_object(
+        &mut self,
+        configurator: &ObjectRef,
+        uid: &str,
+    ) -> impl Iterator<Item = &mut Target> {
         let owner = Some((configurator.clone(), uid.to_owned()));
-        for target in self.by_name.values_mut() {
-            if target.owner == owner {
-                target.is_canceled = true;
-                target.next = None;
-                target.changed.notify_one();
-            }
-        }
+        self.by_name
+            .values_mut()
+            .filter(move |target| target.owner == owner)
+    }
+
+    /// Cancels the requests for an object, and returns those that now get no attempt.
+    pub(super) fn cancel(&mut self, configurator: &ObjectRef, uid: &str) -> Vec<DeclarativeJob> {
+        self.of_object(configurator, uid)
+            .filter_map(Target::cancel)
+            .collect()
     }
 
     pub(super) fn len(&self) -> usize {

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use configurator_core::authorization::AuthorizedOperation;
+use configurator_core::capability::host_of;
 use configurator_core::fault::Fault;
 use configurator_core::result::SinkResponse;
 
@@ -21,9 +22,19 @@ impl Sink for UnsentSink {
         operation: &AuthorizedOperation,
         _: &Scope,
     ) -> Result<SinkResponse, Fault> {
+        let chosen = operation.endpoint().filter(|call| {
+            call.endpoint
+                .choice
+                .as_ref()
+                .is_some_and(|choice| choice.url)
+        });
+        let description = match chosen.and_then(|call| host_of(&call.url)) {
+            Some(host) => format!("{operation} at {host}"),
+            None => operation.to_string(),
+        };
         self.0.record(
             ChangeAction::Send,
-            operation.to_string(),
+            description,
             Vec::new(),
             Some(Approximation::NoDryRun),
         );

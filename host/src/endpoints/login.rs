@@ -107,6 +107,21 @@ impl Attempt {
         }
     }
 
+    /// Names the field for the token server's authority, because the endpoint's own `ca` does not apply there.
+    fn with_hint(&self, mut fault: Fault) -> Fault {
+        if fault.message.contains("invalid peer certificate") {
+            let field = match self.endpoint.login {
+                Some(Login::OAuth2(_)) => "oauth2.ca",
+                _ => "sigv4.webIdentity.ca",
+            };
+            fault.message = format!(
+                "{}; `{field}` sets the token server's authority",
+                fault.message
+            );
+        }
+        fault
+    }
+
     /// Posts a form to the token server.
     async fn post(
         &self,
@@ -136,7 +151,11 @@ impl Attempt {
             credentials: Some(Arc::new(credentials)),
             ..self.scope.clone()
         };
-        let response = self.sink.execute(&request, &scope).await?;
+        let response = self
+            .sink
+            .execute(&request, &scope)
+            .await
+            .map_err(|fault| self.with_hint(fault))?;
         response
             .http_response
             .ok_or_else(|| unavailable("the sink returned no response"))

@@ -7,7 +7,7 @@ mod escapes;
 mod history;
 mod login;
 pub(crate) mod pacing;
-mod retry_after;
+pub(crate) mod retry_after;
 mod secrets;
 mod sessions;
 mod sigv4;

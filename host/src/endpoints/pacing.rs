@@ -28,8 +28,8 @@ const MAX_PAUSE: Duration = Duration::from_hours(365 * 24);
 /// The pauses and backlogs of all endpoints of a host.
 #[derive(Default)]
 pub(crate) struct Pacer {
-    /// The ends of the pauses, by server and base URL. Objects with different credentials have different servers.
-    pauses: Mutex<Deadlines<(Server, String)>>,
+    /// The ends of the pauses, by server and host. Objects with different credentials have different servers.
+    pauses: Mutex<Deadlines<(Server, Option<String>)>>,
     backlogs: Mutex<Deadlines<Budget>>,
 }
 
@@ -116,12 +116,10 @@ impl Pacer {
         clock: &dyn Clock,
         retry: &RetryPolicy,
     ) {
-        // With other statuses, such as 202, the header is about one resource. Some APIs report their rate limits with 403.
         if let (Some(call), Some(http)) = (operation.endpoint(), &response.http_response)
-            && matches!(http.status, 403 | 429 | 503)
-            && let Some(pause) = retry_after::of(http, clock.now())
+            && let Some(pause) = retry_after::of_refusal(http, clock.now())
         {
-            let key = (operation.server(), call.endpoint.url.clone());
+            let key = (operation.server(), host_of(&call.endpoint.url));
             self.pauses
                 .lock()
                 .extend(key, pause.min(retry.max_retry_after).min(MAX_PAUSE));
@@ -135,7 +133,7 @@ impl Pacer {
         endpoint: &Endpoint,
         sender: Sender<'_>,
     ) -> Result<Duration, Fault> {
-        let key = (operation.server(), endpoint.url.clone());
+        let key = (operation.server(), host_of(&endpoint.url));
         match (self.pauses.lock().remaining(&key), sender) {
             (pause, Sender::Repeating(_)) if pause > PATIENCE => Err(held_back(
                 &endpoint.name,

@@ -24,6 +24,12 @@ pub(super) fn of(response: &HttpResponse, now: Timestamp) -> Option<Duration> {
     Some(date(value)?.since(header("date").and_then(date).unwrap_or(now)))
 }
 
+/// Returns the wait that a temporary refusal asks for.
+pub(crate) fn of_refusal(response: &HttpResponse, now: Timestamp) -> Option<Duration> {
+    // With other statuses, such as 202, the header is about one resource. Some APIs report their rate limits with 403.
+    of(response, now).filter(|_| matches!(response.status, 403 | 429 | 503))
+}
+
 fn date(text: &str) -> Option<Timestamp> {
     let parser = DateTimeParser::new().relaxed_weekday(true);
     Some(Timestamp::from_millis(

@@ -4,10 +4,11 @@ use std::sync::Arc;
 
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::fault::{Fault, FaultKind};
-use configurator_core::plan::{Failure, Plan, PlannedAction};
+use configurator_core::plan::{Failure, Plan, PlannedAction, PlannedStep};
 use configurator_core::request::OnError;
 use configurator_core::run::Run;
 
+use super::declarative::{deleted_owner, may_refuse};
 use super::{Executor, IdempotencyKeys, SendContext, scope};
 use crate::endpoints::EndpointSink;
 use crate::endpoints::pacing::{Admission, PATIENCE, Sender};
@@ -22,15 +23,23 @@ impl Executor {
     /// Waits until the run may send a request to an endpoint.
     pub(super) async fn admit(
         &self,
+        step: &PlannedStep,
         operation: &AuthorizedOperation,
         sending: SendContext<'_>,
     ) -> Result<(), Fault> {
         let sender = match sending.admission {
             None => return Ok(()),
-            Some(_) if sending.run.has_sent_once() => Sender::Once,
+            Some(_) if !may_refuse(step, sending.run) => Sender::Once,
             Some(admission) => Sender::Repeating(admission),
         };
-        let waiting = self.declarative.pacer().admit(operation, sender);
+        let waiting = async {
+            if let Some(member) = deleted_owner(step, sending) {
+                self.declarative
+                    .end_stale(&sending.run.configurator().key, &member.uid)
+                    .await;
+            }
+            self.declarative.pacer().admit(operation, sender).await
+        };
         unless_in_the_way(waiting, sending.responses, sending.permit).await
     }
 

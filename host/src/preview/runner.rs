@@ -360,6 +360,7 @@ impl<'a> Runner<'a> {
                         yields,
                         open_call: None,
                         admission: None,
+                        is_deleting_machine: false,
                     };
                     let results = self.executor.preview(&plan, sending, &self.journal).await;
                     refusals = results

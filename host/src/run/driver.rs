@@ -73,6 +73,8 @@ pub(crate) struct LeafContext {
     pub(crate) checkpoint: Checkpoint,
     /// The entry's claim to the object's set. `None` if the entry does not belong to a node, or if the Configurator has no sets.
     pub(crate) set: Option<SetClaim>,
+    /// True if the object is being deleted.
+    pub(crate) is_being_deleted: bool,
 }
 
 /// Takes a run through its phases until it ends or pauses.
@@ -298,6 +300,10 @@ impl Driver {
             yields: matches!(context.call_mode, CallMode::Parallel),
             open_call: Some(&self.open_call),
             admission: Some(&self.admission),
+            is_deleting_machine: self
+                .machine
+                .as_ref()
+                .is_some_and(|leaf| leaf.is_being_deleted),
         };
         let executing = async {
             match &plan.order {

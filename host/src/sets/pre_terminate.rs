@@ -269,6 +269,7 @@ impl SetRun<'_> {
                 yields: self.yields,
                 open_call: None,
                 admission: Some(&Admission::default()),
+                is_deleting_machine: false,
             };
             let executed = self.executor.execute(&plan, sending).await;
             for (step, result) in plan.steps.iter().zip(&executed.results) {

@@ -166,6 +166,7 @@ impl MachineRun {
         run.add_known_secrets(&self.memory.secrets);
         let token = run.token();
         let machine = Some(LeafContext {
+            is_being_deleted: self.is_being_deleted,
             gate: self.gate.clone(),
             status: self.memory.status.clone(),
             checkpoint: self.checkpoint,

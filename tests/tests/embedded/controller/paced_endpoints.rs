@@ -12,14 +12,15 @@ use configurator_host::clock::VirtualClock;
 use configurator_host::sinks::{Scope, Sink};
 use configurator_tests::machine::{definition, step};
 use configurator_tests::world::{StoreLocation, World};
+use kube::api::{DeleteParams, ListParams};
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
-use crate::controller::fixture::{object, scripted};
+use crate::controller::fixture::{config_maps, object, scripted};
 
 const BASE: &str = "https://api.example/v1/";
 
-/// Replaces the HTTP sink. A path such as `429-60` gets that status and `Retry-After`.
+/// Replaces the HTTP sink. A path such as `429-60` gets that status and `Retry-After`. With the query `?first`, only the first request does.
 #[derive(Clone, Default)]
 struct Server(Arc<Mutex<Vec<(Instant, String)>>>);
 
@@ -31,8 +32,13 @@ impl Sink for Server {
         _: &Scope,
     ) -> Result<SinkResponse, Fault> {
         let path = operation.endpoint().unwrap().url.replace(BASE, "");
-        self.0.lock().unwrap().push((Instant::now(), path.clone()));
-        let (status, wait) = path.split_once('-').unwrap_or(("200", ""));
+        let mut all = self.0.lock().unwrap();
+        let script = match path.strip_suffix("?first") {
+            Some(_) if all.iter().any(|(_, earlier)| *earlier == path) => "",
+            script => script.unwrap_or(&path),
+        };
+        all.push((Instant::now(), path.clone()));
+        let (status, wait) = script.split_once('-').unwrap_or(("200", ""));
         let response = HttpResponse {
             status: status.parse().unwrap(),
             headers: vec![("retry-after".into(), wait.into())],
@@ -110,15 +116,13 @@ async fn create(world: &World, names: &[&str]) -> Result<()> {
 
 #[tokio::test(start_paused = true)]
 async fn retry_after_pauses_all_objects_but_no_other_endpoint() -> Result<()> {
-    for (first, is_declarative, expected) in [
-        ("429-60", false, "0 other, 60 a"),
-        ("429-60", true, "0 other, 60 a"),
-        ("503-99999", false, "0 other, 100 a"),
-        ("403-2", false, "2 a, 2 other"),
-        ("202-60", false, "0 a, 0 other"),
+    for (first, expected) in [
+        ("429-60", "0 other, 60 a"),
+        ("503-99999", "0 other, 100 a"),
+        ("403-2", "2 a, 2 other"),
+        ("202-60", "0 a, 0 other"),
     ] {
-        let mut request = get("api/{name}");
-        request["declarative"] = json!(is_declarative);
+        let request = get("api/{name}");
         let (server, world) = Server::start(&caller(&[request], None)).await?;
         create(&world, &[first, "a", "other"]).await?;
         assert_eq!(server.requests().await, format!("0 {first}, {expected}"));
@@ -247,4 +251,107 @@ async fn a_leaf_with_once_waits_for_its_login() -> Result<()> {
         .until("the request", || async { Ok(count("a") == 1) })
         .await?;
     world.stop().await
+}
+
+fn declarative(method: &str, path: &str) -> Value {
+    json!({"name": path, "declarative": true, "http": {"method": method, "url": format!("endpoint://api/{path}")}})
+}
+
+/// Returns the ends of the reasons of all Events about declarative requests.
+async fn reports(world: &World) -> Result<String> {
+    let events = world
+        .objects("events.k8s.io/v1", "Event", "default")
+        .await?
+        .list(&ListParams::default())
+        .await?;
+    let reasons = events.iter().filter_map(|event| {
+        event.data["reason"]
+            .as_str()?
+            .strip_prefix("DeclarativeRequest")
+    });
+    let mut reasons = Vec::from_iter(reasons);
+    reasons.sort_unstable();
+    Ok(reasons.join(" "))
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_declarative_request_retries_a_refusal_and_reports_other_errors() -> Result<()> {
+    for (method, path, requests, events) in [
+        (
+            "PUT",
+            "429-60?first",
+            "0 429-60?first, 60 429-60?first",
+            "Delayed",
+        ),
+        ("PUT", "500-60", "0 500-60", "Failed"),
+        ("PUT", "404-", "0 404-", "Failed"),
+        ("DELETE", "404-", "0 404-", ""),
+        ("PUT", "secret", "", "Delayed"),
+    ] {
+        let mut caller = caller(&[declarative(method, path)], None);
+        caller["spec"]["capabilities"]["http"][0]["methods"] = json!([method]);
+        if path == "secret" {
+            caller["spec"]["endpoints"][0]["basicAuth"] =
+                json!({"secret": {"namespace": "default", "name": "missing"}});
+        }
+        let (server, world) = Server::start(&caller).await?;
+        create(&world, &["a"]).await?;
+        assert_eq!(server.requests().await, requests);
+        assert_eq!(reports(&world).await?, events, "{method} {path}");
+        world.stop().await?;
+    }
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_cleanup_sends_its_declarative_request_last_and_before_the_finalizer_goes() -> Result<()>
+{
+    let slow = json!({"requests": 1, "per": "1m"});
+    for (put, delete, on_error, limit, requests, events) in [
+        (
+            "429-60",
+            "gone",
+            None,
+            None,
+            "0 429-60, 60 gone",
+            "Delayed Dropped",
+        ),
+        ("put", "500-", None, Some(&slow), "0 put, 60 500-", "Failed"),
+        (
+            "put",
+            "gone",
+            Some("catch"),
+            Some(&slow),
+            "0 put, 60 gone",
+            "",
+        ),
+        (
+            "put",
+            "429-60?first",
+            None,
+            None,
+            "0 put, 0 429-60?first, 60 429-60?first",
+            "",
+        ),
+    ] {
+        let mut caller = caller(&[declarative("PUT", put)], limit.cloned());
+        let mut delete = declarative("DELETE", delete);
+        delete["onError"] = json!(on_error);
+        let spec = &mut caller["spec"];
+        spec["capabilities"]["http"][0]["methods"] = json!(["PUT", "DELETE"]);
+        spec["deletion"] =
+            json!({"by": "Finalizer", "phases": [{"name": "clean", "handler": "root"}]});
+        spec["parameters"]["clean"] = json!({"requests": [delete]});
+        let (server, world) = Server::start(&caller).await?;
+        create(&world, &["a"]).await?;
+        let objects = config_maps(&world).await?;
+        objects.delete("a", &DeleteParams::default()).await?;
+        sleep(Duration::from_secs(50)).await;
+        assert!(objects.get_opt("a").await?.is_some(), "{requests}");
+        assert_eq!(server.requests().await, requests);
+        assert!(objects.get_opt("a").await?.is_none(), "{requests}");
+        assert_eq!(reports(&world).await?, events, "{requests}");
+        world.stop().await?;
+    }
+    Ok(())
 }
