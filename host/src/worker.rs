@@ -17,6 +17,7 @@ mod listing;
 mod machines;
 mod objects;
 pub(crate) mod related;
+mod releases;
 mod report;
 mod round_robin;
 mod runs;

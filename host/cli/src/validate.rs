@@ -155,6 +155,7 @@ fn validate_manifests(
     runtime.block_on(crate::idle_rules::warn(&api.client, &manifests));
     crate::webhooks::warn_about_scale(&manifests);
     crate::conversions::warn_about_missing_placeholders(&manifests);
+    warn_about_ledgers(&manifests);
     if !others.is_empty() {
         let kinds = BTreeSet::from_iter(others.iter().map(|manifest| manifest.kind()));
         let kinds = Escaped(Vec::from_iter(kinds).join(", "));
@@ -162,6 +163,19 @@ fn validate_manifests(
         outln!("{FAINT}{count} not checked: {kinds}{FAINT:#}");
     }
     Ok(invalid)
+}
+
+/// Warns about each endpoint whose fields a cleanup may lack.
+fn warn_about_ledgers(manifests: &[Manifest]) {
+    for manifest in manifests.iter().filter(|one| one.is_configurator()) {
+        let Ok(declared) = manifest.configurator() else {
+            continue;
+        };
+        let (file, name) = (manifest.file.display(), manifest.name());
+        for (field, warning) in declared.spec.ledger_warnings() {
+            crate::input::warn(format_args!("{file} {name}: {field}: {warning}"));
+        }
+    }
 }
 
 /// Returns the note for a Configurator with a module that only a host can fetch.

@@ -193,6 +193,20 @@ pub struct ConfiguratorSpec {
 }
 
 impl ConfiguratorSpec {
+    /// Returns each `fromObject` that a cleanup may be unable to read, as a field and a warning.
+    #[doc(hidden)]
+    pub fn ledger_warnings(&self) -> impl Iterator<Item = (String, &'static str)> {
+        let has_finalizer = self.deletion.by == DeletionBySpec::Finalizer
+            || self.sets.is_some()
+                && (&*self.watch.api_version, &*self.watch.kind) != ("v1", "Namespace");
+        let uses_ledger = !has_finalizer && !self.deletion.phases.is_empty();
+        let warning = "a ledger keeps no fields, so the deletion phases cannot use this endpoint for an object that is deleted while no host runs (set `deletion.by: Finalizer` if the kind allows it)";
+        let endpoints = self.endpoints.iter().enumerate();
+        endpoints
+            .filter(move |(_, endpoint)| uses_ledger && endpoint.from_object.is_some())
+            .map(move |(index, _)| (format!("spec.endpoints[{index}].fromObject"), warning))
+    }
+
     /// Returns whether the Configurator has webhooks, and neither a chain nor a machine.
     #[must_use]
     pub const fn has_only_webhooks(&self) -> bool {

@@ -222,6 +222,9 @@ impl Overrides {
 
     fn check_deletion(&mut self, facts: &Facts<'_>) {
         let spec = facts.spec;
+        for (field, warning) in spec.ledger_warnings() {
+            self.ignored(true, &field, warning);
+        }
         // The CRD of an earlier release has stored 10m as the default.
         if spec.deletion.timeout != DeletionSpec::default().timeout
             && spec.deletion.timeout != Duration::from_mins(10)

@@ -44,6 +44,10 @@ struct FinalizerState {
     placed: HashSet<String>,
     /// Objects whose finalizer the host is about to release. Watch events of these objects may be stale.
     releasing: HashSet<String>,
+    /// Objects that had the finalizer when their cleanup became due.
+    due: HashSet<String>,
+    /// Objects whose cleanup continues only if a read shows that nobody has released them.
+    doubted: HashSet<String>,
     /// The highest resource version at which the host released an object. A watch event for any object at this version or earlier may be
     /// stale.
     released: Option<u64>,
@@ -118,6 +122,36 @@ impl Finalizer {
         self.state().placed.remove(uid);
     }
 
+    /// Records that the object has the finalizer, and that its cleanup is due.
+    pub(crate) fn record_due(&self, uid: &str) {
+        self.state().due.insert(uid.to_owned());
+    }
+
+    /// Returns whether the object had the finalizer when its cleanup became due.
+    pub(crate) fn is_due(&self, uid: &str) -> bool {
+        self.state().due.contains(uid)
+    }
+
+    /// Records that the watch does not show the finalizer on an object that awaits its cleanup.
+    pub(crate) fn doubt(&self, uid: &str) {
+        self.state().doubted.insert(uid.to_owned());
+    }
+
+    /// Returns whether the cleanup of the object must first check that nobody has released it.
+    pub(crate) fn is_doubted(&self, uid: &str) -> bool {
+        self.state().doubted.contains(uid)
+    }
+
+    /// Returns whether the object is being deleted without this finalizer.
+    pub(crate) fn has_let_go(&self, object: &ObjectMeta) -> bool {
+        object.deletion_timestamp.is_some()
+            && !object
+                .finalizers
+                .iter()
+                .flatten()
+                .any(|name| *name == self.name)
+    }
+
     /// Returns whether the finalizer is marked for release and still in place.
     pub(crate) fn is_releasing(&self, uid: &str) -> bool {
         self.state().releasing.contains(uid)
@@ -127,6 +161,8 @@ impl Finalizer {
     pub fn mark_for_release(&self, uid: &str) {
         let mut state = self.state();
         state.placed.remove(uid);
+        state.due.remove(uid);
+        state.doubted.remove(uid);
         state.releasing.insert(uid.to_owned());
     }
 
@@ -135,6 +171,8 @@ impl Finalizer {
         let mut state = self.state();
         state.placed.retain(|uid| !is_released(uid));
         state.releasing.retain(|uid| !is_released(uid));
+        state.due.retain(|uid| !is_released(uid));
+        state.doubted.retain(|uid| !is_released(uid));
     }
 
     /// Adds the finalizer if it is missing, and returns whether this call added it. Skips an object that is deleted or being deleted.

@@ -7,6 +7,7 @@ mod calls;
 mod context;
 mod held_log;
 mod publishing;
+mod released;
 mod secrets;
 
 use std::pin::pin;
@@ -181,6 +182,21 @@ impl Driver {
             .map(Source::Known)
             .collect();
         self.learn(known).await;
+        if self.may_be_released() {
+            match Box::pin(self.finish_if_released()).await {
+                Ok(None) => {}
+                Ok(Some(finish)) => {
+                    let members = self.run.members().to_vec();
+                    return RunOutcome::new(RunEnd::Finished(finish), self.run, members);
+                }
+                Err(fault) => {
+                    // No handler has run, so there is nothing to replay.
+                    self.recording = None;
+                    let reaction = fault.kind.reaction();
+                    step = Step::Finish(self.run.restart(host_failure(fault, reaction)));
+                }
+            }
+        }
         loop {
             if !matches!(step, Step::Call(_) | Step::Execute(_)) {
                 self.open_call.end();

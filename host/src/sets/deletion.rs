@@ -66,14 +66,7 @@ impl SetRun<'_> {
             && !self.sets.has_inventory(&member.key, &member.uid).await?
         {
             // The owner had no set, or someone has released both.
-            if self.run.configurator().undo().is_some() {
-                self.delete_history(&member.uid).await?;
-            }
-            self.sets
-                .inventories
-                .discard(&self.owner_of(member), Permit::fences_of(self.permit))
-                .await?;
-            self.sets.forget(&member.uid);
+            self.discard_remains(member).await?;
             return Ok(SetOutcome::Ready(Vec::new()));
         }
         let is_namespace = self.run.configurator().has_namespace_sets();
@@ -147,6 +140,19 @@ impl SetRun<'_> {
                 outcome => outcome,
             },
         )
+    }
+
+    /// Removes what the host still keeps for a deleted owner that has no inventory.
+    pub(crate) async fn discard_remains(self, member: &RunMember) -> Result<(), Fault> {
+        if self.run.configurator().undo().is_some() {
+            self.delete_history(&member.uid).await?;
+        }
+        self.sets
+            .inventories
+            .discard(&self.owner_of(member), Permit::fences_of(self.permit))
+            .await?;
+        self.sets.forget(&member.uid);
+        Ok(())
     }
 
     /// Sends the requests of `pre-terminate`, and deletes the members and then the inventory.

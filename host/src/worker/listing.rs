@@ -304,6 +304,13 @@ impl Worker {
                 if let Some(inbox) = self.machines.inbox(&object.key()) {
                     inbox.put(InboxEvent::Deleted);
                 }
+                if self.follow_finalizer(&object, true)
+                    && self.parts.context.sets.is_some()
+                    && self.queue.is_running(&object.key())
+                {
+                    // The run may be about to wait for members.
+                    self.on_members(object.key());
+                }
                 let actions = self.queue.gone(&object.key(), object.uid(), now);
                 return self.execute(actions);
             }
@@ -315,8 +322,12 @@ impl Worker {
             Event::Apply(object) => (object, Some(now)),
         };
         let key = object.key();
+        let is_lost = self.follow_finalizer(&object, false);
         let actions = self.observe(object, appeared_at);
         self.execute(actions);
+        if is_lost && self.parts.context.sets.is_some() {
+            self.on_members(key.clone());
+        }
         self.restore_own_fields(&key);
         if self.listing.is_complete() {
             self.deliver(&key);
@@ -518,6 +529,11 @@ impl Worker {
         }
         deleted.retain(|(_, uid)| self.is_responsible_for(uid));
         self.spare_restored(&mut deleted);
+        if let Some(finalizer) = &self.parts.context.finalizer {
+            for (_, uid) in &deleted {
+                finalizer.record_due(uid);
+            }
+        }
         let actions = self.queue.listed(scope, deleted, is_last, self.now());
         self.execute(actions);
         if is_last {

@@ -353,6 +353,7 @@ impl Worker {
     }
 
     pub(super) fn drive(&mut self, ticket: Ticket, run: Run, step: Step, is_suspect: bool) {
+        self.doubt_unwatched(&run);
         let context = self.parts.context.clone();
         let slot = Slot::new(ticket, is_suspect, self.runs.slot_events.clone());
         let members = run.members().to_vec();

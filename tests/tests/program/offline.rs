@@ -246,3 +246,28 @@ fn validate_checks_settings() -> Result<()> {
     .assert_eq(&error_output.replace(&folder, "FOLDER"));
     Ok(())
 }
+
+#[test]
+fn validate_warns_about_endpoint_fields_that_a_ledger_loses() -> Result<()> {
+    let sandbox = Sandbox::new()?;
+    let manifest = "apiVersion: configurator.dev/v1alpha1
+kind: ClusterConfigurator
+metadata: {name: dbs}
+spec:
+  watch: {apiVersion: v1, kind: ConfigMap}
+  module:
+    configMap: {namespace: default, name: dbs, key: dbs.wasm}
+    digest: sha256:0000000000000000000000000000000000000000000000000000000000000000
+  chain: {phases: [{name: root}]}
+  deletion: {by: BY, phases: [{name: clean}]}
+  endpoints: [{name: db, fromObject: {url: .data.url}}]
+  capabilities: {http: [{hosts: [db.example], methods: [DELETE]}]}
+";
+    for by in ["Ledger", "Finalizer"] {
+        sandbox.write("dbs.yaml", &manifest.replace("BY", by))?;
+        let printed = sandbox.program("validate", "dbs.yaml").succeeds()?;
+        let warns = printed.contains("spec.endpoints[0].fromObject: a ledger keeps no fields");
+        assert_eq!(warns, by == "Ledger", "{printed}");
+    }
+    Ok(())
+}

@@ -40,6 +40,9 @@ const TABLE: &str = r#"
 {capabilities: {http: [{hosts: [a.example], methods: [GET]}]}, endpoints: [{name: a, url: "https://a.example"}]} => capabilities.http[0]
 {endpoints: [{name: a, url: "https://a.example"}]} => endpoints[0]
 {capabilities: {http: [{hosts: [a.example], methods: [GET]}]}, endpoints: [{name: a, fromObject: {url: .url}}]} => capabilities.http[0]
+{capabilities: {http: [{hosts: [a.example], methods: [GET]}]}, endpoints: [{name: a, fromObject: {url: .url}}], deletion: {phases: [{name: b}]}} => capabilities.http[0] endpoints[0].fromObject
+{capabilities: {http: [{hosts: [a.example], methods: [GET]}]}, endpoints: [{name: a, fromObject: {url: .url}}], deletion: {phases: [{name: b}], by: Finalizer}} => capabilities.http[0]
+{capabilities: {http: [{hosts: [a.example], methods: [GET]}]}, endpoints: [{name: a, fromObject: {url: .url}}], deletion: {phases: [{name: b}]}, sets: {}} => capabilities.http[0]
 "#;
 
 #[test]

@@ -10,6 +10,7 @@ mod namespaces;
 mod objects;
 mod promises;
 mod recovery;
+mod releases;
 mod replacements;
 mod stage;
 mod statuses;

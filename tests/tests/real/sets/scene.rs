@@ -176,7 +176,10 @@ impl Scene {
         Ok((self.restart_with(change).await?, gate))
     }
 
-    async fn restart_with(self, change: impl FnOnce(HostBuilder) -> HostBuilder) -> Result<Self> {
+    pub async fn restart_with(
+        self,
+        change: impl FnOnce(HostBuilder) -> HostBuilder,
+    ) -> Result<Self> {
         let Self {
             world,
             servers,
