@@ -101,7 +101,7 @@ async fn users_and_databases_follow_the_spec_and_keep_their_data() -> Result<()>
     assert!(scene.get("statefulset/shop-postgres").is_null());
     let claim = scene.get("pvc/data-shop-postgres-0")["metadata"].take();
     assert!(claim.is_object() && claim["deletionTimestamp"].is_null());
-    assert!(!scene.has_diverged_recording()?);
+    assert!(!scene.has_diverged_at("send#psql")?);
     scene.finish()
 }
 
@@ -194,6 +194,6 @@ async fn backups_are_signed_complete_and_restorable() -> Result<()> {
     scene.until_ready("True", "");
     assert_ne!(last()["key"], key);
     // Without the dump, the repeated call uploads nothing.
-    assert!(scene.has_diverged_recording()?);
+    assert!(scene.has_diverged_at("send#PUT")?);
     scene.finish()
 }

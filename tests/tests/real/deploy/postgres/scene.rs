@@ -234,14 +234,16 @@ impl Scene {
         );
     }
 
-    /// Returns whether a recording says that it differs from its run.
-    pub fn has_diverged_recording(&self) -> Result<bool> {
+    /// Returns whether a call that has sent this request is recorded with another path.
+    pub fn has_diverged_at(&self, request: &str) -> Result<bool> {
         let paths = Recording::find(&self.cluster.info.dir.join("recordings"))?;
         let all: Result<Vec<_>, _> = paths.iter().map(|path| Recording::read(path)).collect();
         Ok(all?
             .iter()
             .flat_map(|run| &run.calls)
-            .any(|call| call.has_diverged()))
+            .filter(|call| call.has_diverged())
+            .flat_map(|call| &call.results)
+            .any(|result| result.request_name.starts_with(request)))
     }
 
     /// Checks that the cluster has denied no request, and that only Secrets hold a password or a key.
