@@ -10,6 +10,11 @@ use crate::owners::{Owner, Owners};
 
 /// The maximum number of shorter jobs that may overtake a waiting job.
 const MAX_OVERTAKES: u32 = 32;
+/// The number by which the started jobs of a queue may outnumber its turns, because some are [suspended](Turn::suspend_for).
+#[doc(hidden)]
+pub const MAX_SUSPENDED: u32 = 6;
+/// The number of suspended jobs at which a group starts no further job, so that other groups find room.
+const MAX_SUSPENDED_OF_GROUP: usize = 3;
 
 /// A queue that grants turns. [Groups](Owner::group) share the time according to their weights, and the owners in a group alternate. See
 /// [`Owners`]. Among the jobs of one owner, the one with the shortest expected duration is next. At most 32 such jobs overtake an earlier
@@ -22,11 +27,14 @@ struct State {
     free_turns: u32,
     owners: Owners,
     waiting: VecDeque<Waiter>,
+    /// The owner of each job that has started, but has no turn.
+    suspended: Vec<Owner>,
 }
 
 struct Waiter {
     owner: Owner,
-    expected: Duration,
+    /// The expected CPU time of a new job. A suspended job has none.
+    expected: Option<Duration>,
     overtaken: u32,
     grant: oneshot::Sender<Turn>,
 }
@@ -38,6 +46,12 @@ pub struct Turn {
     started_at: Instant,
 }
 
+/// A guard that counts a job as suspended.
+struct Suspension {
+    queue: Arc<FairQueue>,
+    owner: Owner,
+}
+
 impl FairQueue {
     /// Creates a queue that grants at most this many turns at a time.
     #[must_use]
@@ -47,6 +61,7 @@ impl FairQueue {
                 free_turns: turns,
                 owners: Owners::default(),
                 waiting: VecDeque::new(),
+                suspended: Vec::new(),
             }),
         })
     }
@@ -56,7 +71,7 @@ impl FairQueue {
     pub fn try_take(self: &Arc<Self>, owner: impl Into<Owner>) -> Option<Turn> {
         let owner = owner.into();
         let mut state = self.state();
-        if state.free_turns == 0 {
+        if state.free_turns == 0 || !state.may_start(owner) {
             return None;
         }
         state.start(owner);
@@ -80,11 +95,21 @@ impl FairQueue {
     /// Waits for a turn. `expected` is the estimated CPU time of the job.
     pub async fn take(self: &Arc<Self>, owner: impl Into<Owner>, expected: Duration) -> Turn {
         let owner = owner.into();
+        // The queue grants a released turn to waiters first, so no turn is free while one of them could take it.
+        match self.try_take(owner) {
+            Some(turn) => turn,
+            None => self.wait(owner, Some(expected), None).await,
+        }
+    }
+
+    /// Joins the waiters, and only then releases `held`, so that the job competes for that turn too.
+    async fn wait(
+        self: &Arc<Self>,
+        owner: Owner,
+        expected: Option<Duration>,
+        mut held: Option<Turn>,
+    ) -> Turn {
         loop {
-            // The queue grants a released turn to waiters first, so no turn is free while there are waiters.
-            if let Some(turn) = self.try_take(owner) {
-                return turn;
-            }
             let (grant, granted) = oneshot::channel();
             self.state().waiting.push_back(Waiter {
                 owner,
@@ -92,6 +117,7 @@ impl FairQueue {
                 overtaken: 0,
                 grant,
             });
+            drop(held.take());
             self.grant();
             if let Ok(turn) = granted.await {
                 return turn;
@@ -128,18 +154,31 @@ impl State {
             return None;
         }
         let waiting = self.waiting.iter().enumerate();
+        let waiting = waiting
+            .filter(|(_, waiting)| waiting.expected.is_none() || self.may_start(waiting.owner));
         let (index, _) = waiting.min_by_key(|(index, waiting)| {
             let may_be_overtaken = waiting.overtaken < MAX_OVERTAKES;
             let expected = may_be_overtaken.then_some(waiting.expected);
             (self.owners.rank(waiting.owner), expected, *index)
         })?;
         let next = self.waiting.remove(index)?;
-        let overtaken = self.waiting.iter_mut().take(index);
+        let overtaken = self
+            .waiting
+            .iter_mut()
+            .take(next.expected.map_or(0, |_| index));
         for waiting in overtaken.filter(|waiting| waiting.owner.id == next.owner.id) {
             waiting.overtaken = waiting.overtaken.saturating_add(1);
         }
         self.start(next.owner);
         Some(next)
+    }
+
+    /// Returns whether a new job may start. A suspended job holds resources, so its owner continues it first.
+    fn may_start(&self, owner: Owner) -> bool {
+        let of_group = self.suspended.iter().filter(|job| job.group == owner.group);
+        self.suspended.len() <= MAX_SUSPENDED as usize
+            && of_group.count() < MAX_SUSPENDED_OF_GROUP
+            && self.suspended.iter().all(|job| job.id != owner.id)
     }
 
     fn start(&mut self, owner: Owner) {
@@ -152,6 +191,48 @@ impl Turn {
     /// Restarts the measurement of the turn's duration.
     pub fn restart(&mut self) {
         self.started_at = Instant::now();
+    }
+
+    /// Returns the duration of the turn so far.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn elapsed(&self) -> Duration {
+        self.started_at.elapsed()
+    }
+
+    /// Ends the turn of an unfinished job, and waits for its next one. That is at once, unless another owner is due.
+    #[doc(hidden)]
+    pub async fn renew(self) -> Self {
+        let job = self.suspension();
+        job.queue.wait(job.owner, None, Some(self)).await
+    }
+
+    /// Lets other owners run until `event` has happened, and then waits for the job's next turn.
+    #[doc(hidden)]
+    pub async fn suspend_for<T>(self, event: impl Future<Output = T>) -> (Self, T) {
+        let job = self.suspension();
+        drop(self);
+        let output = event.await;
+        (job.queue.wait(job.owner, None, None).await, output)
+    }
+
+    fn suspension(&self) -> Suspension {
+        self.queue.state().suspended.push(self.owner);
+        Suspension {
+            queue: Arc::clone(&self.queue),
+            owner: self.owner,
+        }
+    }
+}
+
+impl Drop for Suspension {
+    fn drop(&mut self) {
+        let mut state = self.queue.state();
+        if let Some(index) = state.suspended.iter().position(|job| *job == self.owner) {
+            state.suspended.swap_remove(index);
+        }
+        drop(state);
+        self.queue.grant();
     }
 }
 
@@ -201,6 +282,44 @@ mod tests {
             }
         }
         assert_eq!(order, expected);
+    }
+
+    #[test]
+    fn a_renewal_lets_other_owners_run_but_no_other_job_of_its_own() {
+        let queue = FairQueue::new(1);
+        let turn = queue.try_take(0).unwrap();
+        let mut own = Box::pin(queue.take(0, Duration::ZERO));
+        assert!(own.as_mut().now_or_never().is_none());
+        let turn = (0..=MAX_OVERTAKES).fold(turn, |turn, _| turn.renew().now_or_never().unwrap());
+        let mut other = Box::pin(queue.take(1, EXPECTED));
+        assert!(other.as_mut().now_or_never().is_none());
+        let mut renewal = Box::pin(turn.renew());
+        assert!(renewal.as_mut().now_or_never().is_none());
+        assert!(other.now_or_never().is_some());
+        assert!(own.as_mut().now_or_never().is_none());
+        drop(renewal);
+        assert!(own.now_or_never().is_some());
+    }
+
+    #[test]
+    fn the_started_jobs_of_a_group_and_of_the_queue_are_limited() {
+        let queue = FairQueue::new(1);
+        let start = |id, group| {
+            let turn = queue.try_take(Owner {
+                id,
+                group,
+                weight: 1,
+            })?;
+            let mut job = Box::pin(turn.suspend_for(std::future::pending::<()>()));
+            assert!(job.as_mut().now_or_never().is_none());
+            Some(job)
+        };
+        let mut jobs = Vec::from_iter((0..10).filter_map(|id| start(id, 0)));
+        assert_eq!(jobs.len(), MAX_SUSPENDED_OF_GROUP);
+        jobs.extend((10..20).filter_map(|id| start(id, id)));
+        assert_eq!(jobs.len(), MAX_SUSPENDED as usize + 1);
+        jobs.pop();
+        assert!(start(20, 20).is_some());
     }
 
     #[test]

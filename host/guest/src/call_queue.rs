@@ -3,7 +3,7 @@
 //!
 //! A call starts with a short turn and keeps it until it has used a tick of CPU time. Then it releases that turn and continues with a
 //! *long* turn. If no long turn is free, the runtime aborts the call. The call then releases its memory, waits for a long turn, and runs
-//! again. That is safe because a handler is a pure function. Long calls therefore wait for each other, and short calls never wait for them.
+//! again. That is safe because a handler is a pure function. Short calls therefore never wait for long ones, whose owners alternate in slices.
 //! If the last call for the same objects was long, the next one waits for a long turn before it starts. A low-priority call already counts
 //! as long after a tenth of a tick.
 
@@ -121,6 +121,19 @@ impl QueuedCall<'_> {
     /// Releases the short turn, if the call has one. If the call has a long turn, it keeps that turn.
     pub fn release_short_turn(&mut self) {
         self.short = None;
+    }
+
+    /// Waits for memory without a turn, because a call that waits for its next slice may hold that memory. Then takes a turn again.
+    pub(crate) async fn wait_for<T>(&mut self, memory: impl Future<Output = T>) -> T {
+        self.release_short_turn();
+        if let Some(turn) = self.long.take() {
+            let (turn, memory) = turn.suspend_for(memory).await;
+            self.long = Some(turn);
+            return memory;
+        }
+        let memory = memory.await;
+        self.take_turn().await;
+        memory
     }
 
     /// Exchanges the short turn for a long one. Returns `None` if no long turn is free. The caller must then abort the call,

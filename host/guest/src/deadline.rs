@@ -1,5 +1,6 @@
 //! Enforces the time limit of a call.
 
+use std::cell::Cell;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
@@ -10,6 +11,15 @@ use crate::drive::yield_once;
 
 /// The wall time limit of a call, as a multiple of its deadline.
 const WALL_FACTOR: u32 = 10;
+
+thread_local! {
+    static EXCUSED_WAIT: Cell<Duration> = const { Cell::new(Duration::ZERO) };
+}
+
+/// Exempts this much wall time from the limit of the call that continues on this thread, because it has waited for other calls.
+pub(crate) fn excuse_wait(wait: Duration) {
+    EXCUSED_WAIT.set(wait);
+}
 
 /// The clocks of one call. Read them only on the thread that runs the call.
 #[derive(Debug, Clone)]
@@ -22,7 +32,7 @@ pub(crate) struct Stopwatch {
 struct Marks {
     /// The thread's CPU clock at the start, in nanoseconds, adjusted as if the whole call had run on this thread.
     cpu: AtomicI64,
-    /// The wall time from the start to the end of the last pause, in nanoseconds.
+    /// The wall time from the start to the end of the last pause, plus later [waits](excuse_wait), in nanoseconds.
     resumed: AtomicU64,
 }
 
@@ -86,6 +96,8 @@ impl Stopwatch {
         yield_once().await;
         let start = thread_cpu_nanos().saturating_sub(used);
         self.marks.cpu.store(start, Ordering::Relaxed);
+        let wait = u64::try_from(EXCUSED_WAIT.take().as_nanos()).unwrap_or(0);
+        self.marks.resumed.fetch_add(wait, Ordering::Relaxed);
     }
 
     /// Yields for a round of reads. Each round has its own limit of wall time, because a long call waits for a processor in each.
@@ -107,4 +119,21 @@ pub(crate) fn thread_cpu_nanos() -> i64 {
     time.tv_sec
         .saturating_mul(1_000_000_000)
         .saturating_add(time.tv_nsec)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::drive::drive_blocking;
+
+    #[test]
+    fn a_wait_for_other_calls_does_not_count_as_wall_time() {
+        let (deadline, wait) = (Duration::from_secs(1), Duration::from_secs(11));
+        let mut stopwatch = Stopwatch::start();
+        stopwatch.wall = stopwatch.wall.checked_sub(wait).unwrap();
+        assert!(stopwatch.check(deadline).is_err());
+        excuse_wait(wait);
+        drive_blocking(Box::pin(stopwatch.clone().yield_once())).unwrap();
+        assert!(stopwatch.check(deadline).is_ok());
+    }
 }

@@ -1,5 +1,6 @@
 //! Configures wasmtime for deterministic results, cheap fresh instances, and bounded resources.
 
+use configurator_background::fair_queue::MAX_SUSPENDED;
 use wasmtime::{Config, Enabled, Engine, InstanceAllocationStrategy, PoolingAllocationConfig};
 
 use crate::instance_size::{CORE_INSTANCES, MEMORIES, PAGE, TABLES, table_elements};
@@ -18,7 +19,7 @@ const HOST_STACK: usize = 2 << 20;
 /// The bytes of bookkeeping that an instance may have for each element of its tables. A function in a table takes this much.
 const BOOKKEEPING: usize = 32;
 
-/// Creates an engine with room for `slots` concurrent instances.
+/// Creates an engine with room for `slots` concurrent instances, and for those of long calls between their slices.
 pub(crate) fn engine(options: &GuestOptions, slots: u32) -> wasmtime::Result<Engine> {
     let strategy = InstanceAllocationStrategy::Pooling(pool(options, slots));
     Engine::new(config(options)?.allocation_strategy(strategy))
@@ -47,9 +48,15 @@ pub(crate) fn config(options: &GuestOptions) -> wasmtime::Result<Config> {
 }
 
 fn pool(options: &GuestOptions, slots: u32) -> PoolingAllocationConfig {
-    let memories = slots.saturating_mul(MEMORIES);
     let finds_written_pages = PoolingAllocationConfig::is_pagemap_scan_available();
-    let resident = resident_memory(options.memory, memories, finds_written_pages);
+    let resident = resident_memory(
+        options.memory,
+        slots.saturating_mul(MEMORIES),
+        finds_written_pages,
+    );
+    // Few hosts use these slots, so they do not reduce the share of the others.
+    let slots = slots.saturating_add(MAX_SUSPENDED);
+    let memories = slots.saturating_mul(MEMORIES);
     let size = |bytes: u64| usize::try_from(bytes).unwrap_or(usize::MAX);
     // The pool reserves only address space for these elements. An instance pays for the size of its own tables.
     let elements = table_elements(options);

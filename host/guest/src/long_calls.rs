@@ -8,20 +8,21 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread::Builder;
 use std::time::{Duration, Instant};
 
+use configurator_background::budget::MemoryBudget;
 use configurator_background::fair_queue::{FairQueue, Turn};
 use configurator_background::pause::PAUSE;
 use configurator_background::priority::{CpuShare, lower_priority, run_when_idle};
 use configurator_core::handler::CallLimits;
 use tokio::sync::oneshot;
 
-use crate::deadline::thread_cpu_nanos;
-use crate::drive::{DriveError, Fiber, Progress, drive_blocking, drive_while};
-use crate::ticker::ShortTicks;
+use crate::deadline::{cpu_since, excuse_wait, thread_cpu_nanos};
+use crate::drive::{DriveError, Fiber, Progress, drive_while};
+use crate::ticker::{ShortTicks, Ticker};
 
 /// The stack size of a long call's thread, in bytes. The call itself has a separate stack.
 const STACK: usize = 256 << 10;
-/// The window for detecting starvation. An idle-priority thread is starved if it gets less than a quarter of a processor in this time.
-const STARVATION_WINDOW: Duration = Duration::from_millis(100);
+/// The time for which a long call runs before it offers its turn to other owners.
+const SLICE: Duration = Duration::from_millis(100);
 /// The initial and the maximum time for which processors count as busy after a thread has starved. The time doubles if threads starve
 /// repeatedly. It is short at first, because processors are often busy only briefly. It grows because a thread takes up to 1.5 s to notice
 /// starvation.
@@ -108,39 +109,64 @@ impl LongCalls {
     }
 }
 
-/// Runs a call to completion on an idle-priority thread, which runs only while a processor is idle. If that thread starves, the call
-/// continues on a low-priority thread. Other calls also use low-priority threads while the processors count as [busy](BUSY_PERIODS).
+/// Runs a call to completion, in [slices](SLICE) between which the calls of other owners run. A call keeps its memory between slices. It
+/// therefore also keeps its turn while less than a quarter of `memory` is free, which short calls need.
 ///
-/// The idle-priority thread sleeps briefly at each tick, so it uses short ticks.
+/// A slice runs on an idle-priority thread, which runs only while a processor is idle. If the call starves there, it continues on
+/// low-priority threads. Other calls also use those while the processors count as [busy](BUSY_PERIODS).
 pub(crate) async fn run<T: Send + 'static>(
     mut turn: Turn,
     mut call: Fiber<'static, T>,
-    short_ticks: ShortTicks,
+    ticker: &Ticker,
+    memory: &MemoryBudget,
 ) -> Result<(Turn, T), DriveError> {
-    if !processors_are_busy() {
+    let mut has_starved = false;
+    let mut waited = Duration::ZERO;
+    let mut slice = SLICE.saturating_sub(turn.elapsed());
+    loop {
+        let short_ticks = (!has_starved && !processors_are_busy()).then(|| ticker.shorten());
         let drive = move || {
-            let _short_ticks = short_ticks;
-            run_when_idle();
-            let mut share = ProcessorShare::measure();
-            drive_while(call, || {
-                std::thread::sleep(PAUSE);
-                !share.is_starved()
-            })
+            excuse_wait(waited);
+            run_slice(call, slice, short_ticks)
         };
-        let (returned, progress) = on_thread(turn, drive).await?;
-        match progress? {
-            Progress::Finished(result) => return Ok((returned, result)),
-            Progress::Yielded(suspended) => (turn, call) = (returned, suspended),
+        let (progress, is_starved);
+        (turn, (progress, is_starved)) = on_thread(turn, drive).await?;
+        call = match progress? {
+            Progress::Finished(result) => return Ok((turn, result)),
+            Progress::Yielded(suspended) => suspended,
+        };
+        if is_starved {
+            has_starved = true;
+            let mut last_starvation = last_starvation();
+            *last_starvation = Some(Starvation::after(*last_starvation, Instant::now()));
         }
-        let mut last_starvation = last_starvation();
-        *last_starvation = Some(Starvation::after(*last_starvation, Instant::now()));
+        let suspended_at = Instant::now();
+        if memory.reserved() <= memory.limit() / 4 * 3 {
+            turn = turn.renew().await;
+        }
+        (waited, slice) = (suspended_at.elapsed(), SLICE);
     }
-    let drive = move || {
+}
+
+/// Runs a call on this thread until it finishes or `slice` has passed. Also returns whether it got less than a quarter of a processor in a
+/// whole slice at idle priority. That priority needs `short_ticks`, because the thread sleeps briefly at each tick.
+fn run_slice<T>(
+    call: Fiber<'static, T>,
+    slice: Duration,
+    short_ticks: Option<ShortTicks>,
+) -> (Result<Progress<'static, T>, DriveError>, bool) {
+    let (started_at, cpu) = (Instant::now(), thread_cpu_nanos());
+    let Some(_short_ticks) = short_ticks else {
         lower_priority(CpuShare::Quarter);
-        drive_blocking(call)
+        return (drive_while(call, || started_at.elapsed() < slice), false);
     };
-    let (turn, result) = on_thread(turn, drive).await?;
-    Ok((turn, result?))
+    run_when_idle();
+    let progress = drive_while(call, || {
+        std::thread::sleep(PAUSE);
+        started_at.elapsed() < slice
+    });
+    let wall = started_at.elapsed();
+    (progress, wall >= SLICE && cpu_since(cpu) < wall / 4)
 }
 
 /// Returns whether an idle-priority thread is likely to starve.
@@ -195,38 +221,9 @@ async fn on_thread<T: Send + 'static>(
     result.await.map_err(|_| DriveError::Closed)
 }
 
-/// The share of a processor that this thread gets.
-struct ProcessorShare {
-    wall: Instant,
-    /// The CPU time of the thread at `wall`, in nanoseconds.
-    cpu: i64,
-}
-
-impl ProcessorShare {
-    /// Starts to measure.
-    fn measure() -> Self {
-        Self {
-            wall: Instant::now(),
-            cpu: thread_cpu_nanos(),
-        }
-    }
-
-    /// Returns whether the thread got less than a quarter of a processor for [`STARVATION_WINDOW`]. Starts over after that time.
-    fn is_starved(&mut self) -> bool {
-        let wall = self.wall.elapsed();
-        if wall < STARVATION_WINDOW {
-            return false;
-        }
-        let cpu = thread_cpu_nanos().saturating_sub(self.cpu);
-        *self = Self::measure();
-        u128::from(cpu.unsigned_abs()).saturating_mul(4) < wall.as_nanos()
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::ticker::Ticker;
 
     const EXPECTED: Duration = Duration::from_millis(50);
 
@@ -270,7 +267,8 @@ mod tests {
         let here = std::thread::current().id();
         let call = Box::pin(async { std::thread::current().id() });
         let ticker = Ticker::start(wasmtime::Engine::default(), EXPECTED).unwrap();
-        assert_ne!(run(turn, call, ticker.shorten()).await.unwrap().1, here);
+        let memory = MemoryBudget::new(0);
+        assert_ne!(run(turn, call, &ticker, &memory).await.unwrap().1, here);
         assert!(calls.turns().try_take(0).is_some());
     }
 }

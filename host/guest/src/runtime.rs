@@ -271,7 +271,7 @@ impl GuestRuntime {
     ///
     /// Calls that use more than a tick run alongside the short ones, up to the limit in the options. The runtime aborts a call beyond that
     /// limit after a tick. The call releases its memory and its turn, waits for a long turn, and runs again. Long turns alternate between
-    /// owners. A call waits for a long turn before it starts if the last call for its objects was long, or if its input has 1 MiB or more.
+    /// owners, every 100 ms. A call waits for a long turn before it starts if the last call for its objects was long, or if its input has 1 MiB or more.
     /// For this purpose, a low-priority call counts as long after a tenth of a tick.
     ///
     /// The runtime also aborts a running call that exhausts the free memory. The call waits for all the memory that its limit allows, and

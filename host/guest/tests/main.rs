@@ -18,5 +18,6 @@ mod load;
 mod memory;
 mod output_fields;
 mod plan_fields;
+mod slices;
 mod source;
 mod wasi;

@@ -7,7 +7,7 @@ use configurator_core::handler::{CallFault, CallLimits, HandlerInput};
 
 use super::GuestRuntime;
 use super::paused::{PausedCall, Permit};
-use crate::call::{InstanceRequirement, PendingCall, Start, check_call};
+use crate::call::{Caller, InstanceRequirement, PendingCall, Start, check_call};
 use crate::call_queue::{HeldTurn, QueuedCall};
 use crate::drive::{DriveError, Fiber, Progress, drive_blocking, run_until_yield};
 use crate::log::{LogSink, deduplicated};
@@ -16,7 +16,6 @@ use crate::module::Module;
 use crate::reads::{Mailbox, Stop};
 use crate::report::CallReport;
 use crate::slots::Slot;
-use crate::ticker::Ticker;
 
 /// The report of an attempt, or the kind of instance that the next attempt needs.
 pub(super) type Attempted = Result<CallReport, InstanceRequirement>;
@@ -120,7 +119,7 @@ impl Invocation {
                     self.attempt(start)
                 }
             };
-            match run_in_turn(segment, &mut queued, &inner.caller.ticker).await? {
+            match run_in_turn(segment, &mut queued, &inner.caller).await? {
                 // The call runs again, with a long turn.
                 None => {}
                 Some(Stop::Finished(Err(next))) => {
@@ -197,7 +196,7 @@ impl Invocation {
         )
     }
 
-    /// Waits for a turn, and for the instance or memory that the call starts with. The call holds no short turn while it waits for memory.
+    /// Waits for a turn, and for the instance or memory that the call starts with.
     async fn admit(
         &self,
         need: InstanceRequirement,
@@ -208,10 +207,8 @@ impl Invocation {
         if let Some(start) = caller.try_start(&self.module, &self.limits, need) {
             return Ok(start);
         }
-        queued.release_short_turn();
-        let memory = caller.queue(&self.module, &self.limits, need)?.await;
-        queued.take_turn().await;
-        Ok(Start::New(memory))
+        let memory = caller.queue(&self.module, &self.limits, need)?;
+        Ok(Start::New(queued.wait_for(memory).await))
     }
 
     fn attempt(&self, start: Start) -> Segment {
@@ -235,7 +232,7 @@ impl Invocation {
 async fn run_in_turn<T: Send + 'static>(
     fiber: Fiber<'static, T>,
     queued: &mut QueuedCall<'_>,
-    ticker: &Ticker,
+    caller: &Caller,
 ) -> Result<Option<T>, DriveError> {
     let fiber = match queued.needs_long_turn() {
         true => fiber,
@@ -247,7 +244,7 @@ async fn run_in_turn<T: Send + 'static>(
     let Some(turn) = queued.exchange_turn() else {
         return Ok(None);
     };
-    let (turn, result) = long_calls::run(turn, fiber, ticker.shorten()).await?;
+    let (turn, result) = long_calls::run(turn, fiber, &caller.ticker, &caller.budget).await?;
     queued.keep_long_turn(turn);
     Ok(Some(result))
 }
