@@ -13,6 +13,7 @@ mod edit_loop;
 mod errors;
 mod javascript_source;
 mod paused_calls;
+mod public_charts;
 mod python_source;
 mod scenarios;
 mod secure_random;

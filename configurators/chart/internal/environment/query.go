@@ -1,0 +1,29 @@
+package environment
+
+import (
+	"cmp"
+	"strings"
+
+	"configurator.dev/chart/internal/manifest"
+)
+
+// query has the arguments of a lookup. An empty name asks for a list.
+type query struct {
+	APIVersion string `json:"apiVersion"`
+	Kind       string `json:"kind"`
+	Namespace  string `json:"namespace,omitempty"`
+	Name       string `json:"name,omitempty"`
+}
+
+func (q query) api() string { return q.APIVersion + "/" + q.Kind }
+
+func (q query) key() string { return itemKey(q.Namespace, q.Name) }
+
+func (q query) compare(other query) int {
+	return cmp.Or(cmp.Compare(q.api(), other.api()), cmp.Compare(q.key(), other.key()))
+}
+
+func (q query) selects(id manifest.ID) bool {
+	group := q.APIVersion[:max(strings.IndexByte(q.APIVersion, '/'), 0)]
+	return id.Group == group && id.Kind == q.Kind && (q.Namespace == "" || q.Namespace == id.Namespace) && (q.Name == "" || q.Name == id.Name)
+}

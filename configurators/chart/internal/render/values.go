@@ -1,0 +1,68 @@
+package render
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+
+	"helm.sh/helm/v4/pkg/chart/common"
+	"helm.sh/helm/v4/pkg/chart/common/util"
+	v2 "helm.sh/helm/v4/pkg/chart/v2"
+	chartutil "helm.sh/helm/v4/pkg/chart/v2/util"
+)
+
+// applyValues removes the disabled subcharts from the chart, and returns .Values.
+func applyValues(chart *v2.Chart, given map[string]any) (map[string]any, error) {
+	// Each number of a values file is a float64.
+	file := map[string]any{}
+	text, err := json.Marshal(given)
+	if err == nil && given != nil {
+		err = json.Unmarshal(text, &file)
+	}
+	if err == nil {
+		err = chartutil.ProcessDependencies(chart, file)
+	}
+	var values map[string]any
+	if err == nil {
+		values, err = util.CoalesceValues(chart, file)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s/values.yaml: cannot merge the values: %w", chart.Name(), err)
+	}
+	return values, checkSchemas(chart, values, nil)
+}
+
+// copier makes deep copies. A table that occurs twice stays one table: Helm shares some between
+// subcharts, and a template's `set` then changes both places.
+type copier map[uintptr]map[string]any
+
+func (c copier) table(original map[string]any) map[string]any {
+	address := reflect.ValueOf(original).Pointer()
+	table, seen := c[address]
+	if !seen {
+		table = maps.Clone(original)
+		c[address] = table
+		for key, value := range original {
+			table[key] = c.value(value)
+		}
+	}
+	return table
+}
+
+func (c copier) value(original any) any {
+	switch original := original.(type) {
+	case map[string]any:
+		return c.table(original)
+	case common.Values:
+		return common.Values(c.table(original))
+	case []any:
+		list := slices.Clone(original)
+		for i, item := range list {
+			list[i] = c.value(item)
+		}
+		return list
+	}
+	return original
+}
