@@ -44,6 +44,7 @@ pub fn skip_warnings(folder: &Path, named: &[PathBuf]) -> Vec<String> {
             .any(|path| path.strip_prefix(".").unwrap_or(path).starts_with(relative))
     };
     let mut skipped = entries(folder).unwrap_or_default();
+    skipped.retain(|entry| !crate::modules::chart::is_folder(entry));
     if folder.join("configurator.yaml").is_file() {
         skipped.retain(|entry| !MODULE_FOLDERS.iter().any(|name| entry.ends_with(name)));
     }

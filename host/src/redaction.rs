@@ -21,11 +21,13 @@ use configurator_core::result::RequestResult;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-pub(crate) use self::encodings::{base64_encodings, encodings, is_padding, trimmed};
+pub(crate) use self::encodings::{base64_encodings, encodings, is_encoded, is_padding, trimmed};
 pub(crate) use self::finder::Finder;
 pub(crate) use self::gate::{Redact, Redacted};
 use self::matcher::{CUT, Matcher};
-pub(crate) use self::sources::{Source, is_container_output, limit_notes, noted_secrets};
+pub(crate) use self::sources::{
+    Source, is_container_output, limit_notes, noted_secrets, results_in,
+};
 
 /// The text that replaces a secret.
 pub const REDACTED: &str = "[redacted]";

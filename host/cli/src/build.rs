@@ -32,7 +32,7 @@ pub struct BuildArgs {
     /// Omit the git revision from the component, so that a new commit alone does not change the digest.
     #[arg(long)]
     no_revision: bool,
-    /// Build the interpreter of this language for a release, instead of a module.
+    /// Build the interpreter of this language for a release, instead of a module. With go, DIR has the interpreter of charts.
     #[arg(long, hide = true, conflicts_with = "language")]
     interpreter: Option<Language>,
 }
@@ -84,6 +84,15 @@ fn parse_dialect(text: &str) -> anyhow::Result<Dialect> {
 /// # Errors
 /// Fails if the build fails. The error explains how to fix the problem.
 pub fn build(args: &BuildArgs) -> anyhow::Result<ExitCode> {
+    if args.language.or(args.interpreter).is_none() && crate::project::has_only_chart(&args.folder)
+    {
+        anyhow::ensure!(
+            args.output.is_none(),
+            "a chart has no build output; to write its archive, run `helm package`"
+        );
+        outln!("{GOOD}✓{GOOD:#} nothing to build: a host runs the chart as it is");
+        return Ok(ExitCode::SUCCESS);
+    }
     let started_at = Instant::now();
     let build = Build {
         folder: args.folder.clone(),

@@ -39,7 +39,17 @@ fn print(module: &Module, bytes: &[u8]) {
         revision,
         built_with,
     } = metadata::read(bytes);
+    let (name, version) = match module.chart().cloned() {
+        Some(chart) => (Some(chart.name), Some(chart.version)),
+        None => (name, version),
+    };
     let fields = [
+        (
+            "chart  ",
+            module
+                .chart()
+                .map(|chart| Escaped(format!("{} {}", chart.name, chart.version)).to_string()),
+        ),
         ("name   ", name),
         ("version", version),
         ("source ", revision),

@@ -104,7 +104,7 @@ enum Command {
     Validate(validate::ValidateArgs),
     /// Show a module's handlers, imports, digest and size.
     Inspect {
-        /// The module: a component, a JavaScript or Python file, or a manifest with `module.source`.
+        /// The module: a component, a Helm chart, a JavaScript or Python file, or a manifest with `module.source`.
         module: PathBuf,
     },
     /// Push a module to an OCI registry, and optionally sign it.

@@ -8,9 +8,27 @@ use configurator_build::sources::Sources;
 use configurator_build::{Build, BuildError, Language, Tools};
 use configurator_guest::bytes::ModuleBytes;
 use configurator_guest::source::{Source, SourceLanguage};
+use configurator_host::modules::chart;
+use configurator_host::objects::text;
 
 use crate::build::{with_progress, work_folder};
 use crate::builtin_modules::find_interpreter;
+use crate::manifests::Manifest;
+
+/// Returns whether a path is the folder or the archive of a Helm chart, which needs no build.
+pub fn is_chart(path: &Path) -> bool {
+    let is_archive = |bytes: ModuleBytes| configurator_guest::chart::is_chart(&bytes);
+    chart::is_folder(path) || path.is_file() && chart::read(path).is_ok_and(is_archive)
+}
+
+/// Returns whether a folder is a chart, or holds one and no sources of a module.
+pub fn has_only_chart(folder: &Path) -> bool {
+    let declared =
+        || crate::manifests::read(&[folder.join("configurator.yaml")]).unwrap_or_default();
+    let names_chart =
+        |manifest: &Manifest| is_chart(&folder.join(text(&manifest.object, "/spec/module/file")));
+    Language::of(folder).is_err() && (is_chart(folder) || declared().iter().any(names_chart))
+}
 
 /// A project, and the way to build it.
 pub struct Project {

@@ -8,10 +8,11 @@ use std::process::ExitCode;
 use anyhow::{Context as _, bail};
 use clap::Args;
 use configurator_build::metadata;
+use configurator_guest::chart::is_chart;
 use configurator_guest::digest::Digest;
 use configurator_host::modules::oci::{
     Artifact, ArtifactMetadata, CaCertificates, Login, Reference, Registry, RegistryError,
-    RegistryOptions, Signer, SigningKey, is_signed,
+    RegistryOptions, Signer, SigningKey, is_signed, parse_reference,
 };
 use configurator_host::network::EgressPolicy;
 use jiff::Timestamp;
@@ -39,6 +40,7 @@ pub struct PushArgs {
     /// The module: a component file.
     module: PathBuf,
     /// Reference in the registry, such as ghcr.io/team/greeter:1.2.
+    #[arg(value_parser = parse_reference)]
     reference: Reference,
     /// Sign with this private key, created by `cosign generate-key-pair`. The command reads the password from COSIGN_PASSWORD.
     #[arg(long, value_name = "FILE")]
@@ -51,6 +53,7 @@ pub struct PushArgs {
 #[derive(Args)]
 pub struct PullArgs {
     /// Reference in the registry, such as ghcr.io/team/greeter:1.2.
+    #[arg(value_parser = parse_reference)]
     reference: Reference,
     /// File to write. Default: a file in the current folder, named after the repository.
     #[arg(short, long, value_name = "FILE")]
@@ -68,6 +71,12 @@ pub struct PullArgs {
 /// Fails if the file is not a valid module or the registry rejects it.
 pub fn push(args: &PushArgs) -> anyhow::Result<ExitCode> {
     let module = &args.module;
+    if crate::project::is_chart(module) {
+        bail!(
+            "{} is a Helm chart; pack a folder with `helm package`, upload the archive with `helm push ARCHIVE oci://REGISTRY/PATH`, and sign it with `cosign sign --key`",
+            module.display()
+        );
+    }
     let bytes = configurator_files::read(module, configurator_host::modules::MAX_MODULE_SIZE)
         .with_context(|| {
             let hint = match module.is_dir() {
@@ -148,8 +157,9 @@ pub fn pull(args: &PullArgs) -> anyhow::Result<ExitCode> {
         .rsplit('/')
         .next()
         .unwrap_or("module");
+    let extension = if is_chart(&bytes) { "tgz" } else { "wasm" };
     let output = args.output.clone();
-    let output = output.unwrap_or_else(|| PathBuf::from(format!("{name}.wasm")));
+    let output = output.unwrap_or_else(|| PathBuf::from(format!("{name}.{extension}")));
     configurator_files::write(&output, &*bytes).map_err(|error| write_error(&output, error))?;
     outln!("{NAME}{}{NAME:#}", output.display());
     outln!("{FAINT}manifest{FAINT:#} {}", artifact.digest());

@@ -52,6 +52,14 @@ pub fn replay(args: &ReplayArgs) -> anyhow::Result<ExitCode> {
                 continue;
             }
         };
+        if recording
+            .calls
+            .iter()
+            .any(RecordedCall::lacks_release_record)
+        {
+            totals.releases += 1;
+            continue;
+        }
         let recorded = |digest: &str| {
             let file = module_path(&folder_of(path, &recording), digest);
             let known = modules
@@ -130,13 +138,15 @@ struct ReplayTotals {
     not_compared: usize,
     /// The number of runs whose recording differs from what happened.
     diverged: usize,
+    /// The number of runs that depend on the record of a chart's release.
+    releases: usize,
     /// The number of runs that cannot be replayed.
     unreadable: usize,
 }
 
 impl ReplayTotals {
     const fn is_success(&self) -> bool {
-        self.differing == 0 && self.unreadable == 0
+        self.differing == 0 && self.unreadable == 0 && self.runs > 0
     }
 
     fn print(&self) {
@@ -146,6 +156,7 @@ impl ReplayTotals {
             differing,
             not_compared,
             diverged,
+            releases,
             unreadable,
         } = self;
         let (style, mark) = if self.is_success() {
@@ -168,6 +179,12 @@ impl ReplayTotals {
             outln!(
                 "  {WAITING}partly covered: {} whose handler makes other requests with placeholders than with the real values{WAITING:#}",
                 counted(diverged, "run")
+            );
+        }
+        if *releases > 0 {
+            outln!(
+                "  {WAITING}not replayed: {} of a chart, because recordings omit the secret record of a release; compare charts with `configurator plan --module`{WAITING:#}",
+                counted(releases, "run")
             );
         }
         if *unreadable > 0 {

@@ -6,8 +6,8 @@ use std::path::Path;
 use anyhow::{Context as _, Result, bail, ensure};
 use configurator_guest::bytes::ModuleBytes;
 use configurator_host::manifest_files;
-use configurator_host::modules::MAX_MODULE_SIZE;
 use configurator_host::modules::source_code::{encode, file_name, text_in_manifest};
+use configurator_host::modules::{MAX_MODULE_SIZE, chart};
 use configurator_host::resource::{Configurator, LanguageSpec, SourceSpec};
 use serde_json::{Value, json};
 
@@ -127,11 +127,12 @@ pub fn read_module(file: &Path) -> Result<ModuleBytes> {
     }
 }
 
-/// Reads a component, a JavaScript or Python file, or all source code that the Configurators in a manifest declare. Each of the latter
+/// Reads a component, a chart, a JavaScript or Python file, or all source code that the Configurators in a manifest declare. Each of the latter
 /// comes with the name of its field.
 pub fn read_modules(file: &Path) -> Result<Vec<(Option<String>, ModuleBytes)>> {
     let text = || configurator_files::read_text(file);
     let module = match file.extension().and_then(OsStr::to_str) {
+        _ if chart::is_folder(file) => chart::read(file)?,
         Some("yaml" | "yml" | "json") => return declared_modules(file),
         Some("js" | "mjs") => encode(LanguageSpec::JavaScript, &text()?),
         Some("py") => encode(LanguageSpec::Python, &text()?),

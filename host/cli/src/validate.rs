@@ -8,6 +8,7 @@ pub(crate) mod test;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::process::ExitCode;
+use std::time::Duration;
 
 use clap::Args;
 use configurator_core::count::counted;
@@ -211,7 +212,7 @@ async fn load_errors(
     if let Err(refused) = check_memory(&configurator, guest.memory().limit()) {
         return vec![refused.message];
     }
-    let directory = ModuleDirectory::of(folders);
+    let directory = ModuleDirectory::of(folders).poll_interval(Duration::ZERO);
     let mut errors = Vec::new();
     for declared in resource.spec.all_modules() {
         let loading = async {

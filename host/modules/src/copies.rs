@@ -244,7 +244,7 @@ fn touch(path: &Path) {
     clippy::disallowed_methods,
     reason = "records a file's last use for other processes that share the folder; runs never see it"
 )]
-fn now() -> SystemTime {
+pub(crate) fn now() -> SystemTime {
     SystemTime::now()
 }
 

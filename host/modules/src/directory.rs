@@ -1,4 +1,4 @@
-//! Modules stored in files.
+//! Modules stored in files, and charts stored in folders.
 
 use std::fs::OpenOptions;
 use std::io::{ErrorKind, Read as _};
@@ -11,8 +11,15 @@ use configurator_guest::bytes::ModuleBytes;
 use configurator_resource::ModuleSpec;
 use rustix::fs::OFlags;
 
+use super::chart::{self, Listing};
 use super::file_threads::FileThreads;
 use super::{FetchedModule, MAX_MODULE_SIZE, ModulePolicies, ModuleSource, SourceError};
+
+/// The number of poll intervals for which a chart's folder must be unchanged, and the limit of that time.
+const QUIET_POLLS: u32 = 5;
+const MAX_QUIET_TIME: Duration = Duration::from_secs(5);
+/// The number of times that a fetch waits for a folder that keeps changing.
+const FOLDER_ATTEMPTS: usize = 3;
 
 /// A source that reads modules from files under a list of folders. A name cannot escape these folders.
 #[derive(Debug, Clone)]
@@ -39,7 +46,8 @@ impl ModuleDirectory {
         }
     }
 
-    /// Sets how often the host polls for changed modules.
+    /// Sets how often the host polls for changed modules. The source reads the folder of a chart only after five intervals without a
+    /// change, or five seconds if that is less.
     #[must_use]
     pub fn poll_interval(mut self, interval: Duration) -> Self {
         self.interval = interval;
@@ -59,6 +67,44 @@ impl ModuleDirectory {
         }
         Ok(self.roots.iter().map(|root| root.join(file)).collect())
     }
+
+    /// Reads a file, or packs a folder once it has stopped changing. A partly copied chart may be valid, and would prune objects.
+    async fn read(&self, path: &Path) -> Result<ModuleBytes, SourceError> {
+        if let Some(bytes) = self.on_thread(path, read_file).await? {
+            return Ok(bytes);
+        }
+        let quiet_time = self
+            .interval
+            .saturating_mul(QUIET_POLLS)
+            .min(MAX_QUIET_TIME);
+        for _ in 0..FOLDER_ATTEMPTS {
+            let roots = self.roots.clone();
+            let listing = self
+                .on_thread(path, move |path| Listing::of(path, &roots))
+                .await?;
+            let wait = quiet_time.saturating_sub(listing.age());
+            if !wait.is_zero() {
+                tokio::time::sleep(wait).await;
+            }
+            if let Some(bytes) = self.on_thread(path, move |_| chart::pack(&listing)).await? {
+                return Ok(bytes);
+            }
+        }
+        Err(chart::still_changing(path))
+    }
+
+    async fn on_thread<T: Send + 'static>(
+        &self,
+        path: &Path,
+        work: impl FnOnce(&Path) -> Result<T, SourceError> + Send + 'static,
+    ) -> Result<T, SourceError> {
+        let owned_path = path.to_owned();
+        let result = self.threads.run(move || work(&owned_path)).await;
+        result.map_err(|error| SourceError::Io {
+            path: path.to_owned(),
+            source: std::io::Error::other(error),
+        })?
+    }
 }
 
 fn no_file() -> SourceError {
@@ -76,13 +122,7 @@ impl ModuleSource for ModuleDirectory {
     ) -> Result<FetchedModule, SourceError> {
         let mut missing = no_file();
         for path in self.candidates(module)? {
-            let owned_path = path.clone();
-            let read = self.threads.run(move || read(&owned_path)).await;
-            let read = read.unwrap_or_else(|error| {
-                let (path, source) = (path.clone(), std::io::Error::other(error));
-                Err(SourceError::Io { path, source })
-            });
-            match read {
+            match self.read(&path).await {
                 Err(SourceError::Io { source, .. }) if source.kind() == ErrorKind::NotFound => {
                     missing = SourceError::Io { path, source };
                 }
@@ -93,7 +133,7 @@ impl ModuleSource for ModuleDirectory {
     }
 
     /// Returns the file's path, size and modification time as its version. Replacing the file changes the version if the size or time
-    /// differs.
+    /// differs. The version of a folder covers all its files.
     async fn version(
         &self,
         module: &ModuleSpec,
@@ -108,6 +148,13 @@ impl ModuleSource for ModuleDirectory {
             let Ok(Ok(metadata)) = metadata else {
                 continue;
             };
+            if metadata.is_dir() {
+                let roots = self.roots.clone();
+                let list = move |path: &Path| Ok(Listing::of(path, &roots)?.version());
+                // A new error starts a fetch, which reports it.
+                let version = self.on_thread(&path, list).await;
+                return Ok(Some(version.unwrap_or_else(|error| error.to_string())));
+            }
             let modified = metadata.modified().ok();
             let modified = modified.and_then(|time| time.duration_since(UNIX_EPOCH).ok());
             let modified = modified.unwrap_or_default().as_nanos();
@@ -122,8 +169,8 @@ impl ModuleSource for ModuleDirectory {
     }
 }
 
-/// Reads and hashes a file, up to the maximum module size.
-fn read(path: &Path) -> Result<ModuleBytes, SourceError> {
+/// Reads and hashes a file, up to the maximum module size. Returns `None` for a folder.
+fn read_file(path: &Path) -> Result<Option<ModuleBytes>, SourceError> {
     let io = |source| SourceError::Io {
         path: path.to_owned(),
         source,
@@ -133,12 +180,11 @@ fn read(path: &Path) -> Result<ModuleBytes, SourceError> {
     let file = OpenOptions::new().read(true).custom_flags(flags).open(path);
     let file = file.map_err(io)?;
     let found = file.metadata().map_err(io)?;
+    if found.is_dir() {
+        return Ok(None);
+    }
     if !found.is_file() {
-        let reason = if found.is_dir() {
-            "it is a folder"
-        } else {
-            "it is a pipe or a device, not a file"
-        };
+        let reason = "it is a pipe or a device, not a file";
         return Err(io(std::io::Error::other(reason)));
     }
     let too_large = |size: u64| SourceError::TooLarge {
@@ -152,7 +198,7 @@ fn read(path: &Path) -> Result<ModuleBytes, SourceError> {
     let mut bytes = Vec::new();
     let read = file.take(MAX_MODULE_SIZE + 1).read_to_end(&mut bytes);
     match read.map_err(io)? as u64 {
-        ..=MAX_MODULE_SIZE => Ok(ModuleBytes::from(bytes)),
+        ..=MAX_MODULE_SIZE => Ok(Some(bytes.into())),
         size => Err(too_large(size)),
     }
 }
@@ -173,6 +219,22 @@ mod tests {
             |fetched| format!("{} bytes", fetched.bytes.len()),
         );
         assert!(actual.contains(expected), "{actual}");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_folder_is_read_only_after_its_copy_has_ended() {
+        let folder = tempfile::tempdir().unwrap();
+        let write = |name: &str| std::fs::write(folder.path().join(name), "").unwrap();
+        let copy = async |files: u32| {
+            for number in 0..files {
+                tokio::time::sleep(Duration::from_millis(100)).await;
+                write(&format!("{files}-{number}"));
+            }
+        };
+        write("Chart.yaml");
+        // An empty file takes one block of 512 bytes, and two blocks end the archive.
+        tokio::join!(check(folder.path(), ".", "3072 bytes"), copy(3));
+        tokio::join!(check(folder.path(), ".", "is still changing"), copy(200));
     }
 
     #[tokio::test]

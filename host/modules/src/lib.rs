@@ -1,5 +1,7 @@
 //! Module sources (files, ConfigMaps and OCI registries), and a cache of fetched modules.
 
+#[doc(hidden)]
+pub mod chart;
 mod config_map;
 mod copies;
 mod directory;
@@ -34,7 +36,7 @@ pub const MAX_MODULE_SIZE: u64 = 128 << 20;
 /// A module fetched from its source.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct FetchedModule {
-    /// The component.
+    /// The component, or the archive of a chart.
     pub bytes: ModuleBytes,
     /// The reason why the source was unavailable, if the module is a cached copy that may be outdated.
     pub stale_reason: Option<String>,

@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 use std::path::Path;
 use std::sync::Arc;
+use std::time::Duration;
 
 use async_trait::async_trait;
 use configurator_host::modules::{
@@ -29,7 +30,8 @@ impl PreparedModules {
             .map(|folder| scenario.resolve_path(folder));
         let directory = ModuleDirectory::of(Vec::from_iter(
             folders.chain(file.parent().map(Path::to_path_buf)),
-        ));
+        ))
+        .poll_interval(Duration::ZERO);
         let policies = ModulePolicies::default();
         let mut modules = HashMap::new();
         for declared in configurators.iter().flat_map(|one| one.spec.all_modules()) {

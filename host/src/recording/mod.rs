@@ -1,6 +1,7 @@
 //! Recordings of runs. A recording is a file from which you can replay a run's calls bit for bit.
 
 mod backlog;
+mod charts;
 mod in_progress;
 mod index;
 mod parts;

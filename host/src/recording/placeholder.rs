@@ -1,4 +1,5 @@
-//! Placeholders, which replace secrets in a recording. A placeholder has the same length and character classes as its secret.
+//! Placeholders, which replace secrets in a recording. A placeholder has the same length and character classes as its secret, unless
+//! that secret is a large blob.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -12,7 +13,7 @@ use sha2::Sha256;
 
 use super::parts::Part;
 use crate::redaction::{
-    Finder, MIN_LENGTH, base64_encodings, encodings, is_padding, noted_secrets, trimmed,
+    Finder, MIN_LENGTH, base64_encodings, encodings, is_encoded, is_padding, noted_secrets, trimmed,
 };
 
 /// The annotation in which `kubectl apply` stores a copy of the object.
@@ -23,6 +24,9 @@ const LAST_APPLIED: &str =
 const MAX_STDOUT: usize = 64 << 10;
 /// The text that replaces such an output, and a standard input in the plan that a handler receives.
 const OMITTED: &str = "[not recorded]";
+
+/// The length above which an encoded secret is a blob, such as a compressed release of a chart.
+const MAX_ENCODED: usize = 32 << 10;
 
 /// The error for a secret that the recorder could not replace.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -130,6 +134,8 @@ impl Placeholders {
 
     fn collect(&mut self, value: &Value) {
         match value {
+            // Each call of a run holds the same blob.
+            Value::String(text) if is_blob(text) && self.pairs.contains_key(text) => {}
             Value::String(text) => {
                 if text.len() >= MIN_LENGTH {
                     self.add_replacements(encodings(text), encodings(&self.placeholder_for(text)));
@@ -163,6 +169,9 @@ impl Placeholders {
     ///
     /// Punctuation stays, so that a handler can still parse a URL or a token. The exception is a secret that is mostly punctuation.
     fn placeholder_for(&self, secret: &str) -> String {
+        if is_blob(secret) {
+            return format!("blob{:016x}", self.pseudorandom(secret.as_bytes())(0));
+        }
         if let Some(mut inner) = parse_embedded_json(secret) {
             self.replace_all(&mut inner);
             return inner.to_string();
@@ -459,6 +468,10 @@ impl Replacer {
     }
 }
 
+fn is_blob(secret: &str) -> bool {
+    secret.len() > MAX_ENCODED && is_encoded(secret)
+}
+
 /// Returns whether the document may contain a Kubernetes Secret or a token.
 fn may_be_secret(document: &Document) -> bool {
     let text = document.as_str();
@@ -571,6 +584,16 @@ mod tests {
         let text = replacer_for(&format!("{secret:?}")).replace_text(&format!("<{secret}aaa>"));
         assert_eq!(text.len(), secret.len() + 5);
         assert!(!text.contains("aaaaaaaa"));
+    }
+
+    #[test]
+    fn a_large_blob_gets_a_short_placeholder() {
+        let blob = "H4s+".repeat(MAX_ENCODED);
+        let replacer = replacer_for(&format!("{blob:?}"));
+        let placeholder = replacer.replace_text(&blob);
+        assert_eq!(placeholder.len(), 20);
+        let secret = |text: &str| json!({"apiVersion": "v1", "kind": "Secret", "data": {"release": STANDARD.encode(text)}});
+        assert_eq!(replaced(&replacer, &secret(&blob)), secret(&placeholder));
     }
 
     #[test]

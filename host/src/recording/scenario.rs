@@ -79,7 +79,12 @@ impl Recording {
             }
         }
         for call in &self.calls {
-            for result in &call.results {
+            // Without the placeholder of its record, the scenario installs the release.
+            for result in call
+                .results
+                .iter()
+                .filter(|result| !call.is_release_record(result))
+            {
                 if let Some(request) = call.request(&result.request_name) {
                     let target = request.of.as_ref().map(ToString::to_string);
                     let object = target.as_ref().or(self.objects.first());

@@ -36,6 +36,12 @@ pub(crate) fn encodings(text: &str) -> Vec<String> {
     encodings
 }
 
+/// Returns whether a text has only the characters of base64 and a few separators. No format escapes them.
+pub(crate) fn is_encoded(text: &str) -> bool {
+    text.bytes()
+        .all(|byte| byte.is_ascii_alphanumeric() || b"+/=-_:.".contains(&byte))
+}
+
 /// Returns a text without what a handler may trim from a file.
 pub(crate) fn trimmed(text: &str) -> &str {
     text.trim_matches(is_padding)

@@ -8,7 +8,7 @@ use std::sync::OnceLock;
 use configurator_background::pause::pause_if_due;
 use serde_json::Value;
 
-use super::{Finder, REDACTED, base64_encodings, encodings};
+use super::{Finder, REDACTED, base64_encodings, encodings, is_encoded};
 
 /// The mark that the host leaves where it cuts off the end of a text.
 pub(super) const CUT: char = '…';
@@ -36,7 +36,13 @@ impl Matcher {
         }
         for secret in secrets {
             pause_if_due();
-            needles.extend(encodings(secret));
+            if is_encoded(secret) {
+                // Spare the twenty equal copies of a large secret, such as the record of a chart's release.
+                needles.insert(secret.to_owned());
+                needles.extend(base64_encodings(secret.as_bytes()));
+            } else {
+                needles.extend(encodings(secret));
+            }
         }
         Self {
             longest: needles.iter().map(String::len).max().unwrap_or_default(),

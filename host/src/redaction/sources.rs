@@ -211,7 +211,9 @@ fn watched_objects(input: &HandlerInput) -> impl Iterator<Item = &Document> {
     watched.iter().map(|watched| &watched.object)
 }
 
-fn results_in(entries: &[(String, ResultEntry)]) -> impl Iterator<Item = &RequestResult> {
+pub(crate) fn results_in(
+    entries: &[(String, ResultEntry)],
+) -> impl Iterator<Item = &RequestResult> {
     entries.iter().flat_map(|(_, entry)| match entry {
         ResultEntry::One(result) => slice::from_ref(result),
         ResultEntry::Group(results) => results,

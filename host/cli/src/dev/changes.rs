@@ -5,6 +5,7 @@ use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
+use configurator_host::modules::chart;
 use notify::{Event, EventKind, RecommendedWatcher, RecursiveMode, Watcher as _};
 
 use crate::project::fingerprint::{Fingerprint, is_generated, is_manifest};
@@ -86,17 +87,42 @@ fn least_change(event: notify::Result<Event>, root: &Path, skipped: &[PathBuf]) 
     paths
         .filter(|path| !skipped.iter().any(|folder| path.starts_with(folder)))
         .filter_map(|path| path.strip_prefix(root).ok())
-        .filter(|path| !is_generated(path))
-        .map(|path| match is_manifest(path) {
-            true => Change::Manifests,
-            false => Change::Nothing,
-        })
+        .filter(|path| !is_generated(path) || path.ends_with(".helmignore"))
+        .map(
+            |path| match is_manifest(path) || is_part_of_chart(root, path) {
+                true => Change::Manifests,
+                false => Change::Nothing,
+            },
+        )
         .max()
+}
+
+fn is_part_of_chart(root: &Path, path: &Path) -> bool {
+    let extension = path.extension().unwrap_or_default();
+    matches!(extension.to_str(), Some("tgz" | "gz" | "tar"))
+        || path
+            .ancestors()
+            .any(|folder| chart::is_folder(&root.join(folder)))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn any_file_of_a_chart_runs_the_scenarios_again() {
+        let root = tempfile::tempdir().unwrap();
+        std::fs::create_dir(root.path().join("a")).unwrap();
+        std::fs::write(root.path().join("a/Chart.yaml"), "").unwrap();
+        for path in ["a/templates/_names.tpl", "a/.helmignore", "b.tgz"] {
+            let event = Event::new(EventKind::Any).add_path(root.path().join(path));
+            assert_eq!(
+                least_change(Ok(event), root.path(), &[]),
+                Some(Change::Manifests),
+                "{path}"
+            );
+        }
+    }
 
     #[test]
     fn generated_files_do_not_count_as_edits() {

@@ -52,6 +52,12 @@ impl Declaration {
         self.modules().any(|module| module.get("source").is_some())
     }
 
+    /// Returns whether a module is a chart in this folder.
+    pub(super) fn has_chart_in(&self, folder: &Path) -> bool {
+        self.texts("/file")
+            .any(|file| crate::project::is_chart(&folder.join(file)))
+    }
+
     /// Returns whether a Configurator names this module file.
     pub(super) fn names(&self, file: &str) -> bool {
         let here = Path::new(".");

@@ -134,8 +134,12 @@ impl Session {
         let started_at = Instant::now();
         let project = self.project();
         let is_named = matches!(&project, Ok(project) if declaration.names(&project.file));
-        // Next to a module that is text, a language's manifest may serve only a linter.
-        if declaration.has_source() && !is_named {
+        let folders = || self.options.modules.iter().chain([&self.options.folder]);
+        // Next to a module that is text or a chart, a language's manifest may serve only a linter.
+        if !is_named
+            && (declaration.has_source()
+                || folders().any(|folder| declaration.has_chart_in(folder)))
+        {
             return Ok(());
         }
         let project = project?;

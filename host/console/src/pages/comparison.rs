@@ -6,7 +6,10 @@ use std::time::Duration;
 use configurator_core::count::counted;
 use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::GuestRuntime;
-use configurator_host::recording::{Difference, MatchMode, Recording, ReplayOutcome, module_path};
+use configurator_host::modules::chart;
+use configurator_host::recording::{
+    Difference, MatchMode, RecordedCall, Recording, ReplayOutcome, module_path,
+};
 use maud::{Markup, html};
 use similar::TextDiff;
 use tokio::task::spawn_blocking;
@@ -70,6 +73,9 @@ pub(super) fn chosen_module(
 }
 
 pub(super) fn read_module(file: &Path) -> Result<Vec<u8>, Error> {
+    if chart::is_folder(file) {
+        return Ok(chart::read(file).map_err(Error::unavailable)?.to_vec());
+    }
     configurator_files::read(file, configurator_host::modules::MAX_MODULE_SIZE).map_err(|error| {
         Error::unavailable(format!(
             "Cannot read the module {}: {error}",
@@ -112,6 +118,15 @@ fn replay(
     recording: &Recording,
     file: &Path,
 ) -> Result<ReplayOutcome, Error> {
+    if recording
+        .calls
+        .iter()
+        .any(RecordedCall::lacks_release_record)
+    {
+        return Err(Error::unavailable(
+            "This run cannot be replayed, because recordings omit the secret record of a release. Compare charts with a plan.",
+        ));
+    }
     let bytes = read_module(file)?;
     let guest = GuestRuntime::new(options).map_err(Error::unavailable)?;
     let module = guest

@@ -127,7 +127,9 @@ fn trigger(input: &HandlerInput) -> String {
 
 fn input(call: &RecordedCall) -> Markup {
     let context = &call.input.context;
-    let secrets = if call.has_diverged() {
+    let secrets = if call.lacks_release_record() {
+        " · Recordings omit the secret record of a release. The real call had another output."
+    } else if call.has_diverged() {
         " · Placeholders replace secrets. The real call made other requests."
     } else if call.has_placeholders {
         " · Placeholders replace secrets."

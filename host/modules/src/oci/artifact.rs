@@ -1,4 +1,4 @@
-//! The layout of a module in a registry: a manifest, a configuration, and one layer that holds the component.
+//! The layout of a module in a registry: a manifest, a configuration, and one layer that holds the component or the chart.
 
 use std::collections::BTreeMap;
 
@@ -15,6 +15,12 @@ const CONFIG: &str = "application/vnd.wasm.config.v0+json";
 const LAYER: &str = "application/wasm";
 /// The legacy media type of the layer, which predates the CNCF's Wasm artifact format.
 const OLD_LAYER: &str = "application/vnd.wasm.content.layer.v1+wasm";
+/// The media type of a Helm chart's configuration.
+const CHART_CONFIG: &str = "application/vnd.cncf.helm.config.v1+json";
+/// The media type of a chart's archive. A layer with its provenance may come before or after it.
+const CHART_LAYER: &str = "application/vnd.cncf.helm.chart.content.v1.tar+gzip";
+/// The legacy media type of that archive, which other artifacts use too.
+const OLD_CHART_LAYER: &str = "application/tar+gzip";
 
 /// A module's metadata, for people who browse the registry. Every field may be empty.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -106,7 +112,7 @@ impl Artifact {
     /// Reads a manifest.
     ///
     /// # Errors
-    /// Fails if the text is not a manifest, or does not describe exactly one component.
+    /// Fails if the text is not a manifest, or does not describe exactly one component or chart.
     pub(super) fn read(text: Vec<u8>) -> Result<Self, RegistryError> {
         let manifest: OciImageManifest = serde_json::from_slice(&text).map_err(|error| {
             RegistryError::Malformed(format!(
@@ -114,11 +120,15 @@ impl Artifact {
                 describe_position(&error)
             ))
         })?;
-        let is_module = |layer: &&OciDescriptor| matches!(&*layer.media_type, LAYER | OLD_LAYER);
+        let is_module = |layer: &&OciDescriptor| match &*layer.media_type {
+            LAYER | OLD_LAYER => true,
+            CHART_LAYER | OLD_CHART_LAYER => manifest.config.media_type == CHART_CONFIG,
+            _ => false,
+        };
         let mut layers = manifest.layers.iter().filter(is_module);
         let (Some(layer), None) = (layers.next(), layers.next()) else {
             return Err(RegistryError::Refused(format!(
-                "it is not a module: a module has one layer of type {LAYER}"
+                "it is not a module: a module has one layer of type {LAYER}, or is a chart from `helm push`"
             )));
         };
         let size = u64::try_from(layer.size).unwrap_or(u64::MAX);
@@ -232,11 +242,15 @@ mod tests {
         check(&with_layers(&layer(OLD_LAYER)), expect!["sha256:1"]);
         check(
             &with_layers(&layer("application/vnd.oci.image.layer.v1.tar+gzip")),
-            expect!["it is not a module: a module has one layer of type application/wasm"],
+            expect![
+                "it is not a module: a module has one layer of type application/wasm, or is a chart from `helm push`"
+            ],
         );
         check(
             &with_layers(&[layer(LAYER), layer(LAYER)].join(",")),
-            expect!["it is not a module: a module has one layer of type application/wasm"],
+            expect![
+                "it is not a module: a module has one layer of type application/wasm, or is a chart from `helm push`"
+            ],
         );
         check(
             &with_layers(
@@ -244,6 +258,18 @@ mod tests {
             ),
             expect!["the module has 1000000000000 bytes; the limit is 134217728"],
         );
+    }
+
+    #[test]
+    fn a_chart_is_found_behind_its_provenance() {
+        let provenance = r#"{"mediaType": "application/vnd.cncf.helm.chart.provenance.v1.prov", "digest": "sha256:0", "size": 4}"#;
+        for kind in [CHART_LAYER, OLD_CHART_LAYER] {
+            let other = with_layers(&format!(
+                r#"{provenance}, {{"mediaType": "{kind}", "digest": "sha256:1", "size": 4}}"#
+            ));
+            check(&other.replace(CONFIG, CHART_CONFIG), expect!["sha256:1"]);
+            assert!(Artifact::read(other.into_bytes()).is_err());
+        }
     }
 
     #[test]

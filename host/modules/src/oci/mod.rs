@@ -8,6 +8,7 @@ mod challenge;
 mod client;
 mod login;
 mod recent;
+mod reference;
 mod refusal;
 mod signature;
 mod source;
@@ -17,6 +18,8 @@ pub use self::artifact::{Artifact, ArtifactMetadata};
 pub use self::authority::{CaCertificates, CaCertificatesError};
 pub use self::client::{Registry, RegistryError, RegistryOptions, repository};
 pub use self::login::{Login, LoginError};
+#[doc(hidden)]
+pub use self::reference::parse_reference;
 pub use self::signature::{KeyError, Signature, Signer, SigningKey, is_signed};
 pub use self::source::Registries;
 /// A name in a registry, such as `ghcr.io/team/greeter:1.2` or `ghcr.io/team/greeter@sha256:…`.

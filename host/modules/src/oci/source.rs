@@ -22,6 +22,7 @@ use super::access::{Access, HostOptions};
 use super::artifact::Artifact;
 use super::client::{Registry, RegistryError, RegistryOptions, repository};
 use super::login::Login;
+use super::reference::parse_reference;
 use super::signature::{Signature, Signer, is_signed};
 
 /// The type of Secrets that hold registry logins.
@@ -100,7 +101,7 @@ impl Registries {
         oci: &OciSpec,
         policies: &ModulePolicies,
     ) -> Result<Reference, SourceError> {
-        let reference: Reference = oci.reference.parse().map_err(|error| {
+        let reference = parse_reference(&oci.reference).map_err(|error| {
             let text = &oci.reference;
             SourceError::Refused(format!(
                 "module.oci.reference {text:?} is not a valid reference such as ghcr.io/team/greeter:1.2: {error}"

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use configurator_core::configurator::Configurator;
 use configurator_core::module::RunModule;
 use configurator_guest::bytes::ModuleBytes;
+use configurator_guest::chart::is_chart;
 use configurator_guest::digest::Digest;
 use configurator_guest::load::LoadError;
 use configurator_guest::module::Module;
@@ -163,6 +164,7 @@ impl ModuleLoader<'_> {
             recorder.store_module(bytes.clone()).await;
         }
         let guest = &self.host.handlers.guest;
+        let is_interpreted = declared.spec.source.is_some() || is_chart(&bytes);
         let loaded = match &self.host.handlers.call_mode {
             CallMode::Parallel => {
                 guest
@@ -173,7 +175,7 @@ impl ModuleLoader<'_> {
         };
         let module = loaded.map_err(|error| match error {
             // The interpreter may arrive later, or compile at the next attempt.
-            LoadError::Host { .. } if declared.spec.source.is_some() => {
+            LoadError::Host { .. } if is_interpreted => {
                 Refusal::temporary("ModuleNotFound", error.to_string())
             }
             _ => Refusal::new("ModuleInvalid", error.to_string()),

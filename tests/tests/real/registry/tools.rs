@@ -135,6 +135,25 @@ async fn oras_and_the_program_pull_the_modules_of_each_other() -> Result<()> {
 }
 
 #[tokio::test]
+async fn a_chart_is_pulled_by_its_version_and_pushed_only_by_helm() -> Result<()> {
+    let user = User::of(RegistryServer::start().await?)?;
+    let archive = b"\x1f\x8b archive";
+    fs::write(user.file("archive"), archive)?;
+    fs::write(user.file("other"), "{}")?;
+    let helm = "application/vnd.cncf.helm";
+    user.run(&format!("oras push REGISTRY/shop:1.0.0_a --config other:{helm}.config.v1+json other:{helm}.chart.provenance.v1.prov archive:{helm}.chart.content.v1.tar+gzip")).await?;
+    user.pull("shop:1.0.0+a").succeeds()?;
+    assert_eq!(fs::read(user.file("shop.tgz"))?, archive);
+    let target = format!("oci://{}/shop", user.server.address);
+    let refusal = Program::new("push")
+        .arg(user.file("shop.tgz"))
+        .arg(target)
+        .fails()?;
+    assert!(refusal.contains("`helm push ARCHIVE"), "{refusal}");
+    Ok(())
+}
+
+#[tokio::test]
 async fn the_commands_ask_the_credential_helper_that_docker_would_ask() -> Result<()> {
     let user = User::of(RegistryServer::with_login("me", "s3cret").await?)?;
     let address = &user.server.address;

@@ -30,6 +30,7 @@ impl SharedModules {
         files: impl IntoIterator<Item = String>,
         guest: &GuestRuntime,
     ) -> Self {
+        let directory = directory.poll_interval(Duration::ZERO);
         let loading = files.into_iter().map(async |file| {
             let spec = ModuleSpec {
                 file: Some(file.clone()),
