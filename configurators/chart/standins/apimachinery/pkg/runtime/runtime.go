@@ -1,0 +1,4 @@
+// Package runtime declares the type of a field in Helm's release information.
+package runtime
+
+type Object any
