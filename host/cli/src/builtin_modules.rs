@@ -11,6 +11,7 @@ use std::path::PathBuf;
 
 use anyhow::Context as _;
 use configurator_build::builtin;
+use configurator_guest::chart;
 use configurator_guest::source::{Interpreters, SourceLanguage};
 use configurator_host::modules::MAX_MODULE_SIZE;
 use configurator_host::workloads;
@@ -65,17 +66,28 @@ pub fn provide_with(
 
 /// Returns the interpreters of the user's `folders`, a release or a checkout.
 pub fn interpreters(folders: &[PathBuf]) -> Interpreters {
-    let folders = folders.to_vec();
-    Interpreters::new(move |language| {
-        let path = find_interpreter(language, &folders)?;
+    let read = |path: PathBuf| {
         configurator_files::read(&path, MAX_MODULE_SIZE)
             .map_err(|error| format!("cannot read {}: {error}", path.display()))
-    })
+    };
+    let (for_text, for_charts) = (folders.to_vec(), folders.to_vec());
+    Interpreters::new(move |language| read(find_interpreter(language, &for_text)?))
+        .with_charts(move || read(find_chart_interpreter(&for_charts)?))
 }
 
 /// Returns the file of an interpreter, or says how to get it.
 pub fn find_interpreter(language: SourceLanguage, folders: &[PathBuf]) -> Result<PathBuf, String> {
-    let file = language.interpreter_file();
+    let remedy = "run `cargo xtask guests interpreters`";
+    find(language.interpreter_file(), folders, remedy)
+}
+
+/// Returns the file of the interpreter of charts, or says how to get it.
+pub fn find_chart_interpreter(folders: &[PathBuf]) -> Result<PathBuf, String> {
+    let remedy = "install Go 1.26 and run `cargo xtask guests chart`";
+    find(chart::INTERPRETER_FILE, folders, remedy)
+}
+
+fn find(file: &str, folders: &[PathBuf], remedy: &str) -> Result<PathBuf, String> {
     let own = release_folders().into_iter().chain(checkout_folder());
     let mut paths = folders
         .iter()
@@ -84,7 +96,7 @@ pub fn find_interpreter(language: SourceLanguage, folders: &[PathBuf]) -> Result
         .map(|folder| folder.join(file));
     paths.find(|path| path.is_file()).ok_or_else(|| {
         format!(
-            "no module folder has {file}; extract the whole archive of a release, or run `cargo xtask guests interpreters` in a checkout"
+            "no module folder has {file}; extract the whole archive of a release, or {remedy} in a checkout"
         )
     })
 }

@@ -95,6 +95,7 @@ pub fn doctor(args: &DoctorArgs) -> ExitCode {
         }
     }
     report_optional("interpreters", check_interpreters());
+    report_optional("charts", check_charts());
     let mut is_healthy = report("cache", check_cache(&args.cache));
     if !args.no_cluster {
         let checked = args
@@ -152,6 +153,11 @@ fn check_interpreters() -> Result<String> {
         crate::builtin_modules::find_interpreter(language, &[]).map_err(anyhow::Error::msg)?;
     }
     Ok("JavaScript and Python run as module.source, without any tool".to_owned())
+}
+
+fn check_charts() -> Result<String> {
+    crate::builtin_modules::find_chart_interpreter(&[]).map_err(anyhow::Error::msg)?;
+    Ok("Helm charts run as modules, without any tool".to_owned())
 }
 
 fn check_cache(args: &CacheFolderArgs) -> Result<String> {

@@ -49,6 +49,8 @@ pub mod bytes;
 
 pub mod source;
 
+pub mod chart;
+
 pub mod digest;
 
 pub mod functions;

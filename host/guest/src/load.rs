@@ -13,6 +13,7 @@ use self::interpreted::CompiledInterpreters;
 use crate::bytes::ModuleBytes;
 use crate::cache::ModuleCache;
 use crate::call::Caller;
+use crate::chart::{ChartMetadata, is_chart};
 use crate::code_size::{self, CodeLimits, CodeTooLarge};
 use crate::compile_queue::CompileQueue;
 use crate::compiler::{CompileError, Compiler, EngineOptions};
@@ -157,7 +158,7 @@ pub enum LoadError {
         /// The cause of the failure.
         message: String,
     },
-    /// A module that is given as text has a syntax error, or its top-level code fails.
+    /// A module that is given as text has a syntax error, or its top-level code fails. Or a chart is invalid.
     #[error("{name} has an error: {message}")]
     Source {
         /// The name of the module.
@@ -173,6 +174,7 @@ struct Linked {
     pre: v0_1::PreparedModule,
     version: String,
     imports: Vec<String>,
+    chart: Option<ChartMetadata>,
 }
 
 /// The loader of modules, which also tracks the modules in use.
@@ -233,6 +235,9 @@ impl Loader {
         let digest = *bytes.digest();
         if let Some(module) = self.find(&digest) {
             return Ok(module);
+        }
+        if is_chart(bytes) {
+            return self.load_chart(caller, owner, bytes, name);
         }
         if let Some(source) = Source::decode(bytes) {
             return self.load_source(caller, owner, &source, bytes, name);
@@ -336,6 +341,7 @@ impl Loader {
             pre,
             version,
             imports,
+            chart: None,
         })
     }
 
@@ -351,6 +357,7 @@ impl Loader {
             pre,
             version,
             imports,
+            chart,
         } = linked;
         let (mut description, memory) = caller
             .at_load(&self.limits, |store| {
@@ -372,6 +379,7 @@ impl Loader {
             imports,
             description,
             features,
+            chart,
         };
         Ok(Module {
             metadata,
@@ -396,6 +404,7 @@ fn check_kind(bytes: &[u8], name: &str, max_size: u64) -> Result<(), LoadError> 
         });
     }
     match bytes {
+        _ if is_chart(bytes) => Ok(()),
         [] => Err(not_wasm("it is empty")),
         [0, b'a', b's', b'm', 1, 0, 0, 0, ..] => Err(LoadError::CoreModule { name: name() }),
         [0, b'a', b's', b'm', _, _, _, _, ..] => Ok(()),

@@ -7,6 +7,7 @@ use std::sync::atomic::AtomicU64;
 use configurator_core::configurator::SecureRandom;
 use configurator_core::handler::ModuleDescription;
 
+use crate::chart::ChartMetadata;
 use crate::digest::Digest;
 use crate::features::Features;
 use crate::idle::IdleInstances;
@@ -37,6 +38,7 @@ pub(crate) struct ModuleMetadata {
     pub(crate) imports: Vec<String>,
     pub(crate) description: ModuleDescription,
     pub(crate) features: Features,
+    pub(crate) chart: Option<ChartMetadata>,
 }
 
 impl Module {
@@ -69,7 +71,13 @@ impl Module {
     /// Returns whether the module is text that an interpreter runs.
     #[must_use]
     pub const fn is_source(&self) -> bool {
-        self.pre.has_program()
+        self.pre.has_program() && self.chart().is_none()
+    }
+
+    /// Returns the name and the version of the Helm chart, if the module is one.
+    #[must_use]
+    pub const fn chart(&self) -> Option<&ChartMetadata> {
+        self.metadata.chart.as_ref()
     }
 
     /// Returns the imports as the component names them, such as `configurator:handler/log@0.1.0`.

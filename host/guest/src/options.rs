@@ -51,7 +51,7 @@ pub struct GuestOptions {
     /// A cache of compiled functions. The cache lives in this process, so setting it makes every module compile in this process. Default:
     /// none, so the runtime compiles every function of an uncached module.
     pub functions: Option<CompiledFunctions>,
-    /// The interpreters for handlers that are given as text. Default: none, so such a module fails to load.
+    /// The interpreters for Helm charts, and for handlers that are given as text. Default: none, so such a module fails to load.
     pub interpreters: Interpreters,
     /// A function that gets the name and the size in bytes of each module before its compilation.
     #[doc(hidden)]

@@ -4,6 +4,7 @@
 //! omits the interpreter, so that hosts of different versions agree on it.
 
 use std::fmt;
+use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
@@ -85,10 +86,18 @@ impl Source {
 }
 
 type Read = dyn Fn(SourceLanguage) -> Result<Vec<u8>, String> + Send + Sync;
+type ReadChart = dyn Fn() -> Result<Vec<u8>, String> + Send + Sync;
 
 /// The provider of a runtime's interpreters. The default has none.
 #[derive(Clone)]
-pub struct Interpreters(Arc<Read>);
+pub struct Interpreters {
+    text: Arc<Read>,
+    chart: Arc<ReadChart>,
+}
+
+// `GuestOptions` promises these traits. The runtime keeps nothing from a function that panics.
+impl UnwindSafe for Interpreters {}
+impl RefUnwindSafe for Interpreters {}
 
 impl Interpreters {
     /// Creates a provider from a function that returns the content of [an interpreter's file](SourceLanguage::interpreter_file), or the
@@ -96,11 +105,31 @@ impl Interpreters {
     pub fn new(
         read: impl Fn(SourceLanguage) -> Result<Vec<u8>, String> + Send + Sync + 'static,
     ) -> Self {
-        Self(Arc::new(read))
+        Self {
+            text: Arc::new(read),
+            chart: Arc::new(|| {
+                Err("the program that embeds the host must provide chart.wasm, from the archive of a release, with Interpreters::with_charts".into())
+            }),
+        }
+    }
+
+    /// Adds the interpreter of Helm charts. `read` returns the content of [its file](crate::chart::INTERPRETER_FILE), as in
+    /// [`new`](Self::new).
+    #[must_use]
+    pub fn with_charts(
+        mut self,
+        read: impl Fn() -> Result<Vec<u8>, String> + Send + Sync + 'static,
+    ) -> Self {
+        self.chart = Arc::new(read);
+        self
     }
 
     pub(crate) fn read(&self, language: SourceLanguage) -> Result<Vec<u8>, String> {
-        (self.0)(language)
+        (self.text)(language)
+    }
+
+    pub(crate) fn read_chart(&self) -> Result<Vec<u8>, String> {
+        (self.chart)()
     }
 }
 

@@ -22,8 +22,7 @@ use wasmtime::component::{
 };
 use wasmtime::{Engine, Store};
 
-pub(crate) use self::interpreter::Interpreter;
-use self::interpreter::Program;
+pub(crate) use self::interpreter::{Interpreter, Program};
 use crate::features::Features;
 use crate::log::{LogLevel, LogLine};
 use crate::state::CallState;

@@ -1,11 +1,13 @@
-//! Modules that are given as text, on a tiny interpreter.
+//! Modules that are given as text or as a chart, on a tiny interpreter.
 
+use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use configurator_core::handler::CallLimits;
 use configurator_guest::bytes::ModuleBytes;
+use configurator_guest::chart::is_chart;
 use configurator_guest::log::LogSink;
 use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::GuestRuntime;
@@ -108,3 +110,35 @@ fn an_unusable_interpreter_is_looked_for_again() {
     expect![[r#"it could not be loaded: the interpreter for Python is unavailable: python_interpreter.wasm is not this host's interpreter: it has no function "compile""#]].assert_eq(&load().unwrap_err().to_string());
     load().unwrap();
 }
+
+#[test]
+fn charts_share_their_own_interpreter() {
+    let gzip = vec![0x1f, 0x8b, 8];
+    let tar = [&[b'a'; 257][..], b"ustar  \0"].concat();
+    let error = runtime(Interpreters::default())
+        .load_blocking(gzip.clone(), "it")
+        .unwrap_err();
+    assert!(error.to_string().contains("must provide chart.wasm"));
+
+    let file = Mutex::new(Some(interpreter()));
+    let runtime = runtime(
+        Interpreters::default().with_charts(move || Ok(file.lock().unwrap().take().unwrap())),
+    );
+    for bytes in [gzip.clone(), tar].map(ModuleBytes::from) {
+        let module = runtime.load_blocking(bytes.clone(), "it").unwrap();
+        assert_eq!(module.digest(), bytes.digest());
+        assert!(module.chart().is_some() && !module.is_source());
+    }
+    let error = runtime
+        .load_blocking(gzip.repeat(11 << 20), "it")
+        .unwrap_err();
+    assert!(error.to_string().contains("larger than 32 MiB"));
+}
+
+#[test]
+fn a_component_that_resembles_a_tar_is_not_a_chart() {
+    assert!((0..6).all(|shift| !is_chart(&text(&"ustar ".repeat(60)[shift..]))));
+}
+
+// Embedders pass the options to `catch_unwind`.
+const _: fn(&GuestOptions) -> (&dyn UnwindSafe, &dyn RefUnwindSafe) = |options| (options, options);

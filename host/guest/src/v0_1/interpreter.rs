@@ -77,6 +77,10 @@ impl Interpreter {
 }
 
 impl Program {
+    pub(crate) fn code(&self) -> &str {
+        &self.code
+    }
+
     /// Runs the top-level code. A built module has run it at build time, so its log lines are no part of a call.
     pub(super) async fn start(
         &self,
