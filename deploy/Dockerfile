@@ -26,12 +26,20 @@ RUN python -m venv venv && venv/bin/pip install --constraint requirements.txt co
 COPY --from=build /source/target/dist/configurator /usr/local/bin/configurator
 RUN CONFIGURATOR_PYTHON_VENV=/tools/venv configurator build --interpreter python
 
+FROM docker.io/library/golang:1.26-bookworm AS chart
+COPY guest-sdk/go /source/guest-sdk/go
+COPY configurators/chart /source/configurators/chart
+WORKDIR /source/configurators/chart
+COPY --from=build /source/target/dist/configurator /usr/local/bin/configurator
+RUN configurator build --interpreter go --output /chart.wasm && sh notices.sh > /chart.NOTICE
+
 # The C library, the certificates of public authorities, and a user 65532.
 FROM gcr.io/distroless/cc-debian12:nonroot
 COPY --from=build /source/target/dist/configurator /usr/local/bin/configurator
 COPY --from=build /cache/configurator/guests/*.wasm /usr/local/share/configurator/modules/
 COPY --from=javascript /tools/*.wasm /usr/local/share/configurator/modules/
 COPY --from=python /tools/*.wasm /usr/local/share/configurator/modules/
+COPY --from=chart /chart.wasm /chart.NOTICE /usr/local/share/configurator/modules/
 COPY host/build/interpreters/NOTICE /usr/local/share/configurator/modules/
 USER 65532:65532
 EXPOSE 9090

@@ -33,7 +33,6 @@ jobs:
         with:
           persist-credentials: false
       - uses: actions/setup-go@v6
-        if: matrix.flags == ''
         with:
           go-version-file: tests/servers/controlplane/go.mod
           cache: false

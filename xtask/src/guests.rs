@@ -17,7 +17,7 @@ use configurator_build::rust_toolchain::Toolchain;
 use crate::languages::Tools;
 use crate::metadata::{Metadata, Package};
 use crate::stamp::Stamp;
-use crate::{cache, cargo, interpreters, languages, toolchain};
+use crate::{cache, cargo, chart_module, interpreters, languages, toolchain};
 
 /// The folders that contain guests, relative to the workspace.
 const FOLDERS: [&str; 3] = ["configurators", "examples", "tests/modules"];
@@ -41,7 +41,7 @@ pub const BUILD_INPUTS: [&str; 5] = [
 /// Builds handler modules to components, in the cache folder.
 #[derive(clap::Args)]
 pub struct Guests {
-    /// The Rust packages to build, `compat`, or `interpreters`. Default: all modules, in all languages.
+    /// The Rust packages to build, `compat`, `chart`, or `interpreters`. Default: all modules, in all languages.
     names: Vec<String>,
     /// Build Rust modules with few optimizations, as the demo and the tests do.
     #[arg(long)]
@@ -55,6 +55,9 @@ impl Guests {
         let mut paths = if names == [interpreters::NAME] {
             cargo::build_program()?;
             build_interpreters()?
+        } else if names == [chart_module::NAME] {
+            cargo::build_program()?;
+            vec![build_chart_module()?]
         } else {
             build_with(if self.quick { QUICK } else { OPTIMIZED }, &names)?
         };
@@ -63,6 +66,7 @@ impl Guests {
             let tools = languages::tools()?;
             paths.extend(build_non_rust(&tools)?);
             paths.extend(build_interpreters()?);
+            paths.push(build_chart_module()?);
             paths.extend(build_slow_operators(&tools)?);
         }
         for path in paths {
@@ -173,6 +177,13 @@ pub fn build_interpreters() -> Result<Vec<PathBuf>> {
         languages::run(program()?.arg("validate").arg(example))?;
     }
     Ok(files)
+}
+
+/// Builds the interpreter of charts with the debug program, and adds its machine code to the user's module cache.
+pub fn build_chart_module() -> Result<PathBuf> {
+    let [module, _] = chart_module::build(&cache::target()?.join("debug/configurator"))?;
+    precompile(std::slice::from_ref(&module))?;
+    Ok(module)
 }
 
 /// Builds the example operators that [`build_non_rust`] omits, because each takes a minute or more to compile.

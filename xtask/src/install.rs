@@ -4,10 +4,10 @@ use std::path::PathBuf;
 
 use anyhow::Result;
 
-use crate::{cargo, interpreters};
+use crate::{cargo, chart_module, interpreters};
 
-/// Builds the program `configurator` with optimizations, and installs it in cargo's `bin` folder. With Node.js and Python, also builds the
-/// interpreters into the cache folder.
+/// Builds the program `configurator` with optimizations, and installs it in cargo's `bin` folder. Also builds the interpreters into the
+/// cache folder: with Node.js and Python those of text, and with Go that of Helm charts.
 #[derive(clap::Args)]
 pub struct Install {
     /// Install into the `bin` subfolder of this folder.
@@ -33,6 +33,9 @@ impl Install {
             eprintln!(
                 "warning: the program is installed, but cannot run `spec.module.source`: {error:#}"
             );
+        }
+        if let Err(error) = chart_module::build(&program) {
+            eprintln!("warning: the program is installed, but cannot run Helm charts: {error:#}");
         }
         Ok(())
     }

@@ -9,7 +9,7 @@ use anyhow::{Context as _, Result, ensure};
 use configurator_build::Language;
 
 use crate::prerequisites::{GO, NODE, PYTHON, require};
-use crate::{cache, cargo, go, guests};
+use crate::{cache, cargo, chart_module, go, guests};
 
 /// The folder with the manifests of the tools to install, relative to the workspace.
 const SOURCES: &str = "tests/modules/tools";
@@ -127,6 +127,7 @@ pub fn run(command: &mut Command) -> Result<()> {
 pub fn test(tools: &Tools) -> Result<()> {
     let workspace = cargo::workspace();
     let mut folders = guests::operators()?;
+    folders.push((workspace.join(chart_module::SOURCES), Language::Go));
     for language in Language::ALL {
         let name = language.name();
         let typed = name.replace("javascript", "typescript");

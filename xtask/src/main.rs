@@ -7,6 +7,8 @@ mod demo;
 mod guests;
 mod install;
 mod interpreters;
+
+mod chart_module;
 mod java;
 mod kopf;
 mod kubectl;

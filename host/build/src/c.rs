@@ -109,7 +109,7 @@ pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, Bu
 
 /// Writes the generated bindings and the glue for the SDK to a folder, and returns that folder.
 fn bindings(context: &mut BuildContext<'_>) -> Result<PathBuf, BuildError> {
-    let (mut resolve, world) = contract::resolve(&context.contract()?)?;
+    let (mut resolve, world) = contract::resolve(&context.contract()?, contract::WORLD)?;
     let mut files = Files::default();
     wit_bindgen_c::Opts::default()
         .build()

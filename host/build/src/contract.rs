@@ -29,12 +29,12 @@ pub(crate) fn write(folder: &Path) -> Result<(), BuildError> {
     Ok(())
 }
 
-/// Parses the package and its world from the files that [`write`] wrote.
-pub(crate) fn resolve(folder: &Path) -> Result<(Resolve, WorldId), BuildError> {
+/// Parses the package and one of its worlds from the files that [`write`] wrote.
+pub(crate) fn resolve(folder: &Path, world: &str) -> Result<(Resolve, WorldId), BuildError> {
     let mut resolve = Resolve::default();
     let world = resolve
         .push_dir(folder)
-        .and_then(|(package, _)| resolve.select_world(&[package], Some(WORLD)));
+        .and_then(|(package, _)| resolve.select_world(&[package], Some(world)));
     let world = world.map_err(|error| BuildError::manifest(folder, format!("{error:#}")))?;
     Ok((resolve, world))
 }

@@ -16,7 +16,7 @@ use crate::language::Language;
 use crate::module::{BuildContext, CompilerOutput};
 use crate::output::stdout_of;
 use crate::preinitialize::preinitialize;
-use crate::{contract, sdk, tool};
+use crate::{contract, interpreter, sdk, tool};
 
 const INSTALL: &str = "see https://go.dev/doc/install, or, on Debian: sudo apt-get install golang";
 /// The main program, the glue between the bindings and the SDK, and the support package that the generated bindings expect.
@@ -67,6 +67,12 @@ const FILES: [(&str, &str); 15] = [
     ),
     ("pkg/wit/runtime/json.go", include_str!("go/pkg/json.go.in")),
 ];
+
+/// The glue between the bindings and an interpreter.
+const PROGRAM: (&str, &str) = (
+    "export_configurator_interpreter_program/program.go",
+    include_str!("go/program.go.in"),
+);
 
 /// The SDK's module path.
 const SDK: &str = "configurator.dev/sdk";
@@ -131,7 +137,13 @@ pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, Bu
 
     // Remove files from other versions of this program, which Go would otherwise compile too.
     let _ = fs::remove_dir_all(context.work.join("go"));
-    let (mut resolve, world) = contract::resolve(&context.contract()?)?;
+    let world = if context.is_interpreter {
+        context.write("wit/interpreter.wit", interpreter::WORLD_WIT.as_bytes())?;
+        interpreter::WORLD
+    } else {
+        contract::WORLD
+    };
+    let (mut resolve, world) = contract::resolve(&context.contract()?, world)?;
     let mut files = Files::default();
     wit_bindgen_go::Opts {
         format: wit_bindgen_go::Format::False,
@@ -154,7 +166,8 @@ pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, Bu
         };
     }
     let language = later_version(manifest.go.as_deref().unwrap_or_default(), MIN_GO_VERSION);
-    for (file, content) in FILES {
+    let program = context.is_interpreter.then_some(PROGRAM);
+    for (file, content) in FILES.into_iter().chain(program) {
         let content = content
             .replace("MODULE", &path)
             .replace("LANGUAGE", language);

@@ -1,4 +1,4 @@
-//! Builds the interpreters, which run handlers that are given as text.
+//! Builds the interpreters, which run Helm charts, and handlers that are given as text.
 //!
 //! An interpreter is a project of its language like any other, except that it also exports the interface in `interpreter.wit`.
 
@@ -15,6 +15,9 @@ use crate::scaffold::{Sdks, embedded};
 pub(crate) const WIT: &str = include_str!("interpreter.wit");
 /// That interface, without its version.
 pub(crate) const EXPORT: &str = "configurator:interpreter/program";
+/// The name of an interpreter's world, and its definition in the contract's package.
+pub(crate) const WORLD: &str = "interpreter";
+pub(crate) const WORLD_WIT: &str = include_str!("interpreter_world.wit");
 
 #[derive(Embed)]
 #[folder = "interpreters"]
@@ -26,6 +29,8 @@ struct Projects;
 impl Build {
     /// Builds the interpreter of a language instead of the folder's module, with the tools that [`tools`](Self::tools) names.
     ///
+    /// With Go, the folder's module is the interpreter. Its root package has the functions `Compile` and `Start`.
+    ///
     /// # Errors
     /// Fails if the language has no interpreter, or a tool is missing.
     #[doc(hidden)]
@@ -34,11 +39,19 @@ impl Build {
         language: Language,
         progress: &mut dyn FnMut(Progress<'_>),
     ) -> Result<BuiltModule, BuildError> {
+        if language == Language::Go {
+            let build = Self {
+                language: Some(language),
+                with_revision: false,
+                ..self.clone()
+            };
+            return build.compile(true, progress);
+        }
         let mut files = embedded::<Projects>(language.name());
         if files.is_empty() {
             return Err(BuildError::Component {
                 subject: format!("an interpreter for {language}"),
-                message: "only JavaScript and Python have one".into(),
+                message: "only Go, JavaScript and Python have one".into(),
             });
         }
         let sdk = embedded::<Sdks>(language.name()).into_iter();

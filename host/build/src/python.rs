@@ -16,7 +16,7 @@ use crate::error::BuildError;
 use crate::language::Language;
 use crate::module::{BuildContext, CompilerOutput};
 use crate::output::stdout_of;
-use crate::{link, sdk, tool, venv};
+use crate::{interpreter, link, sdk, tool, venv};
 
 /// The command that installs the build tool into a module's folder.
 pub(crate) const INSTALL: &str =
@@ -25,8 +25,6 @@ pub(crate) const INSTALL: &str =
 const ENTRY: &str = "configurator_entry";
 /// The source of the entry module. Importing the user's module declares its handlers.
 const ENTRY_SOURCE: &str = include_str!("python/entry.py.in");
-/// The world of the interpreter.
-const INTERPRETER_WORLD: &str = include_str!("python/interpreter.wit");
 /// The note that the SDK leaves in the memory of a module with a straight-line handler.
 const CACHED_READS_NOTE: &[u8] = b"CONFIGURATOR:CACHED-READS";
 /// The Python modules that the entry module imports. They are not part of the SDK, so they also serve modules with an older SDK.
@@ -112,8 +110,8 @@ pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, Bu
     }
     context.write(hash_seed::FILE, &hash_seed::library())?;
     let (world, entry) = if context.is_interpreter {
-        context.write("wit/interpreter.wit", INTERPRETER_WORLD.as_bytes())?;
-        ("interpreter", &*module)
+        context.write("wit/interpreter.wit", interpreter::WORLD_WIT.as_bytes())?;
+        (interpreter::WORLD, &*module)
     } else {
         let entry = ENTRY_SOURCE.replace("MODULE", &module);
         context.write(&format!("python/{ENTRY}.py"), entry.as_bytes())?;

@@ -33,7 +33,7 @@ pub fn build(staging: &Staging, program: &Path, modules: &[PathBuf]) -> Result<(
     Ok(tar.args(["bin", "share"]).run()?)
 }
 
-/// Extracts the archive, and checks that its program simulates workloads and validates tests and source without building a module.
+/// Extracts the archive, and checks that its program simulates workloads and loads tests, source and a chart without building a module.
 pub fn verify(staging: &Staging) -> Result<()> {
     let shell = &staging.shell;
     let archive = staging.artifact("tar.gz");
@@ -45,6 +45,7 @@ pub fn verify(staging: &Staging) -> Result<()> {
         "validate configurators/pod-config/tests",
         "validate examples/one-file/javascript.yaml",
         "validate examples/one-file/python.yaml",
+        "inspect configurators/chart/example",
     ] {
         cmd!(shell, "{prefix}/bin/configurator")
             .args(arguments.split(' '))

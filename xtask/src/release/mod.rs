@@ -16,7 +16,7 @@ use std::time::Instant;
 use anyhow::{Result, ensure};
 
 use self::staging::Staging;
-use crate::prerequisites::{self, CURL, NODE, PYTHON, SHELLCHECK, SKOPEO, UMOCI};
+use crate::prerequisites::{self, CURL, GO, NODE, PYTHON, SHELLCHECK, SKOPEO, UMOCI};
 use crate::{cache, languages, packages};
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
@@ -63,7 +63,7 @@ impl Release {
             IS_LINUX || self.platform_only,
             "a complete release needs Linux; pass --platform-only on this system"
         );
-        prerequisites::require(&[NODE, PYTHON])?;
+        prerequisites::require(&[GO, NODE, PYTHON])?;
         if !self.platform_only {
             prerequisites::require(&[CURL, SHELLCHECK, SKOPEO, UMOCI])?;
         } else if IS_LINUX {

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use anyhow::Result;
 
 use super::Staging;
-use crate::{guests, interpreters};
+use crate::{chart_module, guests, interpreters};
 
 /// The packages of the modules in Rust.
 pub const PACKAGES: [&str; 5] = [
@@ -16,13 +16,14 @@ pub const PACKAGES: [&str; 5] = [
     "workloads",
 ];
 
-/// Builds the modules, and returns their paths. A rehearsal reuses the builds of the tests.
+/// Builds the modules, and returns their files, with the generated notices. A rehearsal reuses the builds of the tests.
 pub fn build(program: &Path, is_rehearsal: bool) -> Result<Vec<PathBuf>> {
     let mut modules = match is_rehearsal {
         true => guests::build(&PACKAGES)?,
         false => guests::build_optimized(&PACKAGES)?,
     };
     modules.extend(interpreters::build(program)?);
+    modules.extend(chart_module::build(program)?);
     Ok(modules)
 }
 

@@ -36,6 +36,8 @@ pub enum Need {
     Tools,
     Servers,
     Languages,
+    #[serde(rename = "chart-module")]
+    ChartModule,
     Archive,
     Browser,
     Prometheus,
@@ -56,6 +58,7 @@ impl Need {
             Self::Tools
             | Self::Servers
             | Self::Languages
+            | Self::ChartModule
             | Self::Archive
             | Self::Browser
             | Self::Prometheus => Tier::Ci,
@@ -80,7 +83,8 @@ impl Need {
             Self::Tools => "kubectl, Helm or other tools",
             Self::Servers => "real servers",
             Self::Languages => "Go, Node.js and Python",
-            Self::Archive => "the archive of a release, which needs Node.js and Python",
+            Self::ChartModule => "chart.wasm, which needs Go",
+            Self::Archive => "the archive of a release, which needs Go, Node.js and Python",
             Self::Browser => "Chromium and Node.js",
             Self::Prometheus => "Prometheus",
             Self::Slow => "much time",
@@ -96,9 +100,8 @@ impl Need {
         match self {
             Self::Data | Self::Linux | Self::Mount | Self::Slow | Self::Charts => &[],
             Self::Tools => &[CURL, GIT],
-            Self::Servers | Self::Upstream => &[GO],
-            Self::Languages | Self::Examples => &[GO, NODE, PYTHON],
-            Self::Archive => &[NODE, PYTHON],
+            Self::Servers | Self::Upstream | Self::ChartModule => &[GO],
+            Self::Languages | Self::Examples | Self::Archive => &[GO, NODE, PYTHON],
             Self::Browser => &[CHROMIUM, NODE],
             Self::Prometheus => &[PROMETHEUS],
             Self::Clients => &[GO, JAVA, MAVEN, PYTHON],

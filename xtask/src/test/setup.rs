@@ -75,6 +75,9 @@ pub fn prepare(
     if needs.contains(&Need::Languages) || needs.contains(&Need::Archive) {
         stages.run("interpreters", guests::build_interpreters)?;
     }
+    if needs.contains(&Need::ChartModule) {
+        stages.run("chart module", guests::build_chart_module)?;
+    }
     if needs.contains(&Need::Archive) {
         stages.run("archive", release::rehearse_archive)?;
     }
