@@ -22,7 +22,9 @@ fn hooks_follow_the_table() {
     let cases: Vec<Value> = configurator_yaml::from_slice(include_bytes!("hooks.yaml")).unwrap();
     for case in cases {
         let output = apply(&case);
-        let entries = Value::from_iter(output.desired.unwrap().entries.iter().map(describe));
+        let entries = output.desired.unwrap().entries;
+        assert_eq!(writes(&case, &entries), case["writes"], "{}", case["name"]);
+        let entries = Value::from_iter(entries.iter().map(describe));
         assert_eq!(entries, case["entries"], "{}", case["name"]);
         let warnings = Value::from_iter(output.events.into_iter().map(|event| event.reason));
         assert_eq!(
@@ -125,11 +127,54 @@ fn object((title, fields): (&String, &Value)) -> Value {
     object
 }
 
-fn describe(entry: &DesiredEntry) -> String {
+/// Returns the waves in which a host writes the entries that [`is_shown`] selects.
+fn writes(case: &Value, entries: &[DesiredEntry]) -> String {
+    let (mut pending, mut waves) = (Vec::from_iter(entries), Vec::new());
+    while !pending.is_empty() {
+        let free = pending.iter().copied().filter(|entry| {
+            pending
+                .iter()
+                .all(|other| !entry.depends_on.contains(&other.name))
+        });
+        let (shown, mut written): (Vec<_>, Vec<_>) = free.partition(|entry| is_shown(case, entry));
+        if written.is_empty() {
+            assert!(!shown.is_empty(), "a cycle in {}", case["name"]);
+            let mut names = Vec::from_iter(
+                shown
+                    .iter()
+                    .map(|entry| entry.name.split_once(' ').unwrap().1),
+            );
+            names.sort_unstable();
+            waves.push(names.join(" "));
+            written = shown;
+        }
+        pending.retain(|entry| written.iter().all(|other| other.name != entry.name));
+    }
+    waves.join(" | ")
+}
+
+fn is_shown(case: &Value, entry: &DesiredEntry) -> bool {
+    let object = content(entry);
+    let is_kept_current = entry.on_existing != Some(OnExisting::CreateOnly);
+    match object["kind"].as_str().unwrap() {
+        "Deployment" => true,
+        "Job" | "Pod" => objects(&case["live"])
+            .iter()
+            .find(|live| live["metadata"]["name"] == object["metadata"]["name"])
+            .is_none_or(|live| is_kept_current && live["spec"] != object["spec"]),
+        _ => is_kept_current && object["metadata"]["annotations"]["helm.sh/hook"].is_string(),
+    }
+}
+
+fn content(entry: &DesiredEntry) -> Value {
     let Content::Kubernetes(content) = &entry.content else {
         panic!("{}", entry.name);
     };
-    let object: Value = serde_json::from_str(content).unwrap();
+    serde_json::from_str(content).unwrap()
+}
+
+fn describe(entry: &DesiredEntry) -> String {
+    let object = content(entry);
     let short = |name: &String| name.split_once(' ').unwrap().1.replace(RECORD, "record");
     let mut words = vec![short(&entry.name)];
     let (spec, data) = (&object["spec"], &object["data"]);
