@@ -6,6 +6,7 @@
 //! against the cluster.
 
 pub(crate) mod cache;
+pub(crate) mod delegation;
 mod exec;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -617,6 +618,15 @@ impl Permissions {
                         self.grant_verb(scope, group, resource, &names, *verb, false);
                     }
                     for subresource in &rule.subresources {
+                        if let (KubernetesVerb::Create, Some(verb)) =
+                            (verb, delegation::verb_of(group, resource, subresource))
+                        {
+                            self.grant(scope, group, resource, &names, &[verb]);
+                            self.notes.insert(format!(
+                                "{owner}, {path}: with `bind` or `escalate`, every Configurator of this account that writes roles or bindings can grant permissions that the account lacks."
+                            ));
+                            continue;
+                        }
                         let target = format!("{resource}/{}", wildcard(subresource));
                         self.grant_verb(scope, group, &target, &names, *verb, true);
                     }

@@ -164,6 +164,7 @@ impl SetRun<'_> {
         policy: TerminationPolicy,
     ) -> Result<SetOutcome, Fault> {
         let hold = HoldReason::of(object);
+        let had_members = !set.members.is_empty();
         let preparation = match hold.is_some() || policy == TerminationPolicy::DoNotTerminate {
             true => Preparation::Done,
             false => self.pre_terminate(&mut set, object).await?,
@@ -192,6 +193,10 @@ impl SetRun<'_> {
             )));
         }
         if let AttemptEnd::Complete = outcome {
+            // Some requests wait until the members are gone.
+            if had_members && !set.stored.pre_terminate.next(false).is_empty() {
+                return Box::pin(self.terminate(member, (set, inbox), object, policy)).await;
+            }
             if set.stored.has_history {
                 self.delete_history(&member.uid).await?;
             }

@@ -5,6 +5,7 @@
 use configurator_core::desired::DesiredEntry;
 use configurator_core::run::SetRequest;
 
+use super::transient::{has_transient_dependency, lasting_entry};
 use crate::seal::StateKey;
 
 /// The digests of a set. They are keyed hashes, because entries may contain secrets.
@@ -32,7 +33,14 @@ impl Digests {
         );
         let others = serde_json::to_string(&others).unwrap_or_default();
         let parts = [b"set".as_slice(), others.as_bytes()].into_iter();
-        let parts: Vec<&[u8]> = parts.chain(entries.iter().map(String::as_bytes)).collect();
+        let waiting = set
+            .entries
+            .iter()
+            .filter(|entry| has_transient_dependency(entry));
+        let waits = waiting.flat_map(|entry| entry.depends_on.iter().chain([&entry.name]));
+        let parts: Vec<&[u8]> = parts
+            .chain(entries.iter().chain(waits).map(String::as_bytes))
+            .collect();
         Self {
             all: key.seal(&parts),
             key: key.clone(),
@@ -41,7 +49,9 @@ impl Digests {
     }
 }
 
+/// Omits transient dependencies, so that their end causes no write.
 pub(super) fn digest_of_entry(key: &StateKey, entry: &DesiredEntry) -> String {
-    let text = serde_json::to_string(entry).unwrap_or_default();
+    let lasting = has_transient_dependency(entry).then(|| lasting_entry(entry));
+    let text = serde_json::to_string(lasting.as_ref().unwrap_or(entry)).unwrap_or_default();
     key.seal(&[b"entry", text.as_bytes()])
 }

@@ -30,6 +30,7 @@ use super::inventory::StoredInventory;
 use super::kinds::ServedKind;
 use super::snapshot::{MemberSnapshot, ReadSource, content_hash, is_known};
 use super::status::Revisions;
+use super::transient::is_gate;
 use super::waits::Wait;
 use crate::objects::text;
 use crate::readiness::ReadyWhen;
@@ -74,6 +75,8 @@ pub(crate) struct LiveSet {
     pub(super) causes: HashMap<MemberKey, Cause>,
     /// True if the latest attempt got a rejection that counts against a canary.
     pub(crate) has_faulty_entry: bool,
+    /// True if the entries come from a pipeline that stopped early.
+    pub(super) is_partial: bool,
     /// The redactor of the run that returned the entries.
     pub(super) redactor: Option<Arc<Redactor>>,
     /// True once the deletion of all members has started.
@@ -224,6 +227,7 @@ impl LiveSet {
             imprint_key: None,
             causes: HashMap::new(),
             has_faulty_entry: false,
+            is_partial: false,
             redactor: None,
             is_terminating: false,
         }
@@ -337,7 +341,10 @@ impl LiveSet {
             Some(_) => desired.is_some() && (is_unwatched || differs),
             None => self.differs_from_imprint(key, object),
         };
-        let (health, wait) = self.health(key, object, &seen);
+        let (mut health, wait) = self.health(key, object, &seen);
+        if health == Health::Ready && desired.is_some_and(|(entry, _)| is_gate(entry)) {
+            health = Health::Waiting("the handler waits for its result".to_owned());
+        }
         seen.wait = wait;
         // Without the entries, the host cannot tell whether the content is right.
         if !differs && self.desired.is_some() {

@@ -45,6 +45,7 @@ mod snapshot;
 mod states;
 mod status;
 mod stores;
+mod transient;
 mod turn;
 mod undo;
 mod updates;

@@ -20,6 +20,8 @@ use serde_json::Value;
 use super::inventory::StoredInventory;
 use super::live::LiveSet;
 use super::reconcile::{SetRun, invalid, restart_instead_of_resend};
+use super::refusals::is_namespace_ending;
+use super::transient::is_transient;
 use crate::endpoints::pacing::Admission;
 use crate::executor::{IdempotencyKeys, SendContext};
 use crate::objects::text;
@@ -148,9 +150,15 @@ impl PreTerminate {
     }
 
     /// Returns the requests that the host may send now.
-    fn next(&self) -> Vec<Request> {
+    pub(super) fn next(&self, has_members: bool) -> Vec<Request> {
+        let is_last_due = !has_members
+            && self
+                .requests
+                .iter()
+                .all(|request| is_last(&request.name) || self.is_ready(&request.name));
         let is_next = |request: &&Request| {
             !self.sent.contains_key(&request.name)
+                && (is_last_due || !is_last(&request.name))
                 && request.depends_on.iter().all(|name| self.is_ready(name))
         };
         self.requests.iter().filter(is_next).cloned().collect()
@@ -252,7 +260,7 @@ impl SetRun<'_> {
             }
         }
         loop {
-            let next = set.stored.pre_terminate.next();
+            let next = set.stored.pre_terminate.next(!set.members.is_empty());
             if next.is_empty() {
                 break;
             }
@@ -272,10 +280,20 @@ impl SetRun<'_> {
                 is_deleting_machine: false,
             };
             let executed = self.executor.execute(&plan, sending).await;
+            let mut has_skipped = false;
             for (step, result) in plan.steps.iter().zip(&executed.results) {
                 let is_dropped = step.on_error == OnError::DropError;
                 let has_succeeded = match &result.error {
                     None => true,
+                    // The step can never run, and would hold up the deletion of the namespace.
+                    Some(fault)
+                        if (is_transient(&step.request.name) || is_last(&step.request.name))
+                            && is_namespace_ending(fault) =>
+                    {
+                        tracing::warn!(request = %self.redactor.display(&step.request.name), "the host skips a request of `pre-terminate`, because its namespace is being deleted");
+                        has_skipped = true;
+                        true
+                    }
                     Some(fault) => is_dropped && !fault.kind.is_outage(),
                 };
                 if has_succeeded {
@@ -292,6 +310,9 @@ impl SetRun<'_> {
                 }
             }
             self.save(set).await?;
+            if has_skipped {
+                continue;
+            }
             let concluded = conclude(&plan, executed.results, true, false);
             if let Some(failure) = self.run.confine_failures(&plan, concluded).failure {
                 return Ok(Preparation::failed(failure, self.redactor));
@@ -367,6 +388,11 @@ impl SetRun<'_> {
         });
         Ok(keys.collect())
     }
+}
+
+/// Returns whether a request waits until the members are gone.
+fn is_last(name: &str) -> bool {
+    name.starts_with("last#")
 }
 
 fn sent_state(request: &Request, result: &RequestResult) -> SentState {
@@ -456,8 +482,14 @@ mod tests {
         let open = |key, owner| PreTerminate::open(key, owner, sealed.clone(), sent.clone());
         let opened = open(&key, "uid").unwrap();
         assert_eq!(opened.requests, stored.requests);
-        assert_eq!(opened.next(), [request("leave")]);
+        assert_eq!(opened.next(true), [request("leave")]);
         assert!(open(&key, "another").is_none());
         assert!(open(&other, "uid").is_none());
+
+        stored.requests.push(request("last#sweep"));
+        assert_eq!(stored.next(false), [request("leave")]);
+        stored.requests.remove(1);
+        assert_eq!(stored.next(true), []);
+        assert_eq!(stored.next(false), [request("last#sweep")]);
     }
 }

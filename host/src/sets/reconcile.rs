@@ -36,6 +36,7 @@ use super::live::{CompiledSet, LiveSet};
 use super::outcome::AttemptEnd;
 use super::policy::{policy_of, policy_text};
 use super::registry::{Inbox, Sets, TakenSet};
+use super::transient::{has_transient_dependency, is_transient};
 use super::turn::{Goal, HoldReason};
 use super::{abandonment, permissions, pre_terminate};
 use crate::clock::SharedClock;
@@ -249,6 +250,7 @@ impl<'a> SetRun<'a> {
             return Err(unsupported("the set has no entries"));
         };
         let (checked, change) = (desired.checked.clone(), change_of(desired));
+        set.is_partial = request.is_partial;
         let keeps_members = self.is_canary || request.is_partial;
         let pruning = match keeps_members {
             true => Pruning::Suspended,
@@ -418,9 +420,14 @@ impl<'a> SetRun<'a> {
         })?;
 
         let options = configurator.sets.as_deref();
+        // A step that precedes the change may still need the old members.
+        let has_started = !set
+            .entries
+            .iter()
+            .any(|entry| !is_transient(&entry.name) && has_transient_dependency(entry));
         checked
             .graph
-            .set_prunes_early(options.is_some_and(|options| options.prune_early));
+            .set_prunes_early(has_started && options.is_some_and(|options| options.prune_early));
         let mut compiled = CompiledSet::new(Arc::new(checked), digests, kinds).map_err(invalid)?;
         compiled.add_earlier_digests(set);
         compiled.waits_for_status = options.is_some_and(|options| options.wait_for_status);

@@ -5,9 +5,15 @@ use configurator_core::fault::{Fault, FaultKind};
 
 use crate::cluster::faults::is_immutable;
 use crate::cluster::race::Race;
+use crate::permissions::delegation;
 
 /// The message text with which servers reject an apply that conflicts with another field manager.
 pub(super) const FIELD_CONFLICT_MESSAGE: &str = "Apply failed with";
+/// The message texts with which servers reject a role or a binding that grants too much.
+const ESCALATION_MESSAGES: [&str; 2] = [
+    "attempting to grant RBAC permissions not currently held",
+    "privileges to use the aggregationRule",
+];
 /// The length of the longest structured value that an explanation quotes, in bytes.
 const MAX_VALUE: usize = 160;
 /// The number of bytes that an explanation keeps from each end of a message. With the advice, it then fits into a status and an Event.
@@ -21,6 +27,8 @@ pub(super) enum Refusal {
     Immutable,
     /// The resulting object would be invalid.
     Invalid,
+    /// A role or a binding would grant permissions that the account lacks.
+    Escalation,
     Other,
 }
 
@@ -31,6 +39,13 @@ impl Refusal {
                 Self::FieldConflict
             }
             (FaultKind::ResourceConflict, _) => Self::Other,
+            (_, Some(403))
+                if ESCALATION_MESSAGES
+                    .iter()
+                    .any(|text| fault.message.contains(text)) =>
+            {
+                Self::Escalation
+            }
             _ if is_immutable(fault) => Self::Immutable,
             (_, Some(400 | 422)) => Self::Invalid,
             _ => Self::Other,
@@ -38,7 +53,7 @@ impl Refusal {
     }
 
     /// Returns the server's cause and the option that resolves it. `message` must be redacted. `is_member` is false at an adoption.
-    pub(super) fn explain(self, message: &str, is_member: bool) -> String {
+    pub(super) fn explain(self, namespace: &str, message: &str, is_member: bool) -> String {
         let advice = match (self, is_member) {
             (Self::FieldConflict, true) => {
                 "; to take a field that the set never owned, set `on-conflict` to `force`, or else list it in `ignored-paths`"
@@ -51,6 +66,13 @@ impl Refusal {
             }
             (Self::Immutable, false) => {
                 "; adopt the object with its immutable fields as they are, because `on-immutable` applies only to members"
+            }
+            (Self::Escalation, _) => {
+                return format!(
+                    "it grants permissions that the Configurator's account lacks; to allow that, add {} to spec.capabilities.kubernetes, and apply the output of `configurator rbac`: {}",
+                    delegation::rule_for(namespace),
+                    Self::Other.explain(namespace, message, is_member)
+                );
             }
             (Self::Invalid | Self::Other, _) => "",
         };
@@ -92,6 +114,11 @@ fn end_of_value(text: &str) -> Option<usize> {
         }
         false
     })
+}
+
+/// Returns whether a server refused to create an object because its namespace is being deleted.
+pub(super) fn is_namespace_ending(fault: &Fault) -> bool {
+    fault.status == Some(403) && fault.message.contains("because it is being terminated")
 }
 
 /// Returns whether a server gave several causes for an invalid object.
@@ -141,6 +168,7 @@ mod tests {
             format!("{{{long}"),
         ] {
             let text = Refusal::Immutable.explain(
+                "",
                 &format!("spec.template: Invalid value: {value}: field is immutable"),
                 true,
             );
@@ -156,6 +184,17 @@ mod tests {
             );
         }
         let short = "spec.replicas: Invalid value: -1: must be positive";
-        assert_eq!(Refusal::Invalid.explain(short, true), short);
+        assert_eq!(Refusal::Invalid.explain("", short, true), short);
+    }
+
+    #[test]
+    fn a_refused_escalation_shows_the_rule_to_add() {
+        let message = r#"user "a" is attempting to grant RBAC permissions not currently held"#;
+        let fault = Fault::new(FaultKind::ResourcePermission, message).with_status(403);
+        let text = Refusal::of(&fault).explain("shop", message, false);
+        assert!(
+            text.contains(r#"[bind, escalate], namespaces: ["shop"]"#) && text.ends_with(message),
+            "{text}"
+        );
     }
 }

@@ -17,7 +17,7 @@ use configurator_core::graph::deletion::{DeletionInput, TerminationPolicy, delet
 use configurator_core::graph::entry::OnImmutable;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::graph::observation::{Rejection, RejectionKind};
-use configurator_core::graph::plan::{Action, PlanInput, Pruning, plan};
+use configurator_core::graph::plan::{Action, PlanInput, Pruning};
 use configurator_core::plan::Failure;
 use configurator_core::retry::{self, Decision};
 use configurator_core::time::Timestamp;
@@ -234,7 +234,7 @@ impl SetRun<'_> {
                     pruning,
                     now,
                 };
-                let mut plan = plan(&input, &mut set.members);
+                let mut plan = set.plan(&input);
                 PlannedActions {
                     actions: std::mem::take(&mut plan.actions),
                     wake_at: plan.wake_at,
@@ -366,6 +366,7 @@ impl SetRun<'_> {
                 Decision::Fail => RejectionKind::Permanent,
             },
             message: refusal.explain(
+                key.namespace(),
                 &self.redactor.redact(&verdict.failure.fault.message),
                 is_member,
             ),

@@ -169,8 +169,9 @@ impl SetRun<'_> {
             .ok()
             .filter(|text| text.len() <= options.max_bytes);
         let secrets = self.redactor.needles_in(&text.unwrap_or_default());
+        let lasting = super::transient::lasting_set(&request.set);
         let returned = ReturnedSet {
-            set: (!request.is_partial).then_some(&request.set),
+            set: (!request.is_partial).then_some(lasting.as_ref().unwrap_or(&request.set)),
             requests: &requests,
             secrets: &secrets,
             inputs: &inputs_digest(self.run, owner),

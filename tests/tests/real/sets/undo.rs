@@ -10,7 +10,7 @@ use expect_test::expect;
 use serde_json::{Value, json};
 
 use crate::sets::previewing::{login, merged};
-use crate::sets::scene::{CONFIG_MAP, Scene, entry, on_both};
+use crate::sets::scene::{CONFIG_MAP, Scene, entry, entry_after, on_both};
 
 fn keep_history(object: &mut Value) {
     object["spec"]["sets"]["undo"] = json!({"keep": 2});
@@ -56,6 +56,58 @@ impl Scene {
         ))
     }
 }
+
+async fn check_transient_entries(scene: Scene) -> Result<()> {
+    let step = |run: u8, name: &str| {
+        merged(
+            entry(name, "1"),
+            json!({"name": format!("transient#{run} {name}")}),
+        )
+    };
+    scene.configure(keep_history).await?;
+    let lasting = |text| json!([entry("a", text), entry("same", "1")]);
+    scene.apply_until_ready(lasting("1")).await?;
+    scene.world.settled(&[&scene.name]).await?;
+    let same = scene.config_map("same").await?;
+
+    // The steps outnumber the limit on pruning, and their new names replace them.
+    let mut uids = Vec::new();
+    for run in [1, 2] {
+        let gate = format!("transient#{run} s");
+        let mut entries = Vec::from(["s", "t", "u", "v", "w"].map(|name| step(run, name)));
+        entries.extend([
+            entry_after("a", "2", &[&gate]),
+            entry_after("same", "1", &[&gate]),
+        ]);
+        scene.owner("web", entries.into()).await?;
+        scene
+            .until_reason("web", &format!("{gate}: the handler waits"))
+            .await?;
+        uids.push(scene.config_map("s").await?.unwrap()["metadata"]["uid"].take());
+        scene.until_text_of_a("1").await?;
+    }
+    assert_ne!(uids[0], uids[1]);
+
+    let over = merged(step(3, "s"), json!({"onExisting": "createOnly"}));
+    let failed = merged(over.clone(), json!({"failedWhen": "true"}));
+    for (last, state) in [(failed, "Failed"), (over, "Ready")] {
+        scene
+            .owner("web", json!([entry("a", "2"), entry("same", "1"), last]))
+            .await?;
+        scene.until_revision(2, state, false).await?;
+        assert_eq!(scene.members().await?, ["same", "a"]);
+    }
+    scene.world.settled(&[&scene.name]).await?;
+    scene.world.previewer.undo(scene.undo_request(None)).await?;
+    scene.until_text_of_a("1").await?;
+    assert_eq!(scene.config_map("same").await?, same);
+    Ok(())
+}
+
+on_both!(
+    transient_entries_gate_a_revision_without_being_part_of_it,
+    check_transient_entries
+);
 
 async fn check_undo_persists(scene: Scene) -> Result<()> {
     scene

@@ -1,0 +1,141 @@
+//! Transient entries, which describe a step toward a set instead of its state. A migration Job is an example.
+//!
+//! Their names start with `transient#`. They are not part of a revision, and no limit on pruning applies to their members.
+
+use configurator_core::desired::{DesiredEntry, DesiredSet};
+use configurator_core::graph::Graph;
+use configurator_core::graph::deletion::{DeletionInput, DeletionState, TerminationPolicy, delete};
+use configurator_core::graph::entry::OnExisting;
+use configurator_core::graph::members::Members;
+use configurator_core::graph::observation::{Presence, Rejection, RejectionKind};
+use configurator_core::graph::plan::{EntryState, Plan, PlanInput, SetState, plan};
+
+use super::jobs::can_complete;
+use super::live::LiveSet;
+
+pub(super) fn is_transient(name: &str) -> bool {
+    name.starts_with("transient#")
+}
+
+/// Returns whether an entry holds back its dependents until the handler returns another set.
+pub(super) fn is_gate(entry: &DesiredEntry) -> bool {
+    is_transient(&entry.name) && entry.ready_when.is_none()
+}
+
+pub(super) fn has_transient_dependency(entry: &DesiredEntry) -> bool {
+    entry.depends_on.iter().any(|name| is_transient(name))
+}
+
+/// Returns an entry as it is once the transient entries have left its set.
+pub(super) fn lasting_entry(entry: &DesiredEntry) -> DesiredEntry {
+    let mut entry = entry.clone();
+    entry.depends_on.retain(|name| !is_transient(name));
+    entry
+}
+
+/// Returns a set without its transient entries, or `None` if it has none.
+pub(super) fn lasting_set(set: &DesiredSet) -> Option<DesiredSet> {
+    set.entries.iter().find(|entry| is_transient(&entry.name))?;
+    let mut set = set.clone();
+    set.entries.retain(|entry| !is_transient(&entry.name));
+    set.allow_empty |= set.entries.is_empty();
+    for entry in &mut set.entries {
+        entry.depends_on.retain(|name| !is_transient(name));
+    }
+    if let Some(orders) = &mut set.orders {
+        for order in [
+            &mut orders.provision,
+            &mut orders.update,
+            &mut orders.terminate,
+        ] {
+            order.retain_mut(|group| {
+                let was_empty = group.is_empty();
+                group.retain(|name| !is_transient(name));
+                was_empty || !group.is_empty()
+            });
+        }
+    }
+    Some(set)
+}
+
+impl LiveSet {
+    /// Plans the next actions. The members of past steps go before anything else changes.
+    pub(super) fn plan(&mut self, input: &PlanInput<'_>) -> Plan {
+        self.prevent_repetitions(input.graph);
+        let mut plan = plan(input, &mut self.members);
+        let deletion = delete(&DeletionInput {
+            members: &self.past_steps(),
+            policy: match input.policy {
+                // This policy is about the deletion of the owner.
+                TerminationPolicy::DoNotTerminate => TerminationPolicy::Delete,
+                policy => policy,
+            },
+            is_prepared: true,
+            parallel: input.parallel,
+            now: input.now,
+        });
+        let Some((first, _)) = deletion.members.first() else {
+            return plan;
+        };
+        for state in &mut plan.entries {
+            if !matches!(state, EntryState::Ready | EntryState::Blocked { .. }) {
+                *state = EntryState::Waiting(format!("waits for the deletion of {first}"));
+            }
+        }
+        Plan {
+            actions: deletion.actions,
+            entries: plan.entries,
+            removals: deletion.members,
+            state: match deletion.state {
+                DeletionState::Failed => SetState::Failed,
+                _ => SetState::Progressing,
+            },
+            wake_at: deletion.wake_at,
+        }
+    }
+
+    /// Keeps plans from creating the members of transient entries with `create-only`.
+    fn prevent_repetitions(&mut self, graph: &Graph) {
+        let entries = self.desired.iter().flat_map(|set| &set.checked.set.entries);
+        for (entry, node) in entries
+            .zip(graph.entries())
+            .filter(|(entry, _)| is_transient(&entry.name))
+        {
+            let known = self.members.get_mut(&node.key);
+            let is_over = entry.on_existing == OnExisting::CreateOnly;
+            known.is_done = is_over && entry.failed_when.is_none();
+            if is_over && !known.is_done && known.observation.found == Presence::Absent {
+                known.observation.rejection = Some(Rejection {
+                    kind: RejectionKind::Permanent,
+                    message: format!(
+                        "{} has failed and was deleted; see the Events of the owner",
+                        node.key
+                    ),
+                });
+            }
+        }
+    }
+
+    /// Returns the transient members whose entry has left or has another name, and the Jobs that a transient entry must run again.
+    fn past_steps(&self) -> Members {
+        let mut past = Members::default();
+        for (key, known) in self.members.iter() {
+            let Some(name) = known.member.as_ref().map(|member| &member.facts.entry) else {
+                continue;
+            };
+            if !is_transient(name) && !can_complete(key) {
+                continue;
+            }
+            let is_past = match self.desired.as_ref().and_then(|set| set.entry_of(key)) {
+                Some((entry, _)) => {
+                    entry.name != *name && (is_transient(name) || is_transient(&entry.name))
+                }
+                None => is_transient(name) && !self.is_partial,
+            };
+            if is_past {
+                past.get_mut(key).clone_from(known);
+            }
+        }
+        past
+    }
+}
