@@ -94,3 +94,15 @@ func inheritHook(item, list manifest.Object) {
 		}
 	}
 }
+
+// Parse returns the objects in the manifest of a Helm release. Their IDs lack the namespace.
+func Parse(text string) (all []manifest.Object, err error) {
+	for _, document := range documents(text) {
+		objects, err := parse("the manifest", document)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, objects...)
+	}
+	return all, nil
+}

@@ -33,21 +33,28 @@ func checkSchemas(chart *v2.Chart, values map[string]any, at []string) error {
 	return nil
 }
 
-func checkSchema(text []byte, values map[string]any, at []string) error {
+// CompileSchema reads a values.schema.json.
+func CompileSchema(text []byte) (*jsonschema.Schema, error) {
 	const url = "file:///values.schema.json"
 	document, err := jsonschema.UnmarshalJSON(bytes.NewReader(text))
 	if err != nil {
-		return fmt.Errorf("invalid JSON: %w", err)
+		return nil, fmt.Errorf("invalid JSON: %w", err)
 	}
 	compiler := jsonschema.NewCompiler()
 	compiler.UseLoader(jsonschema.SchemeURLLoader{"urn": acceptAll{}})
 	if err := compiler.AddResource(url, document); err != nil {
-		return err
+		return nil, err
 	}
 	schema, err := compiler.Compile(url)
 	if remote, ok := errors.AsType[*jsonschema.LoadURLError](err); ok {
-		return fmt.Errorf("the $ref to %s is unsupported, because a chart reaches no network or disk; copy its target into the schema", remote.URL)
-	} else if err != nil {
+		return nil, fmt.Errorf("the $ref to %s is unsupported, because a chart reaches no network or disk; copy its target into the schema", remote.URL)
+	}
+	return schema, err
+}
+
+func checkSchema(text []byte, values map[string]any, at []string) error {
+	schema, err := CompileSchema(text)
+	if err != nil {
 		return err
 	}
 	err = schema.Validate(values)

@@ -3,6 +3,8 @@ package render
 import (
 	"encoding/json"
 	"fmt"
+	"io"
+	"log"
 	"maps"
 	"reflect"
 	"slices"
@@ -12,6 +14,9 @@ import (
 	v2 "helm.sh/helm/v4/pkg/chart/v2"
 	chartutil "helm.sh/helm/v4/pkg/chart/v2/util"
 )
+
+// Helm logs the values that it cannot merge, and they may be secrets.
+func init() { log.SetOutput(io.Discard) }
 
 // applyValues removes the disabled subcharts from the chart, and returns .Values.
 func applyValues(chart *v2.Chart, given map[string]any) (map[string]any, error) {
