@@ -12,6 +12,7 @@
 mod fixture;
 
 mod cache;
+mod chart_modules;
 mod conformance;
 mod console;
 mod crash;
