@@ -8,6 +8,8 @@ import (
 	"runtime/debug"
 
 	"configurator.dev/chart/internal/archive"
+	"configurator.dev/chart/internal/inspect"
+	"configurator.dev/chart/internal/release"
 	"configurator.dev/chart/internal/render"
 	configurator "configurator.dev/sdk"
 )
@@ -18,9 +20,26 @@ var current = new(archive.Chart)
 func init() {
 	configurator.Register(
 		configurator.Handler{
+			Name:        "release",
+			Description: "Keeps a release of the chart, with the object's spec as its values.",
+			Run: configurator.Reconciler(func(owner *release.Owner, cluster *configurator.Cluster) (*configurator.Output, error) {
+				return release.Release(current, owner, cluster)
+			}),
+		},
+		configurator.Handler{
+			Name:        "uninstall",
+			Description: "Removes the record of a deleted release.",
+			Run:         configurator.Reconciler(release.Uninstall),
+		},
+		configurator.Handler{
 			Name:        "template",
 			Description: "Renders the chart without a cluster, like `helm template`.",
 			Run:         func(input *configurator.Input) (*configurator.Output, error) { return render.Template(current, input) },
+		},
+		configurator.Handler{
+			Name:        "inspect",
+			Description: "Reports what the chart needs, for `configurator new --from-chart`.",
+			Run:         func(input *configurator.Input) (*configurator.Output, error) { return inspect.Inspect(current, input) },
 		},
 	)
 }

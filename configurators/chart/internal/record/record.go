@@ -1,0 +1,63 @@
+// Package record keeps the state of a release in one secret of the host's secret store.
+package record
+
+import (
+	"configurator.dev/chart/internal/environment"
+	"configurator.dev/chart/internal/generated"
+	"configurator.dev/chart/internal/manifest"
+	"configurator.dev/chart/internal/set"
+)
+
+// Record has all that a run needs to return the release's set without the chart.
+type Record struct {
+	// Owner is the uid of the object, and Configurator is the name of the writer.
+	Owner        string `json:"owner"`
+	Configurator string `json:"configurator"`
+
+	Revision int       `json:"revision"`
+	Event    set.Event `json:"event"`
+	// Digest covers the chart, the values and the annotation that asks for an upgrade.
+	Digest string `json:"digest"`
+	Chart  Chart  `json:"chart"`
+
+	Objects []manifest.Object `json:"objects,omitempty"`
+	// Notes is the text of NOTES.txt, without secrets.
+	Notes string `json:"notes,omitempty"`
+	// Shared has the objects of crds/, and Defined their kinds, as in example.org/v1/Widget.
+	Shared  []manifest.ID `json:"shared,omitempty"`
+	Defined []string      `json:"defined,omitempty"`
+
+	Generated   generated.State   `json:"generated"`
+	Environment environment.State `json:"environment"`
+	Progress    set.Progress      `json:"progress"`
+	Undo        Undo              `json:"undo"`
+	Helm        Helm              `json:"helm,omitzero"`
+
+	// Secrets is stored uncompressed, so that the host hides these texts in plans, logs and recordings.
+	Secrets []string `json:"-"`
+}
+
+// Chart names the chart of a revision.
+type Chart struct {
+	Name       string `json:"chart,omitempty"`
+	Version    string `json:"version,omitempty"`
+	AppVersion string `json:"appVersion,omitempty"`
+}
+
+// Undo tells whether the annotation of `configurator undo` still holds the set. The annotation outlasts its hold.
+type Undo struct {
+	// Inputs is a digest of the spec, the parameters and the chart. The host ends a hold when these change.
+	Inputs string `json:"inputs"`
+	// Spent is the annotation as it was at the last such change.
+	Spent string `json:"spent,omitempty"`
+}
+
+// Helm describes Helm's release of the same name.
+type Helm struct {
+	// Revision is the latest one that the record accounts for. It is 0 once Helm's Secrets are gone.
+	Revision int `json:"revision,omitempty"`
+	// Leftovers has the objects that Helm installed and the chart no longer renders.
+	Leftovers []manifest.ID `json:"leftovers,omitempty"`
+	// Uninstalled is true until the next revision if objects vanished together with Helm's Secrets.
+	Uninstalled bool `json:"uninstalled,omitempty"`
+}

@@ -1,0 +1,109 @@
+package release
+
+import (
+	"fmt"
+	"slices"
+
+	"configurator.dev/chart/internal/archive"
+	"configurator.dev/chart/internal/manifest"
+	"configurator.dev/chart/internal/record"
+	"configurator.dev/chart/internal/set"
+	configurator "configurator.dev/sdk"
+	"configurator.dev/sdk/kubernetes"
+	"helm.sh/helm/v4/pkg/chart/common/util"
+)
+
+// adopt takes over Helm's release. It reports false if only Helm's Secrets remain.
+func (r *run) adopt() (next record.Record, isAdopted bool, err error) {
+	var secret configurator.JSON
+	if _, err := r.cluster.Get(kubernetes.Secret.Get(r.owner.Namespace, r.helm.secret, kubernetes.Live(), kubernetes.Follow()), &secret); err != nil {
+		return next, false, err
+	}
+	theirs, isReadable := decodeHelm(secret, r.live.kinds)
+	if err := r.live.read(theirs.objects, nil); err != nil {
+		return next, false, err
+	}
+	switch {
+	case presenceOf(theirs.objects, r.live.ownedBy(r.owner)) == missing && len(r.live.refused) == 0:
+		return next, false, nil
+	case r.acceptsHelm():
+		next, err = r.revise(record.Record{}, set.Upgrade, max(r.helm.revision, r.lastRevision())+1)
+	case !isReadable:
+		err = r.refuseAdoption("has the unreadable Secret "+r.helm.secret, "restore the Secret")
+	default:
+		next, err = r.takeOver(theirs)
+	}
+	next.Helm.Leftovers = idsOf(theirs.objects)
+	r.output.Event(configurator.EventNormal, "Adopted", fmt.Sprintf("the host has taken over revision %d of Helm's release", r.helm.revision))
+	return next, true, err
+}
+
+// takeOver continues Helm's revision, provided that this changes nothing.
+func (r *run) takeOver(theirs helmRelease) (next record.Record, err error) {
+	switch chart := theirs.Chart.Metadata; {
+	case r.helm.status != "deployed":
+		return next, r.refuseAdoption("is "+r.helm.status, "repair it with Helm")
+	case chart.Name != r.chart.Name || chart.Version != r.chart.Version:
+		return next, r.refuseAdoption(fmt.Sprintf("has the chart %.64s %.64s instead of %s %s", chart.Name, chart.Version, r.chart.Name, r.chart.Version), "upgrade it with Helm")
+	}
+	if paths := r.valuesUnlike(theirs); len(paths) > 0 {
+		return next, r.refuseAdoption("has other values at "+listed(paths), "copy them from `helm get values` into the spec")
+	}
+	if next, err = r.revise(record.Record{}, set.Takeover, max(r.helm.revision, r.lastRevision())); err != nil {
+		return next, err
+	}
+	// Helm stores no subcharts and no post-renderer, so only the result shows whether those are the same.
+	if fields := changedFields(next.Objects, indexOf(theirs.objects), r.live.ownedBy(r.owner)); len(fields) > 0 {
+		return next, r.refuseAdoption("differs from the rendered chart in "+listed(fields), "upgrade it with Helm")
+	}
+	return next, nil
+}
+
+// valuesUnlike compares the values after a merge with the defaults, so that a spec may repeat or omit a default.
+func (r *run) valuesUnlike(theirs helmRelease) []string {
+	ours, errOurs := withDefaults(r.chart, r.values.Merged)
+	others, errOthers := withDefaults(r.chart, theirs.Config)
+	if errOurs != nil || errOthers != nil {
+		ours, others = r.values.Merged, theirs.Config
+	}
+	return changedValues("", ours, others)
+}
+
+func withDefaults(chart *archive.Chart, values map[string]any) (map[string]any, error) {
+	loaded, err := chart.Load()
+	if err != nil {
+		return nil, err
+	}
+	return util.CoalesceValues(loaded, values)
+}
+
+func (r *run) refuseAdoption(difference, remedy string) error {
+	return fmt.Errorf("Helm's release %s %s; %s, or %s", r.owner.Name, difference, remedy, r.helm.remedy())
+}
+
+// followHelm notices the end of Helm's release, and drops the leftovers that are gone or rendered.
+func (r *run) followHelm(next record.Record) (record.Helm, error) {
+	helm, rendered := next.Helm, indexOf(next.Objects)
+	var survey []manifest.Object
+	hasEnded := helm.Revision > 0 && r.helm.revision == 0
+	if helm.Revision = r.helm.revision; hasEnded {
+		survey = withoutHooks(r.stored.Record.Objects)
+		r.output.Event(configurator.EventNormal, "HelmReleaseRemoved", "Helm no longer has a release of this name")
+	}
+	helm.Leftovers = slices.DeleteFunc(slices.Clone(helm.Leftovers), func(id manifest.ID) bool { return rendered[id].Content != nil })
+	if err := r.live.read(survey, helm.Leftovers); err != nil {
+		return helm, err
+	}
+	if hasEnded && presenceOf(survey, r.live.ownedBy(r.owner)) == missing {
+		helm.Uninstalled = true
+		r.output.Event(configurator.EventWarning, "HelmUninstalled", uninstalledWarning)
+	}
+	helm.Leftovers = slices.DeleteFunc(helm.Leftovers, func(id manifest.ID) bool {
+		// An unreadable object counts for as long as Helm lists it.
+		if r.live.refused[id] != "" || !r.live.allows(id) {
+			return helm.Revision == 0
+		}
+		return !r.owner.owns(r.live.followed[id])
+	})
+	return helm, nil
+}

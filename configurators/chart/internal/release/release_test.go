@@ -1,0 +1,240 @@
+package release
+
+import (
+	"maps"
+	"strings"
+	"testing"
+	"time"
+
+	"configurator.dev/chart/internal/archive"
+	"configurator.dev/chart/internal/manifest"
+	configurator "configurator.dev/sdk"
+	"configurator.dev/sdk/conditions"
+)
+
+const (
+	installed, second, third = "1 install=true", "2 install=false", "3 install=false"
+	recordName               = "charts/example.org/Shop/team/a"
+	extraConfigMap           = `{"extra": {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "b"}}}`
+)
+
+// Each change follows an installation. It must keep the password, and leave a release that needs no write and no chart.
+func TestChanges(t *testing.T) {
+	for name, c := range map[string]struct {
+		notes  string
+		change func(*world)
+	}{
+		"any annotation":           {installed, func(w *world) { w.owner.Annotations["x"] = "y" }},
+		"server version":           {installed, func(w *world) { w.fake.ServerVersion = "v1.35.0" }},
+		"upgrade annotation":       {second, func(w *world) { w.owner.Annotations[upgradeAnnotation] = "1" }},
+		"spec":                     {second, func(w *world) { w.owner.Spec = `{"size": 2}` }},
+		"parameter":                {second, func(w *world) { w.fake.Input.Context.Parameters = `{"values": {"size": 2}}` }},
+		"canary rolled back":       {third, func(w *world) { w.publish(files{"templates/secret.yaml": ""}); w.run(second); w.publish(nil) }},
+		"lost record":              {installed, func(w *world) { clear(w.fake.Secrets) }},
+		"lost record and new spec": {second, func(w *world) { clear(w.fake.Secrets); w.owner.Spec = `{"size": 2}` }},
+		"outdated record": {second, func(w *world) {
+			backup := maps.Clone(w.fake.Secrets)
+			w.owner.Spec = `{"size": 2}`
+			w.run(second)
+			w.fake.Secrets = backup
+		}},
+		"damaged record": {installed, func(w *world) {
+			w.fake.Secrets[recordName] = "noise"
+			w.fails(rebuildAnnotation + "=1")
+			w.owner.Annotations[rebuildAnnotation] = "1"
+		}},
+		"restored owner":         {installed, (*world).recreateOwner},
+		"orphaned and recreated": {installed, func(w *world) { w.orphan(); w.recreateOwner(); clear(w.fake.Secrets) }},
+		"renamed Configurator": {installed, func(w *world) {
+			w.fake.Input.Context.Configurator = "other"
+			w.fails("belongs to the Configurator test")
+			w.orphan()
+		}},
+		"deleted with the Configurator": {installed, func(w *world) { w.orphan(); clear(w.objects) }},
+		"abandoned": {installed, func(w *world) {
+			w.orphan()
+			w.owner.Finalizers, w.owner.Status.Conditions = []string{"configurator.dev/test"}, []conditions.Condition{{Type: "Ready", Reason: "Failed"}}
+		}},
+		"adopted":                 {third, func(w *world) { w.handToHelm(3, "deployed", tree{"size": 1}) }},
+		"adopted with an upgrade": {third, func(w *world) { w.handToHelm(2, "failed", nil); w.owner.Annotations[adoptAnnotation] = "2" }},
+		"overwritten by Helm": {second, func(w *world) {
+			w.helmWrites(1, "deployed", nil)
+			w.fails(adoptAnnotation + "=1")
+			w.owner.Annotations[adoptAnnotation] = "1"
+		}},
+		"uninstalled by Helm": {installed, func(w *world) {
+			w.handToHelm(1, "deployed", nil)
+			w.run(installed)
+			clear(w.objects)
+			w.run(installed)
+			w.equal(w.warns(uninstalledWarning), true)
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t, nil)
+			w.run(installed)
+			password := w.password()
+			c.change(w)
+			w.run(c.notes)
+			w.equal(w.password(), password)
+			w.chart = &archive.Chart{Digest: w.chart.Digest}
+			w.equal(len(w.run(c.notes).Requests), 0)
+		})
+	}
+}
+
+func TestRefusals(t *testing.T) {
+	for want, change := range map[string]func(*world){
+		"at most 53":                 func(w *world) { w.owner.Name = strings.Repeat("a", 54) },
+		"scope Namespaced":           func(w *world) { w.owner.Namespace = "" },
+		`unknown parameter "value"`:  func(w *world) { w.fake.Input.Context.Parameters = `{"value": {}}` },
+		"skipHooks is not a valid":   func(w *world) { w.fake.Input.Context.Parameters = `{"skipHooks": true}` },
+		"a newer host":               func(w *world) { w.fake.Secrets[recordName] = tree{"record": "2:"} },
+		"is pending-upgrade":         func(w *world) { w.handToHelm(2, "pending-upgrade", nil); w.owner.Annotations[adoptAnnotation] = "2" },
+		"is failed":                  func(w *world) { w.handToHelm(2, "failed", nil) },
+		"other values at size, word": func(w *world) { w.handToHelm(1, "deployed", tree{"size": 2, "word": "hunter22"}) },
+		"1.0.0 instead of shop 2.0.0": func(w *world) {
+			w.handToHelm(1, "deployed", nil)
+			w.publish(files{"Chart.yaml": "{apiVersion: v2, name: shop, version: 2.0.0}"})
+		},
+		"Deployment.apps team/a .spec.patched": func(w *world) {
+			w.objects["Deployment a"].At("spec").(tree)["patched"] = "hunter22"
+			w.handToHelm(1, "deployed", nil)
+		},
+		"unreadable Secret": func(w *world) { w.handToHelm(1, "deployed", nil); delete(w.objects["Secret helm"].Content, "data") },
+		`resources: [configmaps], namespaces: ["team"], verbs: [get, apply, delete, watch]`: func(w *world) {
+			w.owner.Spec, w.forbidden = extraConfigMap, "ConfigMap"
+		},
+		"ConfigMap team/b exists and does not belong": func(w *world) {
+			w.owner.Spec = extraConfigMap
+			w.put(tree{"kind": "ConfigMap", "metadata": tree{"name": "b"}})
+		},
+		"ConfigMap other/b is outside": func(w *world) {
+			w.owner.Spec = `{"extra": {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "b", "namespace": "other"}}}`
+			w.fake.Input.Context.Parameters = `{"namespaces": "[oth*]"}`
+			w.run(second)
+			w.fake.Input.Context.Parameters = `{}`
+		},
+		"templates/extra.yaml:2": func(w *world) {
+			w.put(tree{"kind": "Secret", "metadata": tree{"name": "v"}, "data": tree{"values.yaml": []byte("word: hunter22")}})
+			w.owner.Spec = `{"valuesFrom": [{"kind": "Secret", "name": "v"}]}`
+			w.run(second + " [redacted]")
+			w.owner.Spec = `{"valuesFrom": [{"kind": "Secret", "name": "v"}], "fail": true}`
+		},
+	} {
+		t.Run(want, func(t *testing.T) {
+			w := newWorld(t, nil)
+			w.run(installed)
+			change(w)
+			w.equal(strings.Contains(w.fails(want), "hunter22"), false)
+		})
+	}
+}
+
+func TestAnInstallationLastsUntilItHasCreatedTheRelease(t *testing.T) {
+	w := newWorld(t, nil)
+	w.refusesSets = true
+	w.run(installed)
+	w.owner.Spec, w.refusesSets = `{"size": 2}`, false
+	w.run(installed)
+	w.owner.Spec = `{"size": 3}`
+	w.run(third)
+
+	w = newWorld(t, files{"templates/hook.yaml": `{apiVersion: batch/v1, kind: Job, metadata: {name: a, annotations: {helm.sh/hook: pre-install}}}`})
+	w.run(installed)
+	w.owner.Spec = `{"size": 2}`
+	w.run(installed)
+	w.equal(w.owner.Status.condition(gate).Reason, reasonHooks)
+}
+
+func TestANewOwnerInheritsNothingFromARemovedRelease(t *testing.T) {
+	for _, remove := range []func(*world){(*world).recreateOwner, func(w *world) { w.handToHelm(4, "deployed", nil) }} {
+		w := newWorld(t, nil)
+		w.run(installed)
+		password := w.password()
+		remove(w)
+		maps.DeleteFunc(w.objects, func(key string, _ manifest.Object) bool { return key != "Secret helm" })
+		w.run(installed)
+		w.equal(w.password() == password, false)
+	}
+}
+
+func TestHoldsStartNoRevision(t *testing.T) {
+	w := newWorld(t, nil)
+	w.run(installed)
+	w.owner.Spec, w.owner.Annotations[suspendAnnotation] = `{"size": 2}`, "true"
+	w.equal(len(w.run(installed).Requests), 0)
+	w.equal(w.owner.Status.condition(gate).Reason, reasonSuspended)
+	clear(w.owner.Annotations)
+	w.run(second)
+
+	w.owner.Annotations[undoAnnotation] = "2:1:token"
+	w.equal(len(w.run("").Requests), 0)
+	w.equal(w.owner.Status.condition(gate).Reason, reasonHeld)
+	w.equal(w.owner.Status.Revision, 0)
+	w.owner.Spec = `{"size": 3}`
+	w.run(third)
+	w.run(third)
+	w.equal(len(w.owner.Status.Conditions), 0)
+}
+
+func TestLeftoversOfHelmAreListedUntilTheyAreGone(t *testing.T) {
+	w := newWorld(t, nil)
+	w.owner.Spec = extraConfigMap
+	w.run(installed)
+	w.handToHelm(1, "deployed", nil)
+	w.owner.Spec = ""
+	w.run(installed)
+	w.equal(w.warns("kubectl delete secret"), true)
+	delete(w.objects, "Secret helm")
+	w.run(installed)
+	w.equal(w.warns("ConfigMap team/b"), true)
+	delete(w.objects, "ConfigMap b")
+	w.run(installed)
+	w.equal(len(w.owner.Status.Warnings), 0)
+}
+
+func TestDefinitionsAreCreatedOnlyWhileAbsent(t *testing.T) {
+	w := newWorld(t, files{"crds/a.yaml": `{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: widgets.example.org},
+  spec: {group: example.org, names: {kind: Widget}, versions: [{name: v1, served: true}, {name: v2, served: true}]}}`})
+	w.equal(len(w.run(installed).Requests), 2)
+	w.equal(w.run(installed).Requests[0].ReadyWhen, configurator.WhenHealthy())
+	w.serve("example.org", "Widget")
+	w.equal(len(w.run(installed).Requests), 0)
+	w.equal(w.warns("does not serve example.org/v2/Widget;"), true)
+}
+
+func TestAChartMayRenderNothing(t *testing.T) {
+	w := newWorld(t, files{"templates/secret.yaml": "", "templates/web.yaml": ""})
+	w.equal(w.run(installed).Desired.AllowEmpty, true)
+	w.equal(w.warns("no objects"), true)
+	w.publish(nil)
+	w.run(installed)
+}
+
+func TestAnExpiredCertificateIsNotReadyUntilAnUpgrade(t *testing.T) {
+	w := newWorld(t, files{"templates/tls.yaml": `{apiVersion: v1, kind: Secret, metadata: {name: tls},
+  data: {crt: "{{ (genCAWithKey "ca" 2 (genPrivateKey "ecdsa")).Cert | b64enc }}"}}`})
+	// Outside the sandbox, certificates follow the real clock.
+	setClock := func(now time.Time) { w.fake.Input.Context.Now = configurator.Timestamp(now.UTC().Format(time.RFC3339)) }
+	setClock(time.Now())
+	w.equal(w.run(installed).Outcome.(configurator.Again).After.Round(24*time.Hour), 48*time.Hour)
+	before := w.objects["Secret tls"].Text("data", "crt")
+	setClock(w.owner.Status.CertificatesExpire)
+	w.run(installed)
+	w.equal(w.owner.Status.condition(gate).Reason, reasonExpired)
+	w.owner.Annotations[upgradeAnnotation] = "1"
+	w.run(second)
+	w.equal(w.objects["Secret tls"].Text("data", "crt") == before, false)
+}
+
+func TestOnlyADeletionRemovesTheRecord(t *testing.T) {
+	w := newWorld(t, nil)
+	w.fake.Secrets[recordName] = "damaged"
+	for timestamp, requests := range map[string]int{"": 0, "2026-01-01T00:00:00Z": 1} {
+		w.owner.DeletionTimestamp = timestamp
+		output, err := Uninstall(&w.owner, w.cluster())
+		w.equal(err, nil)
+		w.equal(len(output.Requests), requests)
+	}
+}

@@ -1,0 +1,126 @@
+package release
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"text/template"
+
+	"configurator.dev/chart/internal/environment"
+	"configurator.dev/chart/internal/generated"
+	"configurator.dev/chart/internal/manifest"
+	"configurator.dev/chart/internal/record"
+	"configurator.dev/chart/internal/render"
+	"configurator.dev/chart/internal/set"
+)
+
+// render returns the record with the objects of its revision. Within a revision, it loads the chart only if the cluster has changed.
+func (r *run) render(next record.Record, isNew bool) (record.Record, error) {
+	env, err := environment.Open(r.cluster, environment.Options{
+		Namespace: r.owner.Namespace, Namespaces: r.parameters.namespaces, Stored: next.Environment, Previous: next.Objects, NewRevision: isNew,
+	})
+	if err != nil {
+		return next, err
+	}
+	if !env.Changed() {
+		if absent, err := r.absentShared(next.Shared); len(absent) == 0 {
+			return next, err
+		}
+	}
+	renderer, err := render.New(r.chart, render.Options{Values: r.values.Merged, Release: releaseOf(r.owner, next), Capabilities: env.Capabilities()})
+	if err != nil {
+		return next, err
+	}
+	next.Shared, next.Defined = sharedOf(renderer)
+	if _, err := r.absentShared(next.Shared); err != nil {
+		return next, err
+	}
+	if r.crds = renderer.CRDs(); !env.Changed() {
+		return next, nil
+	}
+	r.hasRendered = true
+	var drawn generated.State
+	rendered, seen, err := env.Render(renderer, func(pass environment.Pass) (rendered manifest.Manifest, err error) {
+		rendered, drawn, err = generated.Render(r.readingAhead(next, pass), generated.Options{
+			State: next.Generated, Chart: r.chart.Digest, Now: r.now, NewRevision: isNew,
+			Live: r.recoverable(next), Unchanged: isNew && next.Event == set.Takeover,
+		})
+		return rendered, err
+	})
+	r.redactor.Add(slices.Concat(drawn.Secrets(), env.Secrets())...)
+	r.redactor.AddObjects(rendered.Objects...)
+	if err == nil {
+		err = r.readFor(next, rendered.Objects)
+	}
+	next.Objects, next.Notes, next.Generated, next.Environment = rendered.Objects, r.redactor.Notes(rendered.Notes), drawn, seen
+	next.Secrets = hiddenByHost(next, r.owner, slices.Concat(drawn.Secrets(), r.values.Secrets))
+	return next, err
+}
+
+// releaseOf gives a repeated installation the number 1, because charts test that instead of IsInstall.
+func releaseOf(owner *Owner, next record.Record) render.Release {
+	if next.Event == set.Install {
+		next.Revision = 1
+	}
+	return render.Release{Name: owner.Name, Namespace: owner.Namespace, Revision: next.Revision, IsUpgrade: next.Revision > 1}
+}
+
+// readingAhead reads after the first pass, which generates no keys. A later round would repeat the expensive ones.
+func (r *run) readingAhead(next record.Record, pass environment.Pass) environment.Pass {
+	isFirst := true
+	return func(funcs template.FuncMap) (manifest.Manifest, error) {
+		rendered, err := pass(funcs)
+		if isFirst && err == nil {
+			isFirst, err = false, r.readFor(next, rendered.Objects)
+		}
+		return rendered, err
+	}
+}
+
+// readFor reads the objects that are new to the release, and those that its hooks need.
+func (r *run) readFor(previous record.Record, objects []manifest.Object) error {
+	known, input := indexOf(previous.Objects), r.setInput(previous)
+	input.Objects = objects
+	added := slices.DeleteFunc(withoutHooks(objects), func(object manifest.Object) bool { return known[object.ID].Content != nil })
+	return r.live.read(added, set.Wanted(input))
+}
+
+// recoverable returns the source of generated values that the record lacks.
+func (r *run) recoverable(previous record.Record) func([]manifest.ID) ([]manifest.Object, error) {
+	known := indexOf(previous.Objects)
+	return func(ids []manifest.ID) (found []manifest.Object, err error) {
+		var named []manifest.Object
+		for _, id := range ids {
+			if id.Name != "" && known[id].Content == nil {
+				named = append(named, manifest.Object{ID: id})
+			} else if id.Name == "" && len(known) == 0 && previous.Event != set.Install {
+				if err := r.live.surveyKind(id); err != nil {
+					return nil, err
+				}
+			}
+		}
+		err = r.live.read(named, nil)
+		owned := r.live.ownedBy(r.owner)
+		for _, id := range slices.SortedFunc(maps.Keys(owned), func(a, b manifest.ID) int { return strings.Compare(a.String(), b.String()) }) {
+			nameless := manifest.ID{Group: id.Group, Kind: id.Kind, Namespace: id.Namespace}
+			if known[id].Content == nil && (slices.Contains(ids, id) || slices.Contains(ids, nameless)) {
+				found = append(found, owned[id])
+			}
+		}
+		return found, err
+	}
+}
+
+// hiddenByHost selects the secrets for the host's redaction. That matches anywhere in a text, so it must not get words or names.
+func hiddenByHost(next record.Record, owner *Owner, secrets []string) []string {
+	public := []string{string(owner.recordName()), next.Chart.Name, next.Chart.Version, next.Chart.AppVersion}
+	for _, object := range next.Objects {
+		public = append(public, object.ID.String())
+	}
+	names := strings.Join(public, "\n")
+	secrets = slices.DeleteFunc(secrets, func(secret string) bool {
+		return len(secret) < 8 || len(secret) > 8<<10 || strings.Contains(names, secret)
+	})
+	slices.Sort(secrets)
+	return slices.Compact(secrets)
+}

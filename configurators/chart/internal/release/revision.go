@@ -1,0 +1,78 @@
+package release
+
+import (
+	"fmt"
+
+	"configurator.dev/chart/internal/record"
+	"configurator.dev/chart/internal/set"
+	configurator "configurator.dev/sdk"
+)
+
+// nextRecord returns the record that the chart, the values and the cluster call for.
+func (r *run) nextRecord(course course) (record.Record, error) {
+	stored, last := r.stored.Record, r.owner.Status
+	if course == begin {
+		return r.begin()
+	}
+	isChanged := stored.Digest != r.digest()
+	mayBeInstalling := isChanged && stored.Event == set.Install && !last.showsDeployed(stored.Revision)
+	found := present
+	// After a failure, objects may have left the set, as they do when it is abandoned.
+	if course == reclaim || mayBeInstalling || last.hasFailed() {
+		if err := r.live.read(withoutHooks(stored.Objects), nil); err != nil {
+			return stored, err
+		}
+		found = presenceOf(stored.Objects, r.live.ownedBy(r.owner))
+	}
+	switch {
+	case course == reclaim && found == missing && stored.Owner != r.owner.UID && last.Revision == 0:
+		// An unrelated object has taken the name, and must not get the passwords.
+		return r.revise(record.Record{}, set.Install, 1)
+	case course == reclaim && found == missing && last.Revision == stored.Revision:
+		// The objects went with an earlier Configurator, or a backup lacks them. Volumes may still need the passwords.
+		stored.Progress = set.Progress{}
+		return r.revise(stored, set.Install, stored.Revision+1)
+	case isChanged:
+		return r.revise(stored, eventAfter(stored, found), stored.Revision+1)
+	}
+	return r.render(stored, false)
+}
+
+func (r *run) digest() string {
+	return digestOf(r.chart.Digest, r.values.Merged, r.owner.Annotations[upgradeAnnotation])
+}
+
+// revise starts a revision after `previous`, which is empty if there is no record to continue.
+func (r *run) revise(previous record.Record, event set.Event, number int) (record.Record, error) {
+	next := previous
+	next.Event, next.Revision, next.Digest, next.Helm.Uninstalled = event, number, r.digest(), false
+	next.Chart = record.Chart{Name: r.chart.Name, Version: r.chart.Version, AppVersion: r.chart.AppVersion}
+	return r.render(next, true)
+}
+
+// begin adopts Helm's release, installs the chart, or rebuilds a lost record.
+func (r *run) begin() (record.Record, error) {
+	if r.hasHelmIntervened() {
+		if next, isAdopted, err := r.adopt(); isAdopted || err != nil {
+			return next, err
+		}
+	}
+	// Only a render tells which objects to look for.
+	next, err := r.revise(record.Record{}, set.Install, r.lastRevision()+1)
+	if err != nil {
+		return next, err
+	}
+	event, number := eventWithoutRecord(r.owner, next.Chart, presenceOf(next.Objects, r.live.ownedBy(r.owner))), max(r.lastRevision(), 1)
+	if event == set.Install {
+		return next, nil
+	}
+	r.output.Event(configurator.EventWarning, "RecordRebuilt",
+		fmt.Sprintf("the release has objects, but no current record %s; the host takes the generated values from the objects", r.owner.recordName()))
+	if event == set.Takeover {
+		next, err = r.revise(record.Record{}, set.Takeover, number)
+		if err != nil || len(changedFields(next.Objects, nil, r.live.ownedBy(r.owner))) == 0 {
+			return next, err
+		}
+	}
+	return r.revise(record.Record{}, set.Upgrade, number+1)
+}
