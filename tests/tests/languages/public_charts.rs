@@ -48,7 +48,7 @@ fn render_as_in_helm() -> Result<()> {
         json!({"kubeVersion": KUBERNETES, "apiVersions": api_versions()?, "includeCRDs": true});
     let (mut counts, mut differences) = (BTreeMap::<_, usize>::new(), Vec::new());
     for folder in charts()? {
-        let module = runtime.load_blocking(&chart::read(&folder)?, "chart");
+        let module = runtime.load_blocking(chart::read(&folder)?, "chart");
         let files = entries(&folder.join("ci")).into_iter().filter(|file| {
             file.extension()
                 .is_some_and(|extension| extension == "yaml" || extension == "yml")
