@@ -15,3 +15,4 @@ mod operators;
 mod postgres;
 mod production;
 mod rbac;
+mod releases;
