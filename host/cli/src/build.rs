@@ -15,7 +15,7 @@ use crate::project::fingerprint::Fingerprint;
 use crate::settings::user_folder;
 use crate::style::{BAD, FAINT, GOOD, NAME};
 use crate::table::table;
-use crate::{load_spinner, progress, schema};
+use crate::{from_chart, load_spinner, progress, schema};
 
 /// Build a module.
 #[derive(Args)]
@@ -39,12 +39,16 @@ pub struct BuildArgs {
 
 /// Create a module.
 #[derive(Args)]
+#[command(override_usage = "configurator new [OPTIONS] <LANGUAGE> <NAME>
+       configurator new [OPTIONS] --from-chart <CHART> --kind <KIND> <NAME>")]
 pub struct NewArgs {
     /// Language: rust, go, javascript, typescript, python or c.
-    #[arg(value_parser = parse_dialect)]
-    language: Dialect,
+    // With --from-chart, this is the name. Clap's `allow_missing_positional` would forbid flags between the two.
+    #[arg(value_name = "LANGUAGE", required_unless_present = "from_chart")]
+    first: Option<String>,
     /// Name of the module: lower-case letters, digits and hyphens.
-    name: String,
+    #[arg(required_unless_present = "from_chart")]
+    name: Option<String>,
     /// Starting point: chain (one handler), machine (steps with an approval), batch (many objects per call), graph (dependent objects)
     /// or operator (a typed custom resource with its CRD). With --group, --kind or --plural, the default is operator, or graph in C and
     /// JavaScript.
@@ -63,6 +67,8 @@ pub struct NewArgs {
     /// Folder to create. Default: the name of the module.
     #[arg(long, value_name = "DIR")]
     folder: Option<PathBuf>,
+    #[command(flatten)]
+    chart: from_chart::ChartArgs,
 }
 
 /// The language of a new module. JavaScript and TypeScript build alike, but start from different files.
@@ -193,20 +199,47 @@ pub(super) fn print_built(built: &BuiltModule, started_at: Instant) {
 /// Fails if the destination is already in use or is not writable.
 pub fn new(args: &NewArgs) -> anyhow::Result<ExitCode> {
     let NewArgs {
-        language: Dialect {
-            language,
-            typescript,
-        },
+        first,
         name,
         template,
         group,
         kind,
         plural,
         folder,
+        chart,
     } = args;
-    let mut scaffold = Scaffold::within(Path::new(""), *language, name);
-    scaffold.typescript = *typescript;
     let [group, kind, plural] = [group, kind, plural].map(Option::as_deref);
+    let (language, name) = match (&chart.from_chart, first, name) {
+        (None, Some(language), Some(name)) => (language, name),
+        (Some(source), Some(name), None) => {
+            let kind = CustomKind::new(Template::Operator, group, kind, plural)?;
+            return from_chart::new(
+                source,
+                chart,
+                &kind,
+                name,
+                folder.as_deref().unwrap_or(name.as_ref()),
+            );
+        }
+        _ => {
+            return Ok(usage_error(
+                "--from-chart needs a <NAME>, and no <LANGUAGE>",
+            ));
+        }
+    };
+    let Dialect {
+        language,
+        typescript,
+    } = match parse_dialect(language) {
+        Ok(dialect) => dialect,
+        Err(error) => {
+            return Ok(usage_error(&format!(
+                "invalid value '{language}' for '<LANGUAGE>': {error}"
+            )));
+        }
+    };
+    let mut scaffold = Scaffold::within(Path::new(""), language, name);
+    scaffold.typescript = typescript;
     let is_custom = group.or(kind).or(plural).is_some();
     scaffold.template = template.unwrap_or(match language {
         Language::C | Language::JavaScript if !typescript => Template::Graph,
@@ -241,6 +274,15 @@ pub fn new(args: &NewArgs) -> anyhow::Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
+/// Reports an invalid command line as clap does.
+fn usage_error(message: &str) -> ExitCode {
+    let message = format!("{message}\n\nFor more information, try '--help'.\n");
+    crate::print_usage(&clap::Error::raw(
+        clap::error::ErrorKind::ValueValidation,
+        message,
+    ))
+}
+
 /// Returns the commands for working on a new module, each with a comment.
 fn commands(scaffold: &Scaffold) -> [[String; 2]; 4] {
     let test = match scaffold.language {
@@ -268,7 +310,7 @@ fn commands(scaffold: &Scaffold) -> [[String; 2]; 4] {
 }
 
 /// Quotes a path for a shell, if needed.
-fn shell_word(path: &Path) -> String {
+pub(super) fn shell_word(path: &Path) -> String {
     let text = path.display().to_string();
     match text
         .chars()

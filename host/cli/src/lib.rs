@@ -18,6 +18,7 @@ mod doctor;
 mod embedded;
 mod escape;
 mod flow;
+mod from_chart;
 mod guest;
 mod host_pods;
 mod idle_rules;

@@ -225,6 +225,15 @@ impl ScenarioRunner {
         })
     }
 
+    /// Writes the golden file of a new scenario, prints the result, and returns whether the scenario passes.
+    pub(super) fn record(&self, file: &Path) -> bool {
+        let mut mode = Mode::default();
+        mode.update = true;
+        let result = self.run(file, mode, None);
+        print(&result);
+        result.verdict.failures.is_empty()
+    }
+
     /// Runs one scenario and explores it if it passes. An error while reading or running the scenario counts as a scenario failure.
     fn run(&self, file: &Path, mode: Mode, exploration: Option<&Exploration>) -> ScenarioResult {
         let started_at = Instant::now();

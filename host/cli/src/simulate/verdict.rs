@@ -18,7 +18,7 @@ const LINE_WIDTH: usize = 500;
 pub(super) struct Mode {
     /// Update the golden files, which hold the expected outcomes.
     #[arg(long)]
-    update: bool,
+    pub(super) update: bool,
     /// Also update the golden file of a scenario in which a handler throws an exception or crashes.
     #[arg(long, requires = "update")]
     accept_exceptions: bool,
