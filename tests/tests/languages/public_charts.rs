@@ -258,3 +258,14 @@ fn entries(folder: &Path) -> BTreeSet<PathBuf> {
     let entries = fs::read_dir(folder).into_iter().flatten();
     entries.map(|entry| entry.unwrap().path()).collect()
 }
+
+/// Runs the Go test that refreshes, upgrades and adopts each chart natively.
+#[test]
+fn keep_their_generated_values() -> Result<()> {
+    let status = Command::new("go")
+        .args(["test", "-count=1", "-tags=corpus", "-run=PublicCharts"])
+        .current_dir(guests::workspace().join("configurators/chart/internal/generated"))
+        .status()?;
+    ensure!(status.success(), "go test failed: {status}");
+    Ok(())
+}

@@ -56,6 +56,8 @@ func candidates(own string, holes []span, live string) (all []candidate) {
 	theirs := map[span]weights{}
 	for i, hole := range holes {
 		ours := around(own, hole)
+		// A line that differs only in its holes has no other reading.
+		var exact []span
 		for rank, pattern := range patterns(own, holes, i) {
 			if len(pattern) > maxPatternBytes {
 				continue
@@ -66,6 +68,11 @@ func candidates(own string, holes []span, live string) (all []candidate) {
 			}
 			for _, match := range compiled.FindAllStringSubmatchIndex(live, maxCalls) {
 				s := span{match[2], match[3]}
+				if rank == 0 {
+					exact = append(exact, span{match[0], match[1]})
+				} else if slices.ContainsFunc(exact, s.overlaps) {
+					continue
+				}
 				// A line that our render has too is a fixed setting with a similar name.
 				if !balanced(s.of(live)) || strings.Contains("\n"+settings+"\n", "\n"+lineAt(live, s.start).of(live)+"\n") {
 					continue

@@ -151,12 +151,26 @@ func TestSecretOfARemovedFeatureWaitsForIt(t *testing.T) {
 	}
 }
 
+func TestNewFieldGetsNoSecretThatALookupKeeps(t *testing.T) {
+	for _, expression := range []string{`randAlphaNum 16`, `include "hex" .`} {
+		r := newRelease(t)
+		c := chart(t, files{
+			"_h.tpl": strings.Replace(helpers, "randAlphaNum 16", expression, 1),
+			"s.yaml": secret("s", `a: "{{ include "kept" "a" }}"`, `{{ if .Values.b }}b: "{{ include "kept" "b" }}"{{ end }}`),
+		})
+		one, two := r.upgrade(c, nil), r.upgrade(c, values{"b": true})
+		r.changes(expression, one, two, "s/b")
+		r.equal(two["s/a"] != two["s/b"], true)
+	}
+}
+
 func TestUpgradeAndAdoptionRollNoPod(t *testing.T) {
 	for name, templates := range map[string]files{
 		"no draws":       {"s.yaml": secret("s", "p: fixed"), "d.yaml": deployment(checksum)},
 		"included file":  {"s.yaml": secret("s", "p: "+random), "d.yaml": deployment(checksum)},
 		"lookup":         {"s.yaml": secret("s", `p: {{ include "kept" "p" }}`), "d.yaml": deployment(checksum)},
 		"named template": {"s.yaml": secret("s", `p: {{ include "kept" "p" }}`), "d.yaml": deployment(`sum: {{ include "kept" "p" | sha256sum }}`)},
+		"disguised":      {"s.yaml": `{{ $p := uuidv4 }}` + secret("s", `p: {{ $p | replace "-" "" | quote }}`) + deployment("sum: {{ sha256sum $p }}")},
 		"random name":    {"s.yaml": `{{ $n := randAlpha 5 | lower }}` + secret("s-{{ $n }}", "p: "+random) + deployment("secret: s-{{ $n }}")},
 		"times":          {"s.yaml": secret("s", `a: {{ now | quote }}`, `b: at {{ date "2006-01-02T15:04:05" "" }}`, `c: {{ ago 0 }}`, `d: "{{ htmlDate "" }}"`), "d.yaml": deployment(checksum)},
 	} {

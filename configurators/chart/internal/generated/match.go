@@ -110,7 +110,7 @@ func (m *matcher) edited(c *call, d *draw, from, to place, current bool) bool {
 	if m.sameChart && c.Reach == unique && d.Reach == unique && !from.whole() && !to.whole() && (!current || from.Scope != to.Scope) {
 		return false // One feature is switched off, and another one on.
 	}
-	if c.Reach != repeated {
+	if c.Reach != repeated || c.ingredient() {
 		return current || from.Before == to.Before && from.Scope == to.Scope
 	}
 	// A new item of a list must not inherit the secret of a removed one. It lacks what set that item apart.

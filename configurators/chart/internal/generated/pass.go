@@ -197,5 +197,14 @@ func (p *pass) layout(c *call, probed []fieldID) string {
 			parts = append(parts, f.text)
 		}
 	}
+	// A lookup may keep the probed fields as they are, while the call site serves a new field.
+	if len(probed) > 0 {
+		parts = append(parts, len(p.calls))
+		for _, f := range p.fields() {
+			if isSecret(f.Object) && f.inData() {
+				parts = append(parts, f.fieldID)
+			}
+		}
+	}
 	return digest(parts...)
 }

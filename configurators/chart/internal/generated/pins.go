@@ -1,6 +1,7 @@
 package generated
 
 import (
+	"path"
 	"slices"
 	"strings"
 )
@@ -21,7 +22,7 @@ func (l *live) pins(final, survey *pass) (pins []pin, err error) {
 	if len(l.manifest.Objects) == 0 {
 		return nil, nil
 	}
-	if final != survey && slices.ContainsFunc(survey.calls, func(c *call) bool { return len(c.holes) > 0 && !c.traced() }) {
+	if final != survey && slices.ContainsFunc(survey.calls, func(c *call) bool { return slices.ContainsFunc(c.holes, func(h *hole) bool { return h.probed }) }) {
 		if err := final.locate(); err != nil {
 			return nil, err
 		}
@@ -53,7 +54,8 @@ func (l *live) pins(final, survey *pass) (pins []pin, err error) {
 		input := unstructured.Replace(expand(h.sum))
 		return slices.ContainsFunc(unchanged, func(f *field) bool {
 			line, _, _ := strings.Cut(strings.TrimSpace(unstructured.Replace(f.text)), "\n")
-			return line != "" && (isSecret(f.Object) || final.run.Unchanged) && strings.Contains(input, line)
+			covered := line != "" && strings.Contains(input, line) || len(f.holes) > 0 && strings.Contains(h.sum, " "+path.Base(f.Path)+":")
+			return covered && (isSecret(f.Object) || final.run.Unchanged)
 		})
 	})...), nil
 }
@@ -85,9 +87,9 @@ func (l *live) pinHoles(final *pass, selected func(*hole) bool) (pins []pin) {
 			case !selected(h) || text == own || h.plain != nil && text != "" && collapse(text) == h.plain.Pinned:
 			case h.checksum() && (text == "" || strings.Trim(collapse(text), digits+"abcdef") != "" && strings.Trim(own, digits+"abcdef") == ""):
 				// Somebody has edited the checksum.
-			case text != "" && len(own) >= minTraceable:
+			case text != "" && len(own) >= minTraceable && (secret || h.checksum()):
 				pins = append(pins, pin{Field: f.fieldID, Own: own, Live: text, Everywhere: secret && h.plain == nil})
-			case whole || text == "" && (final.run.Unchanged || f.inPodMetadata()):
+			case whole || text == "" && final.run.Unchanged && strings.Count(f.text, "\n") == strings.Count(other.text, "\n"):
 				pins = append(pins, pin{Field: f.fieldID, Own: f.text, Live: other.text, Whole: true})
 			case text != "":
 				pins = append(pins, pin{Field: f.fieldID, Own: before + own, Live: before + text})
@@ -121,7 +123,7 @@ func (p *pass) substitute(text string) string {
 // replacer returns a function that gives the pinned text of a field. A field's own pins take precedence.
 func replacer(pins []pin, substitutes []string) func(*field) string {
 	everywhere, byField := slices.Clone(substitutes), map[fieldID][]pin{}
-	for _, p := range pins {
+	for _, p := range slices.SortedStableFunc(slices.Values(pins), func(a, b pin) int { return len(b.Own) - len(a.Own) }) {
 		byField[p.Field] = append(byField[p.Field], p)
 		if p.Everywhere {
 			everywhere = append(everywhere, p.Own, p.Live)

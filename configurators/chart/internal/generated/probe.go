@@ -15,7 +15,9 @@ func (p *pass) locate() error {
 		return nil
 	}
 	var queue [][]*call
-	if hidden := slices.DeleteFunc(slices.Clone(p.calls), func(c *call) bool { return c.other == "" || c.traced() }); len(hidden) > 0 {
+	// A draw that seems volatile may also be a password in disguise.
+	hidden := slices.DeleteFunc(slices.Clone(p.calls), func(c *call) bool { return c.other == "" || c.traced() && !c.volatile() })
+	if len(hidden) > 0 {
 		queue = append(queue, hidden)
 	}
 	for probes := 0; len(queue) > 0 && probes < maxProbes; probes++ {
@@ -131,10 +133,16 @@ func differences(a, b string, join bool) (spans []span) {
 	for end := len(b); s.end > s.start && end > s.start && a[s.end-1] == b[end-1]; end-- {
 		s.end--
 	}
-	if s = widen(a, s); !balanced(s.of(a)) {
-		s = span{0, len(a)}
+	// A random word may be base64 by chance. The span then needs both of its brackets.
+	s = widen(a, s)
+	inner, _, _ := strings.Cut(a[s.end:], closing)
+	start, end := max(0, strings.LastIndex(a[:s.start], opening)), min(len(a), s.end+len(inner)+len(closing))
+	for _, s := range []span{s, {start, s.end}, {s.start, end}} {
+		if balanced(s.of(a)) {
+			return []span{s}
+		}
 	}
-	return []span{s}
+	return []span{{0, len(a)}}
 }
 
 // merged returns holes in the order of the text, with those that overlap joined.

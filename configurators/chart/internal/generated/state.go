@@ -31,9 +31,7 @@ type State struct {
 // Secrets returns the generated values that no message may show.
 func (s State) Secrets() (secrets []string) {
 	for _, d := range s.Draws {
-		// A chart assembles a secret from such draws. On their own, they would hide ordinary text.
-		ingredient := len(d.Value) < 3 || len(d.Value) <= 4 && d.Reach == repeated
-		if d.Site.Kind != kindTime && !d.Public && !ingredient {
+		if d.Site.Kind != kindTime && !d.Public && !d.ingredient() {
 			secrets = append(secrets, d.Value, d.Key, d.Pinned)
 		}
 	}
@@ -88,6 +86,9 @@ type draw struct {
 	usage
 }
 
+// ingredient reports whether a draw is so short that the chart must assemble a secret from several.
+func (d *draw) ingredient() bool { return len(d.Value) < 3 || len(d.Value) <= 4 && d.Reach == repeated }
+
 // value is the part of a draw that follows its field from one call site to another.
 type value struct {
 	Value string `json:"value"`
@@ -139,7 +140,7 @@ func (p *pass) describe(survey *pass) {
 			for _, h := range seen.holes {
 				c.Public = c.Public || h.field.Path == namePath && h.sum == ""
 				if f := p.counterpart(h.field); f != nil && h.probed && !h.checksum() {
-					c.Probed = append(c.Probed, f.fieldID)
+					c.Probed = union(c.Probed, []fieldID{f.fieldID})
 				}
 			}
 		}

@@ -34,7 +34,9 @@ func expand(text string) string {
 			end++
 		}
 		if length := end - start; length%4 == 0 && (length >= 8 || length == len(text)) {
-			if decoded, err := strictBase64.DecodeString(text[start:end]); err == nil && isText(string(decoded)) {
+			decoded, err := strictBase64.DecodeString(text[start:end])
+			// Short numbers and hexadecimal words often decode to letters outside of ASCII.
+			if err == nil && isText(string(decoded)) && (length == len(text) || length > 32 || utf8.RuneCount(decoded) == len(decoded)) {
 				out.WriteString(text[done:start] + opening + expand(string(decoded)) + closing)
 				done = end
 			}
